@@ -142,6 +142,7 @@
       <id>bench</id>
       <properties>
         <jmh.version>1.37</jmh.version>
+        <bench.main>org.openjdk.jmh.Main</bench.main>
         <bench.args>-prof gc</bench.args>
       </properties>
       <dependencies>
@@ -214,7 +215,7 @@
             <configuration>
               <executable>java</executable>
               <classpathScope>test</classpathScope>
-              <commandlineArgs>-cp %classpath org.openjdk.jmh.Main ${bench.args}</commandlineArgs>
+              <commandlineArgs>-cp %classpath ${bench.main} ${bench.args}</commandlineArgs>
             </configuration>
           </plugin>
         </plugins>

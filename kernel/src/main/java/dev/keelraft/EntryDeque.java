@@ -22,12 +22,20 @@ final class EntryDeque {
 
     private static final @Nullable Entry[] NONE = {};
 
-    /** The ring buffer. Its length is a power of two, or 0. */
+    /** The most that {@link Entry#wireBytes()} adds to a payload: the type, two numbers of 63 bits, and the length. */
+    private static final int MOST_OVERHEAD = 2 + 10 + 10 + 6;
+
+    /** The ring buffer. Its length is a power of two, or 0. The lowest bits of an entry's index are its slot. */
     private @Nullable Entry[] slots = NONE;
 
-    private int head;
-    private int size;
     private long firstIndex;
+    private long lastIndex;
+
+    /**
+     * The longest payload since the deque was last empty. It shows that most ranges are far below a limit. To measure each of their entries
+     * would take a quarter of the kernel's time.
+     */
+    private int longestPayload;
 
     /**
      * The entries that were last asked for or added together, and their first index; null if these entries may have
@@ -37,11 +45,11 @@ final class EntryDeque {
 
     private long lastFrom;
 
-    /** The {@link Entry#wireBytes()} of these entries, or -1 if nobody has asked yet. A single entry is never too large. */
-    private long lastBytes;
+    /** How many entries were last removed together. As many are likely to come again, so the ring grows to that length in one step. */
+    private int lastRemoved;
 
     EntryDeque(long firstIndex) {
-        this.firstIndex = firstIndex;
+        release(firstIndex);
     }
 
     /** Returns the index of the first entry, or the index that the first entry will get. */
@@ -51,15 +59,19 @@ final class EntryDeque {
 
     /** Returns the index of the last entry, or {@code firstIndex() - 1}. */
     long lastIndex() {
-        return firstIndex + size - 1;
+        return lastIndex;
     }
 
     boolean isEmpty() {
-        return size == 0;
+        return lastIndex < firstIndex;
     }
 
     /** Returns the entry at an index, which must be in the deque. */
     Entry get(long index) {
+        if (index < firstIndex || index > lastIndex) {
+            throw new IndexOutOfBoundsException(
+                    "index " + index + " is not in [" + firstIndex + ", " + lastIndex + "]");
+        }
         Entry entry = slots[slot(index)];
         assert entry != null && entry.index() == index;
         return entry;
@@ -70,12 +82,16 @@ final class EntryDeque {
      * most {@code maxBytes} of {@link Entry#wireBytes()}. The first entry is always in the range.
      */
     List<Entry> within(long low, long high, long maxBytes) {
-        if (last != null
-                && low == lastFrom
-                && high - low == last.size()
-                && (high - low == 1 || lastBytes(last) <= maxBytes)) {
-            return last;
+        boolean surelyFits = (high - low) * ((long) longestPayload + MOST_OVERHEAD) <= maxBytes;
+        long end = surelyFits ? high : endWithin(low, high, maxBytes);
+        if (last == null || low != lastFrom || end - low != last.size()) {
+            last = copy(low, end);
+            lastFrom = low;
         }
+        return last;
+    }
+
+    private long endWithin(long low, long high, long maxBytes) {
         long bytes = 0;
         long end = low;
         while (end < high) {
@@ -86,33 +102,20 @@ final class EntryDeque {
             bytes = next;
             end++;
         }
-        List<Entry> copied = copy(low, end);
-        if (end > low) {
-            last = copied;
-            lastFrom = low;
-            lastBytes = bytes;
-        }
-        return copied;
-    }
-
-    private long lastBytes(List<Entry> entries) {
-        if (lastBytes < 0) {
-            lastBytes = Entry.wireBytes(entries);
-        }
-        return lastBytes;
+        return end;
     }
 
     /** Returns the entries in {@code [low, high)} as an immutable list. */
     private List<Entry> copy(long low, long high) {
-        int count = (int) (high - low);
-        if (count == 0) {
+        if (high <= low) {
             return List.of();
         }
-        if (count == 1) {
-            return List.of(get(low));
+        Entry end = get(high - 1);
+        if (high - low == 1) {
+            return List.of(end);
         }
-        Entry[] copied = new Entry[count];
-        for (int i = 0; i < count; i++) {
+        Entry[] copied = new Entry[(int) (high - low)];
+        for (int i = 0; i < copied.length; i++) {
             copied[i] = get(low + i);
         }
         return List.of(copied);
@@ -120,14 +123,16 @@ final class EntryDeque {
 
     /** Appends an entry, whose index must be the next. */
     void add(Entry entry) {
-        if (entry.index() != firstIndex + size) {
-            throw new IllegalArgumentException("entry " + entry + " cannot follow index " + lastIndex());
+        long index = lastIndex + 1;
+        if (entry.index() != index) {
+            throw new IllegalArgumentException("entry " + entry + " cannot follow index " + lastIndex);
         }
-        if (size == slots.length) {
+        if (index - firstIndex == slots.length) {
             grow();
         }
-        slots[(head + size) & (slots.length - 1)] = entry;
-        size++;
+        longestPayload = Math.max(longestPayload, entry.payloadBytes());
+        slots[slot(index)] = entry;
+        lastIndex = index;
     }
 
     /** Appends entries, at least one. The list must be immutable, because {@link #within} may return it. */
@@ -137,28 +142,26 @@ final class EntryDeque {
         }
         last = entries;
         lastFrom = entries.get(0).index();
-        lastBytes = -1;
     }
 
     /** Removes all entries from an index on. */
     void truncateFrom(long index) {
         last = null;
-        while (lastIndex() >= index && size > 0) {
-            size--;
-            slots[(head + size) & (slots.length - 1)] = null;
+        while (lastIndex >= index && !isEmpty()) {
+            slots[slot(lastIndex--)] = null;
         }
     }
 
     /** Removes all entries up to and including an index, which must not be after the last entry. */
     void removeThrough(long index) {
         last = null;
-        while (firstIndex <= index && size > 0) {
-            slots[head] = null;
-            head = (head + 1) & (slots.length - 1);
-            size--;
-            firstIndex++;
+        long end = Math.min(index, lastIndex);
+        for (long removed = firstIndex; removed <= end; removed++) {
+            slots[slot(removed)] = null;
         }
-        if (size == 0) {
+        lastRemoved = (int) Math.max(0, end + 1 - firstIndex);
+        firstIndex += lastRemoved;
+        if (isEmpty()) {
             release(firstIndex);
         }
     }
@@ -171,27 +174,26 @@ final class EntryDeque {
 
     private void release(long nextIndex) {
         firstIndex = nextIndex;
-        head = 0;
+        lastIndex = nextIndex - 1;
+        longestPayload = 0;
         if (slots.length > KEPT_WHEN_EMPTY) {
             slots = NONE;
         }
     }
 
     private int slot(long index) {
-        if (index < firstIndex || index > lastIndex()) {
-            throw new IndexOutOfBoundsException(
-                    "index " + index + " is not in [" + firstIndex + ", " + lastIndex() + "]");
-        }
-        return (head + (int) (index - firstIndex)) & (slots.length - 1);
+        return (int) index & (slots.length - 1);
     }
 
     private void grow() {
-        @Nullable Entry[] larger = new Entry[Math.max(SMALLEST, 2 * slots.length)];
-        int untilEnd = Math.min(size, slots.length - head);
-        System.arraycopy(slots, head, larger, 0, untilEnd);
-        System.arraycopy(slots, 0, larger, untilEnd, size - untilEnd);
+        int wanted = Math.max(SMALLEST, Math.max(lastRemoved, slots.length + 1));
+        @Nullable Entry[] larger = new Entry[2 * Integer.highestOneBit(wanted - 1)];
+        for (long index = firstIndex; index <= lastIndex; ) {
+            int count = (int) Math.min(lastIndex + 1 - index, slots.length - slot(index));
+            System.arraycopy(slots, slot(index), larger, (int) index & (larger.length - 1), count);
+            index += count;
+        }
         slots = larger;
-        head = 0;
     }
 
     @Override

@@ -39,6 +39,9 @@ final class Leader extends Role implements LongFunction<VoteAnswer> {
     /** True if the next Ready must have heartbeats, because reads wait for them. */
     private boolean heartbeatDue;
 
+    /** False if no peer has needed an append since the last Ready. */
+    private boolean mayNeedAppends;
+
     /** The member to which this leader is handing over, or none. */
     private long transferTarget = NodeId.NONE;
 
@@ -458,6 +461,7 @@ final class Leader extends Role implements LongFunction<VoteAnswer> {
     private void wantAppend(long to, Progress progress, boolean evenEmpty) {
         if (raft.config().deviates(Deviation.MESSAGES_BUILT_WITH_READY)) {
             progress.wantAppend(evenEmpty);
+            mayNeedAppends = true;
         } else {
             sendAppend(to, progress, evenEmpty);
         }
@@ -468,7 +472,7 @@ final class Leader extends Role implements LongFunction<VoteAnswer> {
         if (heartbeatDue) {
             return true;
         }
-        for (int i = 0; i < peers.size(); i++) {
+        for (int i = 0; mayNeedAppends && i < peers.size(); i++) {
             if (peers.progress(i).wantsAppend() && canSendAppend(peers.progress(i))) {
                 return true;
             }
@@ -519,6 +523,7 @@ final class Leader extends Role implements LongFunction<VoteAnswer> {
                 }
             }
         }
+        mayNeedAppends = false;
         // Its entries must not stay in memory.
         lastAppend = null;
         lastAppendPayload = 0;
@@ -527,7 +532,7 @@ final class Leader extends Role implements LongFunction<VoteAnswer> {
     /** Sends further appends to a peer, now that the limits allow some again. */
     private void fillWindow(long to, Progress progress) {
         if (raft.config().deviates(Deviation.MESSAGES_BUILT_WITH_READY)) {
-            progress.wantAppend(false);
+            wantAppend(to, progress, false);
         } else {
             sendAllAppends(to, progress);
         }

@@ -31,6 +31,7 @@ final class LeavingVoters {
     private static final long NO_LIMIT = Long.MAX_VALUE;
 
     private final Raft raft;
+    private final RaftLog log;
     private final boolean active;
 
     /** What the change does that must be applied next; null if nobody has asked yet. */
@@ -45,7 +46,7 @@ final class LeavingVoters {
     private long noticeOf;
     private long noticeTerm;
 
-    /** The members before and after a change. */
+    /** The members before and after a change. If the change takes no vote, both are those before it. */
     private record Effect(Entry change, Membership before, Membership after) {
         boolean takesVoteOf(long member) {
             return before.voters().contains(member) && !after.voters().contains(member);
@@ -63,12 +64,13 @@ final class LeavingVoters {
 
     LeavingVoters(Raft raft) {
         this.raft = raft;
+        this.log = raft.log();
         this.active = raft.config().deviates(Deviation.LEAVING_VOTER_LEARNS_LAST);
     }
 
     /** Returns the highest index that this rule allows the host to apply. */
     long highestToApply() {
-        return isActive() ? indexBeforeHeldBack(raft.log().applying(), this::isHeldBack) : NO_LIMIT;
+        return isActive() ? indexBeforeHeldBack(log.applying(), this::isHeldBack) : NO_LIMIT;
     }
 
     /**
@@ -76,7 +78,7 @@ final class LeavingVoters {
      * like one that a leader has sent.
      */
     long highestToStore() {
-        return isActive() ? indexBeforeHeldBack(raft.log().toldCommit(), this::isHeldBack) : NO_LIMIT;
+        return isActive() ? indexBeforeHeldBack(log.toldCommit(), this::isHeldBack) : NO_LIMIT;
     }
 
     /** Returns the highest commit index that a leader may tell a member. */
@@ -86,7 +88,7 @@ final class LeavingVoters {
 
     /** Returns whether a configuration change is committed and not applied. Nearly always there is none. */
     private boolean isActive() {
-        return active && raft.log().hasUnappliedConfChange();
+        return active && log.hasUnappliedConfChange();
     }
 
     /**
@@ -98,8 +100,8 @@ final class LeavingVoters {
      */
     private long indexBeforeHeldBack(long released, Predicate<Entry> isHeldBack) {
         boolean isNext = true;
-        for (Entry change : raft.log().unappliedConfChanges()) {
-            if (change.index() > raft.log().committed()) {
+        for (Entry change : log.unappliedConfChanges()) {
+            if (change.index() > log.committed()) {
                 break;
             }
             if (isNext ? isHeldBack.test(change) : change.index() > released && mayTakeVote(change)) {
@@ -120,7 +122,7 @@ final class LeavingVoters {
         Entry change = committedChange();
         return change != null
                 && isHeldBack(change)
-                && raft.log().unappliedConfChanges().size() == 1;
+                && log.unappliedConfChanges().size() == 1;
     }
 
     /** Returns whether this node is the leader and must append a notice. */
@@ -160,7 +162,7 @@ final class LeavingVoters {
         if (!isActive()) {
             return null;
         }
-        Entry first = raft.log().unappliedConfChanges().iterator().next();
+        Entry first = log.unappliedConfChanges().iterator().next();
         return effectOf(first).takesVotes() ? first : null;
     }
 
@@ -169,12 +171,12 @@ final class LeavingVoters {
      * yet that it is committed.
      */
     private boolean isHeldBack(Entry change) {
-        if (!effectOf(change).takesVoteOf(raft.id()) || raft.log().toldCommit() >= change.index()) {
+        if (!effectOf(change).takesVoteOf(raft.id()) || log.toldCommit() >= change.index()) {
             return false;
         }
         if (isNoticed(change)) {
             // This stays true when this node no longer leads.
-            raft.log().noteToldCommit(change.index());
+            log.noteToldCommit(change.index());
             return false;
         }
         return true;
@@ -190,21 +192,25 @@ final class LeavingVoters {
         Effect known = next;
         Membership before = raft.membership();
         if (known == null || known.change() != change || known.before() != before) {
-            Membership after = ConfChange.decode(change)
-                                    .map(decoded -> Changer.change(before, decoded))
-                                    .orElse(null)
-                            instanceof Changer.Changed changed
-                    ? changed.membership()
-                    : before;
-            known = new Effect(change, before, after);
+            known = new Effect(change, before, mayTakeVote(change) ? membersAfter(change) : before);
             next = known;
         }
         return known;
     }
 
+    private Membership membersAfter(Entry change) {
+        Membership before = raft.membership();
+        return ConfChange.decode(change)
+                                .map(decoded -> Changer.change(before, decoded))
+                                .orElse(null)
+                        instanceof Changer.Changed changed
+                ? changed.membership()
+                : before;
+    }
+
     /** Forgets the members before the last change, if that change is applied. */
     void changesApplied() {
-        if (!raft.log().hasConfChangeAhead()) {
+        if (!log.hasConfChangeAhead()) {
             next = null;
         }
     }

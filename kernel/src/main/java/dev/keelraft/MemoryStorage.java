@@ -62,6 +62,9 @@ public final class MemoryStorage implements Storage {
      * @throws IllegalArgumentException if the entries would leave a gap
      */
     public void append(List<Entry> newEntries) {
+        if (newEntries.isEmpty()) {
+            return;
+        }
         int compacted = 0;
         while (compacted < newEntries.size() && newEntries.get(compacted).index() < firstIndex()) {
             compacted++;

@@ -3,7 +3,6 @@ package dev.keelraft;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
@@ -23,8 +22,8 @@ final class Outbox {
     private final boolean voteRequestsWait;
     private final long incarnation;
 
-    private final List<Message> now = new ArrayList<>(0);
-    private final List<Message> afterPersist = new ArrayList<>(0);
+    private final ShortQueue<Message> now = new ShortQueue<>();
+    private final ShortQueue<Message> afterPersist = new ShortQueue<>();
 
     /**
      * For each message that waits for the disk, the last index of the log when the message was written. The message can
@@ -89,7 +88,7 @@ final class Outbox {
 
     /** Removes and returns the messages that the host may send at once. */
     List<Message> takeNow() {
-        return take(now, now.size());
+        return now.takeAll();
     }
 
     /**
@@ -100,34 +99,17 @@ final class Outbox {
      * @param all whether this is the end of the log, so that no message can promise a later entry
      */
     List<Message> takeAfterPersist(long persistedIndex, boolean all) {
-        int count = afterPersist.size();
-        if (!all) {
-            // In order: a message may rely on those that were written before it.
-            count = 0;
-            while (count < afterPersist.size() && promisedIndexes[count] <= persistedIndex) {
-                count++;
-            }
-        }
-        List<Message> taken = take(afterPersist, count);
-        if (!afterPersist.isEmpty()) {
-            System.arraycopy(promisedIndexes, count, promisedIndexes, 0, afterPersist.size());
-        }
-        return taken;
+        return all ? afterPersist.takeAll() : takeUpTo(persistedIndex);
     }
 
-    /** Removes and returns the first messages of a list. Nearly always these are all of them, and few. */
-    private static List<Message> take(List<Message> messages, int count) {
-        List<Message> taken = switch (count) {
-            case 0 -> List.of();
-            case 1 -> List.of(messages.get(0));
-            case 2 -> List.of(messages.get(0), messages.get(1));
-            default -> List.copyOf(messages.subList(0, count));
-        };
-        if (count == messages.size()) {
-            messages.clear();
-        } else {
-            messages.subList(0, count).clear();
+    /* In order: a message may rely on those that were written before it. */
+    private List<Message> takeUpTo(long persistedIndex) {
+        int count = 0;
+        while (count < afterPersist.size() && promisedIndexes[count] <= persistedIndex) {
+            count++;
         }
+        List<Message> taken = afterPersist.take(count);
+        System.arraycopy(promisedIndexes, count, promisedIndexes, 0, afterPersist.size());
         return taken;
     }
 }

@@ -18,7 +18,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +51,8 @@ import org.jspecify.annotations.Nullable;
  * throws {@link RaftFailedException}, from the call that finds the damage and from every later call.
  */
 public final class RawNode {
+    private static final long[] NOTHING_DROPPED = {};
+
     private final RaftConfig config;
     private final Raft raft;
 
@@ -61,19 +62,19 @@ public final class RawNode {
     private HardState handedOutHardState;
 
     /** Readys that are not durable yet, in order; at most one without asynchronous storage writes. */
-    private final Queue<Ready> toPersist = new ShortQueue<>();
+    private final ShortQueue<Ready> toPersist = new ShortQueue<>();
 
     /** Readys whose entries are not applied yet, in order. Only with asynchronous storage writes. */
-    private final Queue<Ready> toApply = new ShortQueue<>();
+    private final ShortQueue<Ready> toApply = new ShortQueue<>();
 
     /** Configuration changes that the host was given, and has neither applied nor rejected yet, in log order. */
-    private final Queue<Entry> toSettle = new ShortQueue<>();
+    private final ShortQueue<Entry> toSettle = new ShortQueue<>();
 
     /** The number of ticks for which Readys have been out without any of them becoming durable. */
     private long diskStallTicks;
 
     /** How many messages were dropped, by {@link #place}; empty before the first. */
-    private long[] dropped = {};
+    private long[] dropped = NOTHING_DROPPED;
 
     /**
      * How many of the next ticks only count time, and how many of these have passed. While there are such ticks, there is
@@ -573,13 +574,14 @@ public final class RawNode {
     }
 
     private boolean hasWork() {
-        return softStateChanged()
-                || promisesChanged()
+        // The most frequent reasons come first.
+        return raft.log().unstable().hasNextEntries()
                 || raft.commitToStore() != handedOutHardState.commit()
                 || !raft.outbox().isEmpty()
                 || raft.hasMessagesToBuild()
+                || softStateChanged()
+                || promisesChanged()
                 || !raft.log().unstable().nextSnapshot().isNone()
-                || raft.log().unstable().hasNextEntries()
                 || raft.log().hasNextCommitted(highestToApply(raft.log().lastIndex()))
                 || raft.reads().hasResults();
     }
@@ -687,7 +689,7 @@ public final class RawNode {
         }
         unstable.handOut(isEnd ? unstable.lastIndex() : end);
         if (!committed.isEmpty()) {
-            log.handOutCommitted(committed, ready.committedBytes(), highest);
+            log.handOutCommitted(committed, applyingBytes(config, committed), highest);
         }
         return ready;
     }
@@ -779,7 +781,7 @@ public final class RawNode {
         }
     }
 
-    private static void checkNext(Queue<Ready> out, Ready ready, String call) {
+    private static void checkNext(ShortQueue<Ready> out, Ready ready, String call) {
         Objects.requireNonNull(ready, "ready");
         if (out.peek() != ready) {
             throw new IllegalStateException(
@@ -798,19 +800,29 @@ public final class RawNode {
     /* The order matters: the node's messages to itself refer to entries that must still be in memory. */
     private void acknowledgePersisted(Ready ready) {
         diskStallTicks = 0;
-        List<Message> letters = ready.afterPersist();
-        for (int i = 0; i < letters.size(); i++) {
-            if (letters.get(i).to() == config.id()) {
-                counted(raft.deliverToSelf(letters.get(i)));
-            }
+        if (ready.mayHaveOwnMessages()) {
+            deliverOwn(ready.afterPersist());
         }
         raft.persisted(ready.term(), ready.lastPersisted(), ready.snapshot());
+    }
+
+    private void deliverOwn(List<Message> messages) {
+        for (int i = 0; i < messages.size(); i++) {
+            if (messages.get(i).to() == config.id()) {
+                counted(raft.deliverToSelf(messages.get(i)));
+            }
+        }
     }
 
     static void acknowledgeApplied(Raft raft, Ready ready) {
         List<Entry> entries = ready.committedEntries();
         long index = entries.get(entries.size() - 1).index();
-        raft.applied(index, ready.committedBytes(), entries);
+        raft.applied(index, applyingBytes(raft.config(), entries), entries);
+    }
+
+    /** Returns what entries count against the next Ready until they are applied. Without asynchronous storage writes there is no such Ready. */
+    private static long applyingBytes(RaftConfig config, List<Entry> entries) {
+        return config.asyncStorageWrites() ? Entry.wireBytes(entries) : 0;
     }
 
     /**
@@ -891,9 +903,10 @@ public final class RawNode {
      */
     public int readysOut() {
         checkDoor();
-        int count = toPersist.size();
-        for (Ready ready : toApply) {
-            count += toPersist.contains(ready) ? 0 : 1;
+        List<Ready> notDurable = toPersist.toList();
+        int count = notDurable.size();
+        for (Ready ready : toApply.toList()) {
+            count += notDurable.contains(ready) ? 0 : 1;
         }
         return count;
     }

@@ -2,7 +2,6 @@ package dev.keelraft;
 
 import dev.keelraft.quorum.JointConfig;
 import java.util.List;
-import java.util.Queue;
 
 /**
  * Linearizable reads that wait until the leader has made sure that it still leads (thesis 6.4).
@@ -19,7 +18,7 @@ final class ReadOnly {
     private record Pending(long from, byte[] context, long index) {}
 
     private final Raft raft;
-    private final Queue<Pending> pending = new ShortQueue<>();
+    private final ShortQueue<Pending> pending = new ShortQueue<>();
 
     /** The number of the newest read, and the highest number that each node has confirmed. */
     private final AckedNumbers numbers;

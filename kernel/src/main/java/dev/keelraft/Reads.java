@@ -20,13 +20,14 @@ final class Reads {
     private final Raft raft;
     private final RaftConfig config;
 
-    /** Confirmed reads. */
-    private final List<ReadState> states = new ArrayList<>(0);
+    /** The reads that are confirmed or have failed. */
+    private record Results(List<ReadState> states, List<FailedRead> failed) {}
 
-    private final List<FailedRead> failed = new ArrayList<>(0);
+    /** Null before the first result: most of the nodes of a host with many groups never have one. */
+    private @Nullable Results results;
 
     /** Reads that wait for the leader's first commit. */
-    private List<Postponed> postponed = new ArrayList<>(0);
+    private List<Postponed> postponed = List.of();
 
     /** Reads that were sent to the leader; null before the first one. */
     private @Nullable ForwardedReads forwarded;
@@ -36,10 +37,17 @@ final class Reads {
         this.config = raft.config();
     }
 
+    private Results results() {
+        if (results == null) {
+            results = new Results(new ArrayList<>(0), new ArrayList<>(0));
+        }
+        return results;
+    }
+
     /** Answers a read: the host that asked may serve it when the index is applied. */
     void answer(long from, byte[] context, long index) {
         if (from == raft.id()) {
-            states.add(new ReadState(index, context));
+            results().states.add(new ReadState(index, context));
         } else {
             raft.outbox().send(MessageType.READ_INDEX_RESPONSE, from, new Body.ReadIndexResponse(index, context));
         }
@@ -48,6 +56,9 @@ final class Reads {
     // On a leader
 
     void postpone(long from, byte[] context) {
+        if (postponed.isEmpty()) {
+            postponed = new ArrayList<>();
+        }
         postponed.add(new Postponed(from, context));
     }
 
@@ -57,7 +68,7 @@ final class Reads {
             return;
         }
         List<Postponed> released = postponed;
-        postponed = new ArrayList<>();
+        postponed = List.of();
         for (Postponed read : released) {
             leader.confirm(read.from(), read.context());
         }
@@ -86,13 +97,13 @@ final class Reads {
                 return StepResult.UNEXPECTED;
             }
         }
-        states.add(new ReadState(answer.index(), context));
+        results().states.add(new ReadState(answer.index(), context));
         return StepResult.HANDLED;
     }
 
     void tick() {
         if (forwarded != null) {
-            forwarded.tick(failed);
+            forwarded.tick(results().failed);
         }
     }
 
@@ -107,16 +118,16 @@ final class Reads {
             return;
         }
         if (forwarded != null) {
-            forwarded.fail(failed);
+            forwarded.fail(results().failed);
         }
         if (raft.role() instanceof Leader leader) {
-            leader.reads().fail(failed);
+            leader.reads().fail(results().failed);
             for (Postponed read : postponed) {
                 if (read.from() == raft.id()) {
-                    failed.add(new FailedRead(read.context(), FailedRead.Reason.LEADERSHIP_LOST));
+                    results().failed.add(new FailedRead(read.context(), FailedRead.Reason.LEADERSHIP_LOST));
                 }
             }
-            postponed.clear();
+            postponed = List.of();
         }
     }
 
@@ -137,15 +148,15 @@ final class Reads {
     }
 
     boolean hasResults() {
-        return !states.isEmpty() || !failed.isEmpty();
+        return results != null && !(results.states.isEmpty() && results.failed.isEmpty());
     }
 
     List<ReadState> takeStates() {
-        return takeAll(states);
+        return results == null ? List.of() : takeAll(results.states);
     }
 
     List<FailedRead> takeFailed() {
-        return takeAll(failed);
+        return results == null ? List.of() : takeAll(results.failed);
     }
 
     private static <T> List<T> takeAll(List<T> results) {

@@ -42,7 +42,7 @@ public final class Ready {
     private final List<Message> messages;
     private final List<Message> messagesAfterPersist;
     private final boolean mustSync;
-    private final Rare rare;
+    private final @Nullable Rare rare;
 
     /**
      * The term in which the host took this Ready. {@link #lastPersisted} is the last entry that is durable once this
@@ -52,9 +52,6 @@ public final class Ready {
 
     private final @Nullable Entry lastPersisted;
 
-    /** The sum of {@link Entry#wireBytes()} over the committed entries. */
-    private final long committedBytes;
-
     /**
      * What most Readys do not have. A busy node creates a Ready for each message, so its size counts.
      *
@@ -62,9 +59,7 @@ public final class Ready {
      *     which they were written
      */
     private record Rare(
-            Snapshot snapshot, List<ReadState> readStates, List<FailedRead> failedReads, List<Message> afterPersist) {
-        static final Rare NONE = new Rare(Snapshot.NONE, List.of(), List.of(), List.of());
-    }
+            Snapshot snapshot, List<ReadState> readStates, List<FailedRead> failedReads, List<Message> afterPersist) {}
 
     Ready(
             SoftState softState,
@@ -93,10 +88,9 @@ public final class Ready {
                 && readStates.isEmpty()
                 && failedReads.isEmpty()
                 && messagesAfterPersist.size() == afterPersist.size();
-        this.rare = isUsual ? Rare.NONE : new Rare(snapshot, readStates, failedReads, afterPersist);
+        this.rare = isUsual ? null : new Rare(snapshot, readStates, failedReads, afterPersist);
         this.term = term;
         this.lastPersisted = lastPersisted;
-        this.committedBytes = Entry.wireBytes(committedEntries);
     }
 
     private static List<Message> withoutOwn(List<Message> messages, long id) {
@@ -129,7 +123,7 @@ public final class Ready {
      * message to {@link RawNode#step}.
      */
     public Snapshot snapshot() {
-        return rare.snapshot();
+        return rare == null ? Snapshot.NONE : rare.snapshot();
     }
 
     /**
@@ -163,7 +157,7 @@ public final class Ready {
 
     /** Returns the reads that the leader has confirmed, in the order of their confirmation. */
     public List<ReadState> readStates() {
-        return rare.readStates();
+        return rare == null ? List.of() : rare.readStates();
     }
 
     /**
@@ -171,7 +165,7 @@ public final class Ready {
      * accepted appears exactly once, either here or in {@link #readStates()}, unless the node stops before that.
      */
     public List<FailedRead> failedReads() {
-        return rare.failedReads();
+        return rare == null ? List.of() : rare.failedReads();
     }
 
     /**
@@ -184,7 +178,12 @@ public final class Ready {
 
     /** Returns all messages that wait for the disk, including the node's messages to itself. */
     List<Message> afterPersist() {
-        return rare.afterPersist().isEmpty() ? messagesAfterPersist : rare.afterPersist();
+        return rare == null ? messagesAfterPersist : rare.afterPersist();
+    }
+
+    /** Returns whether {@link #afterPersist} may have a message of the node to itself. */
+    boolean mayHaveOwnMessages() {
+        return rare != null;
     }
 
     long term() {
@@ -204,10 +203,6 @@ public final class Ready {
 
     long persistedTerm() {
         return lastPersisted == null ? 0 : lastPersisted.term();
-    }
-
-    long committedBytes() {
-        return committedBytes;
     }
 
     /** Returns the index of the last configuration change among the committed entries, or 0. */

@@ -1,65 +1,87 @@
 package dev.keelraft;
 
-import java.util.AbstractQueue;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
-import java.util.Queue;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A queue that nearly always has one element or none. It needs no array then, which counts for hosts with many nodes. */
-final class ShortQueue<E> extends AbstractQueue<E> {
+/**
+ * A queue that nearly always has two elements or fewer. It needs no array then, which saves memory in hosts with many nodes, and time
+ * with each message.
+ */
+final class ShortQueue<E> {
     private @Nullable E first;
+    private @Nullable E second;
 
-    /** The other elements; null until there are two. */
-    private @Nullable Queue<E> rest;
+    /** The other elements; null until there are three. */
+    private @Nullable ArrayDeque<E> rest;
 
-    @Override
-    public boolean isEmpty() {
+    boolean isEmpty() {
         return first == null;
     }
 
-    @Override
-    public int size() {
-        return first == null ? 0 : 1 + rest().size();
-    }
-
-    @Override
-    public Iterator<E> iterator() {
-        List<E> all = new ArrayList<>();
-        if (first != null) {
-            all.add(first);
-            all.addAll(rest());
+    int size() {
+        if (second == null) {
+            return first == null ? 0 : 1;
         }
-        return all.iterator();
+        return rest == null ? 2 : 2 + rest.size();
     }
 
-    private Queue<E> rest() {
-        if (rest == null) {
-            rest = new ArrayDeque<>();
-        }
-        return rest;
-    }
-
-    @Override
-    public boolean offer(E added) {
+    void add(E added) {
         if (first == null) {
             first = added;
-            return true;
+        } else if (second == null) {
+            second = added;
+        } else {
+            if (rest == null) {
+                rest = new ArrayDeque<>(2);
+            }
+            rest.add(added);
         }
-        return rest().offer(added);
     }
 
-    @Override
-    public @Nullable E peek() {
+    /** Returns the first element, or null. */
+    @Nullable
+    E peek() {
         return first;
     }
 
-    @Override
-    public @Nullable E poll() {
-        E removed = first;
-        first = rest == null ? null : rest.poll();
+    /** Removes and returns the first element, which must exist. */
+    E remove() {
+        E removed = Objects.requireNonNull(first);
+        first = second;
+        second = rest == null ? null : rest.poll();
         return removed;
+    }
+
+    /** Removes the first elements, and returns them as an immutable list. */
+    List<E> take(int count) {
+        @SuppressWarnings("unchecked") // The array does not leave this method.
+        E[] taken = (E[]) new Object[count];
+        for (int i = 0; i < count; i++) {
+            taken[i] = remove();
+        }
+        return List.of(taken);
+    }
+
+    /** Removes all elements, and returns them as an immutable list. */
+    List<E> takeAll() {
+        if (first == null) {
+            return List.of();
+        }
+        if (rest != null && !rest.isEmpty()) {
+            return take(size());
+        }
+        List<E> taken = second == null ? List.of(first) : List.of(first, second);
+        first = null;
+        second = null;
+        return taken;
+    }
+
+    /** Returns a copy of the elements. */
+    List<E> toList() {
+        List<E> all = takeAll();
+        all.forEach(this::add);
+        return all;
     }
 }

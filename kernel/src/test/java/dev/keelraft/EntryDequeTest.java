@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.model.Entry;
+import dev.keelraft.model.EntryType;
 import java.util.ArrayList;
 import java.util.List;
 import net.jqwik.api.Arbitraries;
@@ -170,5 +171,18 @@ class EntryDequeTest {
         deque.add(Entry.empty(1, 1_001));
         deque.reset(7);
         assertThat(deque.toString()).startsWith("[7, 6] in [null, ");
+    }
+
+    @Example
+    void the_largest_numbers_do_not_bring_a_range_over_its_limit() {
+        long first = Long.MAX_VALUE - 10;
+        EntryDeque deque = new EntryDeque(first);
+        byte[] payload = new byte[1 << 21];
+        deque.add(new Entry(Long.MAX_VALUE, first, EntryType.CONF_CHANGE_V2, payload));
+        deque.add(new Entry(Long.MAX_VALUE, first + 1, EntryType.CONF_CHANGE_V2, payload));
+        long bytes = 2 * deque.get(first).wireBytes();
+
+        assertThat(deque.within(first, first + 2, bytes)).hasSize(2);
+        assertThat(deque.within(first, first + 2, bytes - 1)).hasSize(1);
     }
 }

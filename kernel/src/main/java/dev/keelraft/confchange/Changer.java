@@ -80,6 +80,10 @@ public final class Changer {
         if (from.voters().isJoint()) {
             return new Refused(ConfChangeRefusal.SIMPLE_CHANGE_IN_JOINT);
         }
+        if (changes.size() == 1 && addsVoterAgain(from, changes.get(0))) {
+            // As the first entries of each new group do.
+            return new Changed(from, List.of());
+        }
         Changer changer = new Changer(from.confState());
         Optional<Refused> refused = changer.apply(changes, from.confState());
         if (refused.isPresent()) {
@@ -89,6 +93,12 @@ public final class Changer {
             return new Refused(ConfChangeRefusal.CHANGES_SEVERAL_VOTERS);
         }
         return changer.changed();
+    }
+
+    private static boolean addsVoterAgain(Membership from, Change change) {
+        return change.type() == ConfChange.ChangeType.ADD_VOTER
+                && change.incarnation() == 0
+                && from.voters().contains(change.nodeId());
     }
 
     /**

@@ -84,7 +84,7 @@ public final class Membership {
     }
 
     private static boolean disjoint(Collection<Long> a, Collection<Long> b) {
-        return a.stream().noneMatch(b::contains);
+        return a.isEmpty() || a.stream().noneMatch(b::contains);
     }
 
     private static void require(boolean condition, String broken, ConfState confState) {

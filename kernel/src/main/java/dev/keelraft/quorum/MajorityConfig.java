@@ -71,6 +71,10 @@ public final class MajorityConfig {
         if (ids.length == 0) {
             return Long.MAX_VALUE;
         }
+        if (ids.length == 3) {
+            // The most usual group needs three look-ups in this way, and up to twelve in the other.
+            return median(acked.applyAsLong(ids[0]), acked.applyAsLong(ids[1]), acked.applyAsLong(ids[2]));
+        }
         long committed = 0;
         for (long candidate : ids) {
             long index = acked.applyAsLong(candidate);
@@ -79,6 +83,10 @@ public final class MajorityConfig {
             }
         }
         return committed;
+    }
+
+    private static long median(long a, long b, long c) {
+        return Math.max(Math.min(a, b), Math.min(Math.max(a, b), c));
     }
 
     private boolean isAckedByMajority(long index, LongUnaryOperator acked) {
