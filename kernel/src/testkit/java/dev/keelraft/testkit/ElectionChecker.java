@@ -37,6 +37,9 @@ final class ElectionChecker {
         /** The commit index when the candidate first asked for pre-votes; -1 if it has not asked. */
         private long committedBefore = -1;
 
+        /** The request for pre-votes with the most up-to-date log. */
+        private Body.@Nullable Vote preRequest;
+
         /** The candidate's vote request; if it sent several, the one with the most up-to-date log. */
         private Body.@Nullable Vote request;
 
@@ -59,6 +62,10 @@ final class ElectionChecker {
                     checkIsReady(member, message, of);
                 }
                 Bid bid = bid(message.term(), member.id());
+                Body.Vote request = (Body.Vote) message.body();
+                if (!hasClaimedMore(bid, request)) {
+                    bid.preRequest = request;
+                }
                 if (bid.committedBefore < 0) {
                     bid.committedBefore = cluster.safetyChecker().decidedIndex();
                 }
@@ -135,6 +142,10 @@ final class ElectionChecker {
         if (known <= 0 || request.transfer() || cluster.disksWereExchanged()) {
             return;
         }
+        if (hasClaimedMore(bid, request) || hasClaimedMore(bid(message.term() - 1, member.id()), request)) {
+            // Pre-votes do not wait for the disk. They may have been granted for entries that a crash has taken since.
+            return;
+        }
         // A majority granted the pre-vote, so the candidate has every entry that was committed when it asked.
         Entry committed = cluster.safetyChecker().decided(known);
         if (isAhead(committed.term(), committed.index(), request)) {
@@ -143,6 +154,10 @@ final class ElectionChecker {
                     "node " + member.id() + " has won its pre-votes, but lacks the committed " + committed + ": "
                             + message);
         }
+    }
+
+    private static boolean hasClaimedMore(Bid bid, Body.Vote request) {
+        return bid.preRequest != null && isAhead(bid.preRequest, request.lastTerm(), request.lastIndex());
     }
 
     private static boolean isAhead(Body.Vote request, long term, long index) {

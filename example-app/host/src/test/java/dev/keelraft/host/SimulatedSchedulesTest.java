@@ -42,4 +42,11 @@ class SimulatedSchedulesTest {
         long seed = 219_692_648_058L;
         Simulation.run(SimulationTest.hosts(seed), seed).check();
     }
+
+    /** The candidate loses an entry with its power, and then gets copies of the pre-votes that were granted before. */
+    @Test
+    void old_pre_votes_for_a_longer_log_break_no_rule() {
+        long seed = 481_316_668_028L;
+        Simulation.run(SimulationTest.hosts(seed), seed).check();
+    }
 }
