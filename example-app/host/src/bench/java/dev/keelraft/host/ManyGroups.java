@@ -3,11 +3,14 @@ package dev.keelraft.host;
 import com.sun.management.OperatingSystemMXBean;
 import dev.keelraft.host.tcp.TcpOptions;
 import dev.keelraft.host.tcp.TcpTransport;
+import java.io.BufferedReader;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
 import java.lang.management.ManagementFactory;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,22 +24,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
 /**
  * One member of {@link ManyGroupsCluster}: {@code ManyGroups ID DIRECTORY GROUPS SECONDS PORT,... [THREADS]}. Members listen at the ports of
- * this machine, the first of them at the first one. The groups run on THREADS threads. Each member prints
- *
- * <ul>
- *   <li>when all groups have a leader. The second start with the same directories shows a restart;
- *   <li>how long clients wait that use some groups as soon as they have begun;
- *   <li>how much processor time it needs when all groups rest, and how much memory each takes;
- *   <li>how many writes it does, 256 at a time, to all groups in turn, which get their first command; and then to 1,000 groups in turn. For
- *       these it writes twice for the given time, and counts the second time.
- * </ul>
- *
- * <p>Then it goes on until it is killed, and prints when groups have lost their leader, when all have one again, and how long writes to other
- * groups took meanwhile.
+ * this machine, the first of them at the first one. The groups run on THREADS threads. The member reads the names of {@link Step}s from its
+ * input, and prints one line when it has done each.
  */
 public final class ManyGroups {
     private static final int OUT = 256;
@@ -46,19 +40,24 @@ public final class ManyGroups {
     /** How many groups are asked as soon as they have lost their leader, or have begun. */
     private static final int USED = 100;
 
-    /** How many groups get writes. */
+    /** How many groups get the writes of {@link Step#WRITE_TO_SOME}. */
     private static final int WRITTEN = 1000;
 
     private static final byte[] COMMAND = new byte[128];
 
-    /** What a member prints when each group has a leader. */
-    static final String ALL_LED = "all with a leader";
-
-    /** What a member prints when groups that have lost their leader have another one. */
-    static final String LED_AGAIN = "all have one again";
-
-    /** What a member prints when it has measured its writes. */
-    static final String MEASURED = "; now it waits";
+    /** What a member can measure. It has {@link #OUT} writes on their way at a time, to the groups that it leads, in turn. */
+    enum Step {
+        /** Opens all groups, uses some of them at once, and waits until all have a leader. */
+        START,
+        /** Measures the processor time and the memory while the groups rest. */
+        REST,
+        /** Gives each group its first command, which also opens a session and makes the disks of the members known. */
+        WRITE_FIRST,
+        WRITE_TO_SOME,
+        WRITE_TO_ALL,
+        /** Waits until the groups of member 1, which was just killed, have other leaders. */
+        SURVIVE
+    }
 
     private ManyGroups() {}
 
@@ -108,78 +107,86 @@ public final class ManyGroups {
         TcpTransport transport = new TcpTransport(77, id, members.getOrDefault(id, ""), TcpOptions.defaults());
         Path directory = Files.createDirectories(Path.of(arguments[1]));
         try (RaftHost host = RaftHost.open(directory, 77, id, transport, options)) {
-            long begin = System.nanoTime();
             List<RaftGroup<Counter>> groups = new ArrayList<>();
-            for (int group = 0; group < groupCount; group++) {
-                groups.add(host.group(group, Counter::new, members));
-            }
-            say(id, groupCount + " groups created", begin);
-            var answers = use(some(groups));
-            awaitLeaders(groups);
-            say(id, ALL_LED, begin);
-            System.out.println("member " + id + ": " + answers.join());
-            TimeUnit.SECONDS.sleep(30); // the others, and until all rest
-            long cpu = cpuNanos();
-            TimeUnit.SECONDS.sleep(10);
-            System.out.printf(
-                    "member %d: %.3f s of processor time in 10 s of rest, %d bytes of heap for each group%n",
-                    id, (cpuNanos() - cpu) / 1e9, usedBytes() / groupCount);
-            if (seconds > 0) {
-                System.out.println("member " + id + ", first commands: " + run(groups, seconds, syncs));
-                List<RaftGroup<Counter>> some = groups.subList(0, Math.min(groupCount, WRITTEN));
-                run(some, seconds, syncs);
-                System.out.println("member " + id + ": " + run(some, seconds, syncs) + MEASURED);
-            }
-            while (true) {
-                watch(id, groups);
+            BufferedReader steps = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+            for (String step = steps.readLine(); step != null; step = steps.readLine()) {
+                List<RaftGroup<Counter>> led = ledBy(id, groups);
+                long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+                IntPredicate inTime = count -> System.nanoTime() - end < 0;
+                String result = switch (Step.valueOf(step)) {
+                    case START -> start(host, Map.copyOf(members), groupCount, groups);
+                    case REST -> rest(groupCount);
+                    case WRITE_FIRST -> write(led, count -> count < led.size(), syncs);
+                    case WRITE_TO_SOME ->
+                        write(led.subList(0, Math.min(led.size(), WRITTEN / members.size())), inTime, syncs);
+                    case WRITE_TO_ALL -> write(led, inTime, syncs);
+                    case SURVIVE -> survive(led, ledBy(1, groups));
+                };
+                System.out.println("member " + id + ": " + result);
             }
         }
     }
 
-    private static void say(long id, String what, long begin) {
-        System.out.printf("member %d: %s after %.1f s%n", id, what, (System.nanoTime() - begin) / 1e9);
+    private static List<RaftGroup<Counter>> ledBy(long member, List<RaftGroup<Counter>> groups) {
+        return groups.stream()
+                .filter(group -> group.status().leader() == member)
+                .toList();
     }
 
-    private static void awaitLeaders(List<RaftGroup<Counter>> groups) throws InterruptedException {
+    private static String start(RaftHost host, Map<Long, String> members, int count, List<RaftGroup<Counter>> groups)
+            throws IOException, InterruptedException {
+        double logOpen = uptime();
+        for (int group = 0; group < count; group++) {
+            groups.add(host.group(group, Counter::new, members));
+        }
+        double groupsOpen = uptime();
+        var answers = use(some(groups));
         for (RaftGroup<Counter> group : groups) {
             while (group.status().leader() == 0) {
                 TimeUnit.MILLISECONDS.sleep(10);
             }
         }
+        return String.format(
+                "log open after %.1f s, groups after %.1f s, all led after %.1f s; %s",
+                logOpen, groupsOpen, uptime(), answers.join());
     }
 
-    /** Waits until groups have no leader. Then it writes to groups that this member leads, one write at a time, until all have a leader again. */
-    private static void watch(long id, List<RaftGroup<Counter>> groups) throws InterruptedException {
-        TimeUnit.MILLISECONDS.sleep(50);
-        List<RaftGroup<Counter>> unled =
-                groups.stream().filter(group -> group.status().leader() == 0).toList();
-        if (unled.isEmpty()) {
-            return;
-        }
-        long begin = System.nanoTime();
-        List<RaftGroup<Counter>> led =
-                groups.stream().filter(group -> group.status().leader() == id).toList();
-        var firstAnswers = use(some(unled));
+    private static double uptime() {
+        return ManagementFactory.getRuntimeMXBean().getUptime() / 1e3;
+    }
+
+    private static String rest(int groups) throws InterruptedException {
+        TimeUnit.SECONDS.sleep(3);
+        long bytes = usedBytes();
+        TimeUnit.SECONDS.sleep(3);
+        long cpu = cpuNanos();
+        TimeUnit.SECONDS.sleep(4);
+        return String.format(
+                "%.1f %% of a processor, %d bytes of heap for each group", (cpuNanos() - cpu) / 4e7, bytes / groups);
+    }
+
+    /** Writes to the groups that this member leads, one write at a time, until the others have a leader again. */
+    private static String survive(List<RaftGroup<Counter>> led, List<RaftGroup<Counter>> unled)
+            throws InterruptedException {
+        var answers = use(some(unled));
         List<Long> millis = new ArrayList<>();
         int failed = 0;
-        int checked = 0;
-        while (checked < groups.size()) {
-            long sent = System.nanoTime();
-            failed += led.get(millis.size() % led.size())
-                    .propose(COMMAND)
-                    .handle((answer, failure) -> failure == null ? 0 : 1)
-                    .join();
-            millis.add((System.nanoTime() - sent) / 1_000_000);
-            while (checked < groups.size() && groups.get(checked).status().leader() != 0) {
-                checked++;
+        for (RaftGroup<Counter> group : unled) {
+            while (group.status().leader() <= 1) {
+                long sent = System.nanoTime();
+                failed += led.get(millis.size() % led.size())
+                        .propose(COMMAND)
+                        .handle((answer, failure) -> failure == null ? 0 : 1)
+                        .join();
+                millis.add((System.nanoTime() - sent) / 1_000_000);
+                // Otherwise the fast writes before the first election would decide the median.
+                TimeUnit.MILLISECONDS.sleep(20);
             }
         }
-        say(id, unled.size() + " groups and more were without a leader, and " + LED_AGAIN, begin);
         Collections.sort(millis);
-        System.out.printf(
-                "member %d: meanwhile %d writes to other groups took %d ms each, and at most %d ms; %d have failed%n",
-                id, millis.size(), millis.get(millis.size() / 2), millis.get(millis.size() - 1), failed);
-        System.out.printf("member %d: %s%n", id, firstAnswers.join());
+        return String.format(
+                "%d groups have a new leader; %s; writes to other groups took %d ms, at most %d ms, and %d failed",
+                unled.size(), answers.join(), millis.get(millis.size() / 2), millis.get(millis.size() - 1), failed);
     }
 
     /** Returns some of these groups, evenly spread. */
@@ -230,14 +237,14 @@ public final class ManyGroups {
         return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
     }
 
-    private static String run(List<RaftGroup<Counter>> groups, long seconds, AtomicLong syncs)
+    private static String write(List<RaftGroup<Counter>> groups, IntPredicate goesOn, AtomicLong syncs)
             throws InterruptedException {
         Semaphore room = new Semaphore(OUT);
         ConcurrentLinkedQueue<Long> micros = new ConcurrentLinkedQueue<>();
         AtomicLong failed = new AtomicLong();
         long syncsBefore = syncs.get();
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
-        for (int i = 0; System.nanoTime() - end < 0; i++) {
+        long start = System.nanoTime();
+        for (int i = 0; goesOn.test(i); i++) {
             room.acquire();
             long begin = System.nanoTime();
             var unused = groups.get(i % groups.size()).propose(COMMAND).whenComplete((answer, failure) -> {
@@ -249,9 +256,11 @@ public final class ManyGroups {
                 room.release();
             });
         }
+        room.acquire(OUT);
+        double seconds = (System.nanoTime() - start) / 1e9;
         long[] sorted = micros.stream().mapToLong(each -> each).sorted().toArray();
         return String.format(
-                "%d writes/s in %d ms (99th percentile: %d ms), %d failed, %d syncs/s, %d threads",
+                "%.0f writes/s in %d ms (99th percentile: %d ms), %d failed, %.0f syncs/s, %d threads",
                 sorted.length / seconds,
                 sorted[sorted.length / 2] / 1000,
                 sorted[sorted.length * 99 / 100] / 1000,

@@ -1,5 +1,6 @@
 package dev.keelraft.host;
 
+import dev.keelraft.host.ManyGroups.Step;
 import dev.keelraft.host.tcp.FreePorts;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -43,22 +44,40 @@ public final class ManyGroupsCluster {
             for (int id = 1; id <= MEMBERS; id++) {
                 members.add(cluster.start(id));
             }
-            for (Member member : members) {
-                member.await(ManyGroups.MEASURED);
+            for (Step step : List.of(
+                    Step.START,
+                    Step.REST,
+                    Step.WRITE_FIRST,
+                    Step.WRITE_TO_ALL,
+                    Step.WRITE_TO_ALL,
+                    Step.WRITE_TO_SOME,
+                    Step.REST)) {
+                take(step, members);
             }
             System.out.println("kill -9 of member 1");
-            members.get(0).process.destroyForcibly().waitFor();
-            members.get(1).await(ManyGroups.LED_AGAIN);
-            members.get(2).await(ManyGroups.LED_AGAIN);
-            System.out.println("member 1 starts again");
+            members.get(0).process.destroyForcibly();
+            take(Step.SURVIVE, members.subList(1, MEMBERS));
+            members.get(0).process.waitFor();
             members.set(0, cluster.start(1));
-            members.get(0).await(ManyGroups.ALL_LED);
+            take(Step.START, members.subList(0, 1));
         } finally {
             for (Member member : members) {
                 member.process.destroyForcibly().waitFor();
             }
             delete(directory);
         }
+    }
+
+    private static void take(Step step, List<Member> members)
+            throws IOException, InterruptedException, TimeoutException {
+        long begin = System.nanoTime();
+        for (Member member : members) {
+            member.process.outputWriter().append(step + "\n").flush();
+        }
+        for (Member member : members) {
+            member.await("member ");
+        }
+        System.out.printf("%s took %.1f s%n%n", step, (System.nanoTime() - begin) / 1e9);
     }
 
     private static void delete(Path directory) throws IOException {
@@ -75,6 +94,10 @@ public final class ManyGroupsCluster {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx2g",
+                // As the README of keel-host recommends for few processors.
+                "-XX:FreqInlineSize=50",
+                "-XX:InlineSmallCode=500",
+                "-XX:MaxInlineLevel=5",
                 "-cp",
                 System.getProperty("java.class.path"),
                 ManyGroups.class.getName(),

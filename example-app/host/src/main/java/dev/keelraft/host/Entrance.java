@@ -130,7 +130,9 @@ final class Entrance implements TransportHandler {
         Inbox.Task task = Inbox.Task.of(
                 () -> {
                     host.run(receiver.loop, propose);
-                    answer.completeExceptionally(new IllegalStateException("the group has ended on this member"));
+                    if (!answer.isDone()) {
+                        answer.completeExceptionally(new IllegalStateException("the group has ended on this member"));
+                    }
                 },
                 () -> answer.completeExceptionally(new IllegalStateException("the member stops")));
         return host.inbox().offer(task, data.length)

@@ -65,9 +65,6 @@ final class GroupLoop<S, C, R>
     /** The first byte of a forwarded change of the members, which no command begins with. */
     private static final byte CONF_CHANGE = (byte) 0xff;
 
-    /** With more groups, their elections are not logged at the usual level: a restart would log tens of thousands of lines. */
-    private static final int MOST_LOGGED = 1000;
-
     /** After how many ticks without work a group may rest. */
     private static final int CALM_TICKS = 3;
 
@@ -141,6 +138,9 @@ final class GroupLoop<S, C, R>
     /** For how many ticks this member still tries to lead before the others do. */
     private int firstCampaigns;
 
+    /** Whether the group has begun or lost its leader, and this member knows of no election since then. */
+    private boolean awaitsCandidate = true;
+
     /** For how many ticks the group has had no leader. */
     private long leaderlessTicks;
 
@@ -174,10 +174,18 @@ final class GroupLoop<S, C, R>
     /** The end of the log when all members last agreed to rest. */
     long agreedIndex;
 
+    /** The end of the log when this leader last asked them, and the tick at which it did. */
+    long askedIndex;
+
+    long askedAt;
+
     /** If the group rests without a leader: the tick at which it has lost it, and how many of the ticks since then the kernel has passed. */
     long orphanedAt;
 
     int passedTicks;
+
+    /** How often other members have said since then that their clients wait. */
+    int demands;
 
     /** For how many ticks the group has had nothing to do, and the end of its log then. */
     private int calmTicks;
@@ -261,7 +269,7 @@ final class GroupLoop<S, C, R>
         return isResting && !hasLeader();
     }
 
-    private boolean hasLeader() {
+    boolean hasLeader() {
         return leader != NodeId.NONE && !hasLostLeader;
     }
 
@@ -269,6 +277,8 @@ final class GroupLoop<S, C, R>
     void loseLeader(long tick) {
         orphanedAt = tick;
         passedTicks = 0;
+        demands = 0;
+        awaitsCandidate = true;
         hasLostLeader = true;
         status = statusNow();
     }
@@ -383,6 +393,34 @@ final class GroupLoop<S, C, R>
         storage.trim();
     }
 
+    /** Gives a group that has woken a turn. If this member is to lead, it campaigns before its next tick. */
+    void resume() {
+        parts.host.proceed(this, disk.standsStill() ? () -> {} : this::campaignFirst);
+    }
+
+    /** Lets this member vote for others, because the process of its leader has been silent for an election time-out. */
+    void forgetLeader() {
+        parts.host.guard(this, node::forgetLeader);
+    }
+
+    /** Returns whether committed entries are still to be applied, as after a start. They may change the members. */
+    boolean isReplaying() {
+        return applied.index() < hardState.commit();
+    }
+
+    /** Returns whether this leader has applied its whole log, and these members have acknowledged it. */
+    boolean isReplicatedTo(List<Long> others) {
+        if (storing > 0 || lastTerm() != leaderTerm) {
+            return false;
+        }
+        for (Status.Peer peer : node.status().peers()) {
+            if (peer.match() < applied.index() && others.contains(peer.id())) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     /** Makes up for ticks that the group would have had without its rest. */
     void passTicks(int count) {
         parts.host.guard(this, () -> node.passTicks(count));
@@ -404,6 +442,17 @@ final class GroupLoop<S, C, R>
     /** Lets this member try to lead at once, because the group is new, or has lost its leader. */
     void leadFirst() {
         firstCampaigns = timing.electionTicks();
+    }
+
+    /* Another campaign would depose the member that is being elected, or was. */
+    private void endFirstCampaigns() {
+        firstCampaigns = 0;
+        awaitsCandidate = false;
+    }
+
+    /** Returns whether the group has no leader, and no other member is about to become it. */
+    boolean awaitsCandidate() {
+        return awaitsCandidate && !hasLeader();
     }
 
     /** Returns whether this member tries to lead before the others do. */
@@ -666,7 +715,7 @@ final class GroupLoop<S, C, R>
     }
 
     private void membersChanged() {
-        members = memberChanges.members();
+        members = parts.host.shared(memberChanges.members());
         // A member that joins knows no members before the leader has sent it some of the log.
         Map<Long, String> addresses = new HashMap<>(members.isEmpty() ? founders : Map.of());
         members.forEach(member -> addresses.put(member.id(), member.address()));
@@ -690,13 +739,15 @@ final class GroupLoop<S, C, R>
         hasLostLeader = false;
         parts.host.listener().leaderChanged(parts.group, term, leader);
         status = statusNow();
-        Level level = parts.host.groups().count() > MOST_LOGGED ? Level.DEBUG : Level.INFO;
+        // A start with many groups would log thousands of lines, while clients wait.
+        Level level = parts.host.groups().areMany() ? Level.DEBUG : Level.INFO;
         if (leader == NodeId.NONE) {
             log(level, "term " + term + ": no leader");
             return;
         }
         log(level, "term " + term + ": " + (leader == id ? "this member" : Long.toHexString(leader)) + " leads");
         leaderlessTicks = 0;
+        endFirstCampaigns();
         writes.leaderChanged();
         if (leader != id) {
             handOvers.anotherLeads(leader);
@@ -731,9 +782,12 @@ final class GroupLoop<S, C, R>
             }
         }
         node.step(message);
+        if (message.type() == MessageType.VOTE) {
+            endFirstCampaigns();
+        }
         // Only leaders send these.
         hasLostLeader &= message.type() != MessageType.HEARTBEAT && message.type() != MessageType.APPEND;
-        if (leader == id && message.type() == MessageType.APPEND_RESPONSE) {
+        if (leader == id && message.type() == MessageType.APPEND_RESPONSE && mayLackIncarnations()) {
             memberChanges.heard(id, parts.incarnation);
             memberChanges.heard(message.from(), message.incarnation());
         }
@@ -741,6 +795,10 @@ final class GroupLoop<S, C, R>
             // The log gets the entries at once, so that they are counted when the next ones arrive.
             work();
         }
+    }
+
+    private boolean mayLackIncarnations() {
+        return parts.incarnation != 0 && !applied.members().isEmpty();
     }
 
     /**

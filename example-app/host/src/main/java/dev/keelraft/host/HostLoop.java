@@ -5,6 +5,7 @@ import dev.keelraft.model.MessageType;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -24,8 +25,8 @@ final class HostLoop {
     /** How many tasks one turn takes if no tick is due. It bounds how large a batch becomes. */
     private static final int TASKS_PER_TURN = 1024;
 
-    /** How many groups may begin in one turn. */
-    private static final int BEGINNINGS_PER_TURN = 256;
+    /** How many groups may begin in one turn. The first command of a group takes some twenty turns, and waits for these in each. */
+    private static final int BEGINNINGS_PER_TURN = 16;
 
     private final Inbox inbox;
     private final LogThread log;
@@ -45,6 +46,8 @@ final class HostLoop {
 
     /** The groups that take part from one of the next turns on. */
     private final Queue<GroupLoop<?, ?, ?>> arrived = new ConcurrentLinkedQueue<>();
+
+    private List<GroupMember> lastMembers = List.of();
 
     /** When the next tick is due, as {@link System#nanoTime}. */
     private long nextTick;
@@ -135,16 +138,18 @@ final class HostLoop {
         if (tick) {
             tick(nowNanos);
         }
+        groups.recover();
         for (int left = due.size(); left > 0; left--) {
             GroupLoop<?, ?, ?> group = due.remove();
             group.isDue = false;
             guard(group, group::turn);
+            groups.turned(group);
         }
     }
 
     /** Returns whether a group waits for its next turn. */
     boolean isDue() {
-        return !due.isEmpty() || !arrived.isEmpty();
+        return !due.isEmpty() || !arrived.isEmpty() || groups.canRecover();
     }
 
     /** Returns when the next tick is due, as {@link System#nanoTime}. */
@@ -172,7 +177,7 @@ final class HostLoop {
 
     /** Adds a group, which takes part from the next turn on, if it does not yet. */
     void add(GroupLoop<?, ?, ?> group) {
-        if (!group.hasBegun) {
+        if (!group.hasBegun && !group.hasEnded()) {
             group.hasBegun = true;
             groups.add(group);
             proceed(group, group::begin);
@@ -205,11 +210,7 @@ final class HostLoop {
 
     /** Tells the leaders here that messages to a member are being lost. */
     void reportUnreachable(long member) {
-        for (GroupLoop<?, ?, ?> group : groups.all()) {
-            if (!group.isResting) {
-                run(group, () -> group.node().reportUnreachable(member));
-            }
-        }
+        groups.awake().forEach(group -> run(group, () -> group.node().reportUnreachable(member)));
     }
 
     /** Returns where other threads leave tasks for this one. */
@@ -225,6 +226,14 @@ final class HostLoop {
     /** Returns the addresses of the members of all groups. */
     AddressBook addresses() {
         return addresses;
+    }
+
+    /** Returns an equal list. Most groups have the same members, and need no list of their own. */
+    List<GroupMember> shared(List<GroupMember> members) {
+        if (!members.isEmpty() && !members.equals(lastMembers)) {
+            lastMembers = members;
+        }
+        return members.isEmpty() ? members : lastMembers;
     }
 
     /** Returns what hears of this host. */
@@ -243,10 +252,9 @@ final class HostLoop {
         proceed(group, task);
     }
 
-    /** Runs the request of a client. Its group need not wait for its turn to begin, and to elect a leader. */
+    /** Runs the request of a client. Its group need not wait for its turn to begin. */
     void serve(GroupLoop<?, ?, ?> group, Runnable request) {
         add(group);
-        groups.hurry(group);
         run(group, request);
     }
 
@@ -258,6 +266,7 @@ final class HostLoop {
 
     /** Gives a group a message. The last answers to the heartbeats of a leader that rests by now wake nobody. */
     void receive(GroupLoop<?, ?, ?> group, Message message) {
+        add(group);
         if (!group.isResting || message.type() != MessageType.HEARTBEAT_RESPONSE) {
             groups.prepareFor(group, message.type());
             proceed(group, () -> group.step(message));
@@ -311,7 +320,7 @@ final class HostLoop {
             log.tick();
         }
         oldSegments.tick();
-        for (GroupLoop<?, ?, ?> group : groups.tick(addresses.members(), now - nextTick > timing.tickNanos() / 4)) {
+        for (GroupLoop<?, ?, ?> group : groups.tick(addresses.members())) {
             run(group, () -> group.tick(now));
         }
         long next = nextTick + timing.tickNanos();

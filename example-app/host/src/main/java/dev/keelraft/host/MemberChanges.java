@@ -133,7 +133,9 @@ final class MemberChanges {
 
     /** Returns whether there is no change to make. */
     boolean isIdle() {
-        return requests.isEmpty() && !isOut && !(group.leads() && mayLackIncarnation);
+        return requests.isEmpty()
+                && !isOut
+                && !(group.leads() && mayLackIncarnation && nextIncarnation().isPresent());
     }
 
     /** Notes that the members may have changed. The next call of {@link #applied} or {@link #tick} continues. */

@@ -5,7 +5,6 @@ import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -47,7 +46,9 @@ final class Neighbours {
         /** The process has started the group, and does not know who leads it. The term is that of the last entry; 0 if the entry is not applied. */
         SEEKS(4),
         /** The process leads the group, which rests. */
-        LEADS(5);
+        LEADS(5),
+        /** A client of the process waits for the group, which has no leader there. */
+        AWAITS(6);
 
         private final byte number;
 
@@ -56,7 +57,12 @@ final class Neighbours {
         }
 
         private static Optional<Kind> of(byte number) {
-            return Arrays.stream(KINDS).filter(kind -> kind.number == number).findFirst();
+            for (Kind kind : KINDS) {
+                if (kind.number == number) {
+                    return Optional.of(kind);
+                }
+            }
+            return Optional.empty();
         }
     }
 

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The groups that rest and have no leader: those that have just started here, and those whose leader's process was lost. Belongs to one
@@ -36,7 +37,7 @@ final class Orphans {
     private final Queue<GroupLoop<?, ?, ?>> ours = new ArrayDeque<>();
 
     /** The groups for which the chosen member has had its time. */
-    private final Queue<GroupLoop<?, ?, ?>> late = new ArrayDeque<>();
+    private final ArrayDeque<GroupLoop<?, ?, ?>> late = new ArrayDeque<>();
 
     /**
      * Begins without groups.
@@ -61,25 +62,20 @@ final class Orphans {
     /**
      * Adds a group.
      *
-     * @param now the number of the current tick
-     * @param silentTicks for how long the group has not heard of a leader
+     * @param since the tick at which the group has last heard of a leader, or has asked for one
      */
-    void add(GroupLoop<?, ?, ?> group, long now, int silentTicks) {
-        group.loseLeader(now - silentTicks);
+    void add(GroupLoop<?, ?, ?> group, long since) {
         if (group.leadsFirst()) {
             ours.add(group);
         } else {
-            decideAt(group.orphanedAt + electionTicks, new Decision(group, false));
+            decideAt(since + electionTicks, new Decision(group, false));
         }
     }
 
-    /**
-     * Returns how many ticks a group has still to make up for. More than an election time-out makes no difference, except that the member would
-     * campaign.
-     */
+    /** Returns how many ticks a group has still to make up for: less than an election time-out, after which the member could campaign. */
     int ticksToPass(GroupLoop<?, ?, ?> group, long now) {
         int passed = group.passedTicks;
-        group.passedTicks = (int) Math.min(now - group.orphanedAt, electionTicks);
+        group.passedTicks = (int) Math.min(now - group.orphanedAt, electionTicks - 1);
         return group.passedTicks - passed;
     }
 
@@ -87,7 +83,7 @@ final class Orphans {
         waiting.computeIfAbsent(tick, at -> new ArrayList<>()).add(decision);
     }
 
-    /** Chooses anew for all groups, because a member that was chosen may be lost. */
+    /** Chooses again for all groups, because a member that was chosen may be lost. */
     void chooseAgain(long now) {
         List<GroupLoop<?, ?, ?>> all = new ArrayList<>(late);
         late.clear();
@@ -95,13 +91,8 @@ final class Orphans {
         all.forEach(group -> decideAt(now, new Decision(group, false)));
     }
 
-    /**
-     * Returns the groups that are to wake now.
-     *
-     * @param now the number of the current tick
-     * @param room how many groups may wake
-     */
-    List<GroupLoop<?, ?, ?>> tick(long now, int room) {
+    /** Decides what is due at the tick with this number. */
+    void tick(long now) {
         while (!waiting.isEmpty() && waiting.firstKey() <= now) {
             for (Decision next : waiting.pollFirstEntry().getValue()) {
                 if (next.group.isOrphan()) {
@@ -109,22 +100,31 @@ final class Orphans {
                 }
             }
         }
-        List<GroupLoop<?, ?, ?>> woken = new ArrayList<>();
-        while (woken.size() < room && !ours.isEmpty()) {
+    }
+
+    /** Returns whether {@link #next} may have a group. */
+    boolean hasNext() {
+        return !ours.isEmpty() || !late.isEmpty();
+    }
+
+    /** Removes and returns the next group to wake; null if there is none. */
+    @Nullable
+    GroupLoop<?, ?, ?> next() {
+        while (!ours.isEmpty()) {
             GroupLoop<?, ?, ?> next = ours.remove();
             if (next.isOrphan()) {
                 next.leadFirst();
-                woken.add(next);
+                return next;
             }
         }
-        // These may have rivals, so they have to wait.
-        while (woken.size() < room && !late.isEmpty()) {
-            GroupLoop<?, ?, ?> next = late.remove();
+        // These wait for their time-outs. The chosen member may only be slow, and it begins at the other end.
+        while (!late.isEmpty()) {
+            GroupLoop<?, ?, ?> next = late.removeLast();
             if (next.isOrphan()) {
-                woken.add(next);
+                return next;
             }
         }
-        return woken;
+        return null;
     }
 
     private void decide(Decision due, long now) {

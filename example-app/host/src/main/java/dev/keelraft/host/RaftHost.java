@@ -56,9 +56,6 @@ public final class RaftHost implements AutoCloseable {
     /** For how many election time-outs others must have sent messages for a group before the application hears of it. */
     private static final int UNKNOWN_TIMEOUTS = 10;
 
-    /** Groups of a host with fewer groups than this do not rest. */
-    private static final int FEWEST_RESTING = 16;
-
     private final long cluster;
     private final long member;
     private final Wal wal;
@@ -175,7 +172,7 @@ public final class RaftHost implements AutoCloseable {
                 random.nextLong(),
                 options.electionTicks(),
                 message -> transport.send(Neighbours.GROUP, message),
-                FEWEST_RESTING);
+                RestingGroups.Limits.USUAL);
         ThreadFactory threads = options.isTurnedByHand() ? Thread::new : options.threads();
         loops = new HostLoops(
                 new HostLoop(inbox, log, addresses, timing, groupsOfLoop, logSegments(options), options.onFailure()),

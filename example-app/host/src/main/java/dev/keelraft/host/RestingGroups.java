@@ -8,15 +8,13 @@ import dev.keelraft.model.MessageType;
 import dev.keelraft.model.NodeId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,16 +31,21 @@ import org.jspecify.annotations.Nullable;
  *   <li>If a process comes back, the groups wake on their leaders whose log it lacks a part of. The others only tell it who leads.
  *   <li>A member that gets a message, a command or a read wakes. The first heartbeat of its leader wakes the others.
  * </ul>
+ *
+ * <p>{@link Recoveries} limits how many groups wake at a time because of a process. A group that a client waits for does not wait for its turn.
  */
 final class RestingGroups implements Neighbours.Listener {
     /**
-     * How many groups may wake at a time because a process was lost or has come back, or because they begin. The others wait until these rest.
-     * Clients use the other groups meanwhile, and the more groups are awake, the longer each turn of their thread takes.
+     * Numbers of groups.
+     *
+     * @param fewest with fewer groups, none rests: the conversation of the processes would cost as much as the groups' own
+     * @param mostAwake with more groups awake, each rests as soon as its work is done, because heartbeats would cost more than commands
+     * @param mostRecovering how many groups recover at a time. They share syncs and packets, so fewer would take longer; more would delay clients
      */
-    private static final int MOST_RECOVERING = 500;
-
-    /** How many of them may wake in one tick. If all began at once, each turn of their thread would take long, and clients would wait. */
-    private static final int MOST_PER_TICK = 50;
+    record Limits(int fewest, int mostAwake, int mostRecovering) {
+        static final Limits USUAL = new Limits(16, 256, 128);
+        static final Limits NO_REST = new Limits(Integer.MAX_VALUE, USUAL.mostAwake, USUAL.mostRecovering);
+    }
 
     /** How many groups ask for their leaders in one tick. All questions at once would keep the other processes busy for a second or more. */
     private static final int MOST_SEEKING = 2000;
@@ -50,19 +53,23 @@ final class RestingGroups implements Neighbours.Listener {
     /** The leader's question, as long as an answer is missing. */
     private static final class Question {
         private final News asked;
-        private final Set<Long> missing;
+        private final List<Long> missing;
         private int ticks;
 
-        Question(News asked, Set<Long> missing) {
+        /** Whether all members were asked, and none of them has come back since. */
+        private boolean isToAll;
+
+        Question(News asked, List<Long> missing, boolean isToAll) {
+            this.isToAll = isToAll;
             this.asked = asked;
             this.missing = missing;
         }
     }
 
-    /** A group that has woken because a process was lost or has come back, and when others need no longer wait for it. */
-    private record Woken(GroupLoop<?, ?, ?> group, long until) {}
+    /** The question of a leader to this member. */
+    private record Asked(GroupLoop<?, ?, ?> group, long leader, News question) {}
 
-    private final int fewest;
+    private final Limits limits;
 
     private final int electionTicks;
 
@@ -77,12 +84,10 @@ final class RestingGroups implements Neighbours.Listener {
 
     private final Map<Long, Question> questions = new LinkedHashMap<>();
 
-    /** The groups that are to wake as soon as there is room, because of the loss or the return of a process. */
-    private final ArrayDeque<GroupLoop<?, ?, ?>> waking = new ArrayDeque<>();
+    /** The questions that have come while their groups had work, often the last message of the leader. The next tick tries once more. */
+    private final List<Asked> unanswered = new ArrayList<>();
 
-    /** The groups that take up the room. */
-    private final List<Woken> recovering = new ArrayList<>();
-
+    private final Recoveries recoveries;
     private final Orphans orphans;
 
     /** The groups that have just begun, and are to ask the other members who leads them. */
@@ -104,21 +109,22 @@ final class RestingGroups implements Neighbours.Listener {
      * @param start a random number, which no other start of this member has
      * @param electionTicks the shortest election time-out
      * @param network sends the messages of {@link Neighbours}
-     * @param fewest with fewer groups, none rests: the conversation of the processes would cost as much as the groups' own
      */
-    RestingGroups(long self, long start, int electionTicks, Consumer<Message> network, int fewest) {
-        this.fewest = fewest;
+    RestingGroups(long self, long start, int electionTicks, Consumer<Message> network, Limits limits) {
+        this.limits = limits;
         this.electionTicks = electionTicks;
         this.count = new AtomicInteger();
         this.neighbours = new Neighbours(self, start, electionTicks, network, this);
+        this.recoveries = new Recoveries(limits.mostRecovering, electionTicks);
         this.orphans = new Orphans(electionTicks, this::nextLeader);
     }
 
     private RestingGroups(RestingGroups first) {
-        this.fewest = first.fewest;
+        this.limits = first.limits;
         this.electionTicks = first.electionTicks;
         this.count = first.count;
         this.neighbours = first.neighbours.another(this);
+        this.recoveries = new Recoveries(limits.mostRecovering, electionTicks);
         this.orphans = new Orphans(electionTicks, this::nextLeader);
     }
 
@@ -136,6 +142,14 @@ final class RestingGroups implements Neighbours.Listener {
             findLeader(group);
         } else {
             wake(group);
+            noticeMany();
+        }
+    }
+
+    private void noticeMany() {
+        if (areMany() && !hasMany) {
+            hasMany = true;
+            all().forEach(this::findLeader);
         }
     }
 
@@ -145,34 +159,73 @@ final class RestingGroups implements Neighbours.Listener {
             return;
         }
         group.isResting = true;
-        orphans.add(group, now, 0);
+        group.loseLeader(now);
         seeking.add(group);
     }
 
-    /* Returns whether a new group has asked for its leader. First it learns its members from its log. */
+    /* Returns whether a new group has asked for its leader, or need not. First it learns its members from its log. */
     private boolean hasAsked(GroupLoop<?, ?, ?> group) {
-        if (group.confState().voters().equals(List.of(group.member()))) {
-            disturb(group);
-        }
-        if (!group.isResting) {
+        if (!group.isOrphan()) {
             return true;
         }
-        others(group).filter(member -> !neighbours.isLost(member)).forEach(member -> askForLeader(group, member));
-        return !group.confState().voters().isEmpty();
-    }
-
-    private void recover(GroupLoop<?, ?, ?> group) {
-        disturb(group);
-        // One that has much to do gives its place to others.
-        recovering.add(new Woken(group, now + 5L * electionTicks));
-    }
-
-    /** Wakes a group when it is its turn. */
-    private void wakeSoon(GroupLoop<?, ?, ?> group) {
-        if (!group.isWaking) {
-            group.isWaking = true;
-            waking.add(group);
+        if (group.isDue || group.isReplaying()) {
+            // A full disk may have interrupted it.
+            group.host().touch(group);
+            return false;
         }
+        if (group.confState().voters().equals(List.of(group.member()))) {
+            group.leadFirst();
+        }
+        if (!group.leadsFirst()) {
+            running(group).forEach(member -> askForLeader(group, member));
+        }
+        orphans.add(group, now);
+        return true;
+    }
+
+    /** Returns whether {@link #recover} has something to do. */
+    boolean canRecover() {
+        return recoveries.hasRoom() && (orphans.hasNext() || recoveries.hasLeaders());
+    }
+
+    /** Wakes the next groups that must recover, as far as there is room. */
+    void recover() {
+        while (canRecover()) {
+            GroupLoop<?, ?, ?> group = recoveries.hasLeaders() ? recoveries.nextLeader() : orphans.next();
+            if (group != null) {
+                recoveries.begin(group, now, canLead(group));
+                // One tick lets a leader send heartbeats.
+                disturb(group, 1);
+                group.resume();
+            }
+        }
+    }
+
+    private boolean canLead(GroupLoop<?, ?, ?> group) {
+        return group.confState().voters().contains(group.member())
+                && !neighbours.isLong(silenceOfQuorum(group.confState()));
+    }
+
+    /** Notes that a group has had a turn. If it has recovered, it rests at once: heartbeats until it is calm would double its cost. */
+    void turned(GroupLoop<?, ?, ?> group) {
+        if (!recoveries.isRunning(group) || !group.hasLeader() || group.hasEnded()) {
+            return;
+        }
+        if (group.isResting || !group.leads() || group.isAwaited()) {
+            recoveries.finish(group);
+        } else if (group.isReplicatedTo(running(group))) {
+            recoveries.finish(group);
+            ask(group);
+        }
+    }
+
+    /** Wakes a leader when it is its turn. */
+    private void wakeSoon(GroupLoop<?, ?, ?> group) {
+        Question question = questions.get(group.group());
+        if (question != null) {
+            question.isToAll = false;
+        }
+        recoveries.addLeader(group);
     }
 
     private void askForLeader(GroupLoop<?, ?, ?> group, long member) {
@@ -180,9 +233,8 @@ final class RestingGroups implements Neighbours.Listener {
     }
 
     private long nextLeader(GroupLoop<?, ?, ?> group) {
-        List<Long> running = group.confState().voters().stream()
-                .filter(member -> !neighbours.isLost(member))
-                .toList();
+        List<Long> running = new ArrayList<>(group.confState().voters());
+        running.removeIf(neighbours::isLost);
         return running.isEmpty() ? NodeId.NONE : Orphans.chosen(group.group(), running);
     }
 
@@ -201,6 +253,11 @@ final class RestingGroups implements Neighbours.Listener {
         return List.copyOf(groups.values());
     }
 
+    /** Returns the groups of this thread that do not rest. */
+    List<GroupLoop<?, ?, ?>> awake() {
+        return ticking.stream().filter(group -> !group.isResting).toList();
+    }
+
     /** Returns the group with an id; null if there is none. */
     @Nullable
     GroupLoop<?, ?, ?> find(long group) {
@@ -214,7 +271,7 @@ final class RestingGroups implements Neighbours.Listener {
 
     /** Returns whether there are so many groups that they rest. */
     boolean areMany() {
-        return count() >= fewest;
+        return count() >= limits.fewest;
     }
 
     private void wake(GroupLoop<?, ?, ?> group) {
@@ -230,23 +287,41 @@ final class RestingGroups implements Neighbours.Listener {
      * towards the time-out after which a member campaigns, or a leader steps down.
      */
     void disturb(GroupLoop<?, ?, ?> group) {
-        if (group.isResting) {
-            Question question = questions.remove(group.group());
-            int silentTicks =
-                    group.leads() ? silenceOfQuorum(group.confState()) : neighbours.silentTicks(group.leader());
-            if (group.isOrphan()) {
-                silentTicks = orphans.ticksToPass(group, now);
-            }
-            wake(group);
-            group.passTicks(Math.max(silentTicks, question == null ? 0 : question.ticks));
+        disturb(group, 0);
+    }
+
+    private void disturb(GroupLoop<?, ?, ?> group, int leastTicksOfLeader) {
+        if (!group.isResting) {
+            return;
+        }
+        Question question = questions.remove(group.group());
+        int ticks;
+        if (group.isOrphan()) {
+            ticks = orphans.ticksToPass(group, now);
+        } else if (group.leads()) {
+            ticks = Math.max(
+                    silenceOfQuorum(group.confState()), question == null ? leastTicksOfLeader : question.ticks);
+            // The silence may have begun before the rest, and the leader has had those ticks.
+            ticks = (int) Math.min(ticks, now - group.askedAt);
+        } else {
+            ticks = neighbours.silentTicks(group.leader());
+        }
+        wake(group);
+        group.passTicks(ticks);
+    }
+
+    /* A client waits, and so the member that is to lead next campaigns now. */
+    private void hurry(GroupLoop<?, ?, ?> group) {
+        if (group.awaitsCandidate() && !group.isReplaying() && nextLeader(group) == group.member()) {
+            disturb(group);
+            group.leadFirst();
         }
     }
 
-    /** If a group has no leader, and this member is to be the next one, it tries that at once, because a client waits. */
-    void hurry(GroupLoop<?, ?, ?> group) {
-        if (group.isOrphan() && nextLeader(group) == group.member()) {
-            group.leadFirst();
-        }
+    /* The others may rest: a leader that this member has not heard of, or the member that is to lead next. */
+    private void demandLeader(GroupLoop<?, ?, ?> group) {
+        hurry(group);
+        running(group).forEach(member -> neighbours.send(member, new News(Kind.AWAITS, group.group(), 0, 0)));
     }
 
     /**
@@ -256,6 +331,9 @@ final class RestingGroups implements Neighbours.Listener {
     void prepareFor(GroupLoop<?, ?, ?> group, MessageType type) {
         if (group.isOrphan() && (type == MessageType.PRE_VOTE || type == MessageType.VOTE)) {
             group.passTicks(orphans.ticksToPass(group, now));
+            if (now - group.orphanedAt >= electionTicks) {
+                group.forgetLeader();
+            }
         } else {
             disturb(group);
         }
@@ -267,8 +345,11 @@ final class RestingGroups implements Neighbours.Listener {
     }
 
     private int silenceOfMajority(List<Long> voters) {
-        int[] silence =
-                voters.stream().mapToInt(neighbours::silentTicks).sorted().toArray();
+        int[] silence = new int[voters.size()];
+        for (int i = 0; i < silence.length; i++) {
+            silence[i] = neighbours.silentTicks(voters.get(i));
+        }
+        Arrays.sort(silence);
         return silence.length == 0 ? 0 : silence[silence.length / 2];
     }
 
@@ -276,32 +357,24 @@ final class RestingGroups implements Neighbours.Listener {
      * Lets a tick pass.
      *
      * @param members the processes that share a group with this one
-     * @param isLate whether the thread has so much to do that the tick comes late. Then fewer groups wake
      * @return the groups that get the tick
      */
-    List<GroupLoop<?, ?, ?>> tick(Iterable<Long> members, boolean isLate) {
+    List<GroupLoop<?, ?, ?>> tick(Iterable<Long> members) {
         now++;
-        if (areMany() && !hasMany) {
-            hasMany = true;
-            all().forEach(this::findLeader);
-        }
+        noticeMany();
+        unanswered.forEach(this::agree);
+        unanswered.clear();
         if (areMany() || isWatched) {
             neighbours.tick(members);
         }
-        recovering.removeIf(woken -> woken.group.isResting || woken.group.hasEnded() || woken.until < now);
-        int room = Math.min(MOST_RECOVERING - recovering.size(), isLate ? MOST_PER_TICK / 2 : MOST_PER_TICK);
-        for (; room > 0 && !waking.isEmpty(); room--) {
-            GroupLoop<?, ?, ?> next = waking.remove();
-            next.isWaking = false;
-            recover(next);
-        }
+        recoveries.tick(now);
         for (int left = Math.min(seeking.size(), MOST_SEEKING); left > 0; left--) {
             GroupLoop<?, ?, ?> next = seeking.remove();
             if (!hasAsked(next)) {
                 seeking.add(next);
             }
         }
-        orphans.tick(now, room).forEach(this::recover);
+        orphans.tick(now);
         for (Question question : List.copyOf(questions.values())) {
             question.ticks++;
             GroupLoop<?, ?, ?> group = groups.get(question.asked.group());
@@ -312,8 +385,10 @@ final class RestingGroups implements Neighbours.Listener {
         }
         List<GroupLoop<?, ?, ?>> due = new ArrayList<>(ticking.size());
         for (GroupLoop<?, ?, ?> group : ticking) {
-            if (areMany() && !group.isResting && !group.hasEnded() && group.leads() && group.isCalm()) {
+            if (areMany() && !group.isResting && !group.hasEnded() && group.leads() && isTimeToRest(group)) {
                 ask(group);
+            } else if (hasMany && !group.hasLeader() && group.isAwaited()) {
+                demandLeader(group);
             }
             group.isTicking = !group.isResting && !group.hasEnded();
             if (group.isTicking) {
@@ -327,32 +402,77 @@ final class RestingGroups implements Neighbours.Listener {
         return due;
     }
 
+    /* Only once for each end of the log before the group is calm: a member that has not agreed needs heartbeats. */
+    private boolean isTimeToRest(GroupLoop<?, ?, ?> group) {
+        return group.isCalm()
+                || (ticking.size() > limits.mostAwake
+                        && group.askedIndex != group.lastIndex()
+                        && group.isReplicatedTo(running(group)));
+    }
+
     /* Lets a leader that has had nothing to do ask the others to rest. */
     private void ask(GroupLoop<?, ?, ?> group) {
-        others(group).filter(neighbours::isLost).forEach(group::reportUnreachable);
+        if (!canLead(group)) {
+            // It must step down, and after the loss of its majority nothing would wake it.
+            return;
+        }
+        for (long member : others(group)) {
+            if (neighbours.isLost(member)) {
+                group.reportUnreachable(member);
+            }
+        }
         if (!group.beginRest()) {
             return;
         }
         News question = new News(Kind.ASKS, group.group(), group.status().term(), group.lastIndex());
-        Set<Long> missing = new HashSet<>();
-        others(group).filter(member -> !neighbours.isLost(member)).forEach(member -> {
-            missing.add(member);
-            neighbours.send(member, question);
-        });
+        group.askedIndex = question.index();
+        group.askedAt = now;
+        List<Long> missing = running(group);
+        missing.forEach(member -> neighbours.send(member, question));
         group.isResting = true;
         if (!missing.isEmpty()) {
-            questions.put(group.group(), new Question(question, missing));
+            questions.put(
+                    group.group(),
+                    new Question(
+                            question, missing, missing.size() == others(group).size()));
         } else {
             group.saveMemory();
         }
     }
 
-    private static Stream<Long> others(GroupLoop<?, ?, ?> group) {
+    /** Lets a follower rest as its leader has asked; returns false if it cannot. */
+    private boolean agree(Asked asked) {
+        GroupLoop<?, ?, ?> group = asked.group;
+        News question = asked.question;
+        if (!group.hasLeader()
+                || !group.follows(asked.leader, question.term(), question.index())
+                || !group.beginRest()) {
+            return false;
+        }
+        group.isResting = true;
+        group.saveMemory();
+        neighbours.send(asked.leader, new News(Kind.RESTS, question.group(), question.term(), question.index()));
+        return true;
+    }
+
+    /** Returns a new list of the other members. The learners to be are among the outgoing voters. */
+    private static List<Long> others(GroupLoop<?, ?, ?> group) {
         ConfState members = group.confState();
-        return Stream.of(members.voters(), members.votersOutgoing(), members.learners(), members.learnersNext())
-                .flatMap(List::stream)
-                .distinct()
-                .filter(member -> member != group.member());
+        List<Long> others = new ArrayList<>(members.voters());
+        if (members.isJoint()) {
+            others.removeAll(members.votersOutgoing());
+            others.addAll(members.votersOutgoing());
+        }
+        others.addAll(members.learners());
+        others.remove(Long.valueOf(group.member()));
+        return others;
+    }
+
+    /** Returns a new list of the other members whose processes are not lost. */
+    private List<Long> running(GroupLoop<?, ?, ?> group) {
+        List<Long> running = others(group);
+        running.removeIf(neighbours::isLost);
+        return running;
     }
 
     /** Tells the others that this member no longer leads a group. Those that rest would not notice. */
@@ -370,6 +490,7 @@ final class RestingGroups implements Neighbours.Listener {
 
     @Override
     public void lost(long member) {
+        unanswered.removeIf(asked -> asked.leader == member);
         for (GroupLoop<?, ?, ?> group : all()) {
             if (!group.isResting) {
                 continue;
@@ -377,7 +498,8 @@ final class RestingGroups implements Neighbours.Listener {
             if (group.leads() && neighbours.isLong(silenceOfQuorum(group.confState()))) {
                 wakeSoon(group);
             } else if (group.leader() == member) {
-                orphans.add(group, now, neighbours.silentTicks(member));
+                group.loseLeader(now - neighbours.silentTicks(member));
+                orphans.add(group, group.orphanedAt);
             }
         }
         orphans.chooseAgain(now);
@@ -389,7 +511,7 @@ final class RestingGroups implements Neighbours.Listener {
             if (!isNew && group.isOrphan() && group.leader() == member) {
                 group.regainLeader();
             }
-            if (group.isResting && others(group).anyMatch(other -> other == member)) {
+            if (group.isResting && others(group).contains(member)) {
                 if (group.leads() && group.lastIndex() != group.agreedIndex) {
                     wakeSoon(group);
                 } else if (group.leader() == NodeId.NONE) {
@@ -407,10 +529,19 @@ final class RestingGroups implements Neighbours.Listener {
         }
         switch (news.kind()) {
             case ASKS -> {
-                if (group.follows(member, news.term(), news.index()) && group.beginRest()) {
-                    group.isResting = true;
-                    group.saveMemory();
-                    neighbours.send(member, new News(Kind.RESTS, news.group(), news.term(), news.index()));
+                Asked asked = new Asked(group, member, news);
+                if (!agree(asked)) {
+                    unanswered.add(asked);
+                }
+            }
+            case AWAITS -> {
+                hurry(group);
+                // The chosen member may lack entries. Then another one must campaign after its time-out.
+                if (group.leads()
+                        || (group.isOrphan()
+                                && now - group.orphanedAt > electionTicks
+                                && ++group.demands > electionTicks / 2)) {
+                    disturb(group);
                 }
             }
             case RESTS -> {
@@ -418,10 +549,10 @@ final class RestingGroups implements Neighbours.Listener {
                 if (question != null
                         && question.asked.term() == news.term()
                         && question.asked.index() == news.index()
-                        && question.missing.remove(member)
+                        && question.missing.remove(Long.valueOf(member))
                         && question.missing.isEmpty()) {
                     questions.remove(news.group());
-                    if (others(group).noneMatch(neighbours::isLost)) {
+                    if (question.isToAll) {
                         group.agreedIndex = news.index();
                     }
                     group.saveMemory();

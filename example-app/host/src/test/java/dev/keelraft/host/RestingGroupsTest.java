@@ -3,6 +3,7 @@ package dev.keelraft.host;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.ProposalResult;
+import dev.keelraft.host.RestingGroups.Limits;
 import dev.keelraft.host.StateMachineApplication.Proposal;
 import dev.keelraft.host.StateMachineApplication.Replica;
 import dev.keelraft.model.Message;
@@ -30,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests three hosts with many groups that have nothing to do, in virtual time. {@link SimulationTest} tests them under all faults. */
 class RestingGroupsTest {
-    private static final int GROUPS = 30;
     private static final int ELECTION_TICKS = 10;
     private static final Timing TIMING = new Timing(1_000_000, ELECTION_TICKS, 1_000_000, 1_000_000);
 
@@ -51,6 +51,13 @@ class RestingGroupsTest {
     /** For how many ticks a message is on its way. */
     private int wayTicks;
 
+    private int groupCount = 30;
+    private int mostAwake = Limits.USUAL.mostAwake();
+    private int mostRecovering = Limits.USUAL.mostRecovering();
+
+    /** How many further turns each host has between two ticks. A message is on its way for one turn. */
+    private int moreTurns;
+
     private int now;
 
     @TempDir
@@ -66,12 +73,19 @@ class RestingGroupsTest {
                 disks.computeIfAbsent(id, absent -> new MemoryLogDisk(new WalIdentity(1, id), new Random(id)));
         Random random = new Random(id * 31 + members.size());
         SingleMember member = new SingleMember(
-                id, disk, snapshots.resolve("" + id), random, List.of(1L, 2L, 3L), new Network(), TIMING, GROUPS);
+                id,
+                disk,
+                snapshots.resolve("" + id),
+                random,
+                List.of(1L, 2L, 3L),
+                new Network(),
+                TIMING,
+                new Limits(30, mostAwake, mostRecovering));
         // On a busy machine, turns could otherwise end early, and proposals come too late.
         member.clock(() -> 0);
         List<GroupClient<Replica<Store>, Proposal, byte[]>> groups = new ArrayList<>(List.of(member.client()));
-        for (long group = SingleMember.GROUP + 1; groups.size() < GROUPS; group++) {
-            if (groups.size() % (GROUPS / loops()) == 0) {
+        for (long group = SingleMember.GROUP + 1; groups.size() < groupCount; group++) {
+            if (groups.size() % (groupCount / loops()) == 0) {
                 member.addLoop();
             }
             groups.add(member.addGroup(group));
@@ -104,16 +118,24 @@ class RestingGroupsTest {
         for (int i = 0; i < count; i++) {
             now++;
             List.copyOf(members.values()).forEach(SingleMember::tick);
-            for (int left = flight.size(); left > 0; left--) {
-                Packet packet = flight.remove();
-                if (now - packet.sentAt() < wayTicks) {
-                    flight.add(packet);
-                    continue;
-                }
-                SingleMember receiver = members.get(packet.message().to());
-                if (receiver != null && members.containsKey(packet.message().from()) && !lost.test(packet)) {
-                    receiver.entrance().received(packet.group(), packet.message());
-                }
+            deliver();
+            for (int turn = 0; turn < moreTurns; turn++) {
+                members.values().forEach(SingleMember::turn);
+                deliver();
+            }
+        }
+    }
+
+    private void deliver() {
+        for (int left = flight.size(); left > 0; left--) {
+            Packet packet = flight.remove();
+            if (now - packet.sentAt() < wayTicks) {
+                flight.add(packet);
+                continue;
+            }
+            SingleMember receiver = members.get(packet.message().to());
+            if (receiver != null && members.containsKey(packet.message().from()) && !lost.test(packet)) {
+                receiver.entrance().received(packet.group(), packet.message());
             }
         }
     }
@@ -142,7 +164,7 @@ class RestingGroupsTest {
 
     private List<Integer> ledBy(long member, long asked) {
         List<Integer> led = new ArrayList<>();
-        for (int group = 0; group < GROUPS; group++) {
+        for (int group = 0; group < groupCount; group++) {
             if (leaderOf(group, asked) == member) {
                 led.add(group);
             }
@@ -216,13 +238,12 @@ class RestingGroupsTest {
         return candidates.values().stream().filter(each -> each.size() == 1).count();
     }
 
-    /** One voter in ten has a time-out that is as short as the candidate's patience, and becomes a rival. */
     @Test
     void after_the_death_of_a_process_one_member_campaigns_for_each_of_its_groups() {
         startAll();
         List<Integer> orphans = ledBy(1, 2);
         members.remove(1L);
-        assertThat(elections(LONG, orphans)).isGreaterThan(orphans.size() / 2);
+        assertThat(elections(LONG, orphans)).isEqualTo(orphans.size());
         assertThat(ledBy(2, 2)).containsAnyElementsOf(orphans);
         assertThat(ledBy(3, 2)).containsAnyElementsOf(orphans);
     }
@@ -298,8 +319,8 @@ class RestingGroupsTest {
             Objects.requireNonNull(disks.get(id)).crash(new Random(id));
             start(id);
         }
-        List<Integer> all = IntStream.range(0, GROUPS).boxed().toList();
-        assertThat(elections(LONG, all)).isGreaterThan(GROUPS / 2);
+        List<Integer> all = IntStream.range(0, groupCount).boxed().toList();
+        assertThat(elections(LONG, all)).isEqualTo(groupCount);
     }
 
     /* All others wait until no voter can protect a former leader. */
@@ -316,9 +337,10 @@ class RestingGroupsTest {
         };
         List<Long> voters = List.of(1L, 2L, 3L);
         MemoryLogDisk disk = new MemoryLogDisk(new WalIdentity(1, 1), new Random(1));
-        SingleMember member = new SingleMember(1, disk, snapshots, new Random(1), voters, network, TIMING, 1);
+        SingleMember member =
+                new SingleMember(1, disk, snapshots, new Random(1), voters, network, TIMING, Limits.USUAL);
         Map<Long, GroupClient<Replica<Store>, Proposal, byte[]>> groups = new TreeMap<>();
-        for (long group = SingleMember.GROUP + 1; group < GROUPS; group++) {
+        for (long group = SingleMember.GROUP + 1; group < groupCount; group++) {
             groups.put(group, member.addGroup(group));
         }
         for (int i = 0; i < 3; i++) {
@@ -339,7 +361,7 @@ class RestingGroupsTest {
     void if_the_chosen_member_does_not_run_a_group_another_one_leads() {
         startAll();
         members.remove(1L);
-        for (int group = 0; group < GROUPS; group++) {
+        for (int group = 0; group < groupCount; group++) {
             Objects.requireNonNull(members.get(3L)).fail(SingleMember.GROUP + group);
         }
         Objects.requireNonNull(disks.get(1L)).crash(new Random(1));
@@ -409,6 +431,103 @@ class RestingGroupsTest {
         var unused = client(1L, 0).propose(Proposal.of(Store.put("k", 1)), Duration.ofHours(1));
         tick(LONG);
         assertThat(talking(LONG)).isEmpty();
+    }
+
+    @Test
+    void thousands_of_groups_elect_leaders_as_fast_as_the_hosts_work_and_few_at_a_time() {
+        groupCount = 3000;
+        mostRecovering = 20;
+        moreTurns = 100;
+        startAll();
+        assertThat(ledBy(1, 2)).hasSizeBetween(950, 1050);
+        members.remove(1L);
+        Set<Long> electing = new HashSet<>();
+        lost = packet -> {
+            if (packet.message().type() == MessageType.PRE_VOTE) {
+                electing.add(packet.group());
+            } else if (packet.message().type() == MessageType.APPEND) {
+                electing.remove(packet.group());
+            }
+            assertThat(electing.size()).isLessThanOrEqualTo(2 * loops() * mostRecovering);
+            return false;
+        };
+
+        tick(ELECTION_TICKS + ELECTION_TICKS / 2);
+
+        assertThat(ledBy(2, 2).size() + ledBy(3, 2).size()).isEqualTo(groupCount);
+        assertThat(talking(LONG)).isEmpty();
+    }
+
+    /** Without room for any recovery, only clients can cause an election. */
+    @Test
+    void the_client_of_any_member_gets_a_leader_without_an_election_time_out() {
+        mostRecovering = 0;
+        moreTurns = 20;
+        startAll();
+        for (int group = 0; group < groupCount; group++) {
+            assertThat(leaderOf(group, 1)).isZero();
+            CompletableFuture<byte[]> answer =
+                    client(1, group).propose(Proposal.of(Store.put("k", 1)), Duration.ofHours(1));
+            tick(4);
+            assertThat(answer).as("group %d", group).isCompleted();
+        }
+    }
+
+    @Test
+    void groups_that_cannot_elect_a_leader_leave_their_places_to_others() {
+        mostRecovering = 2;
+        moreTurns = 20;
+        lost = packet -> packet.group() < 9;
+        startAll();
+        tick(LONG);
+        assertThat(ledBy(0, 1)).hasSize(9);
+    }
+
+    @Test
+    void with_many_groups_awake_a_group_rests_as_soon_as_its_command_is_done() {
+        mostAwake = 0;
+        moreTurns = 40;
+        startAll();
+        var leader = client(leaderOf(0, 1), 0);
+        var unused = leader.propose(Proposal.of(Store.put("first", 1)), Duration.ofHours(1));
+        tick(LONG);
+
+        CompletableFuture<byte[]> answer = leader.propose(Proposal.of(Store.put("second", 1)), Duration.ofHours(1));
+        tick(1);
+
+        assertThat(answer).isCompleted();
+        assertThat(talking(LONG)).isEmpty();
+    }
+
+    @Test
+    void a_client_gets_a_leader_although_the_chosen_member_cannot_win() {
+        mostRecovering = 0;
+        moreTurns = 20;
+        startAll();
+        long chosen = Orphans.chosen(SingleMember.GROUP, List.of(1L, 2L, 3L));
+        lost = packet -> packet.message().from() == chosen && packet.message().type() == MessageType.PRE_VOTE;
+        CompletableFuture<byte[]> answer =
+                client(chosen, 0).propose(Proposal.of(Store.put("k", 1)), Duration.ofHours(1));
+        tick(3 * ELECTION_TICKS);
+        assertThat(answer).isCompleted();
+    }
+
+    @Test
+    void a_process_that_comes_back_while_the_others_agree_to_rest_gets_what_it_has_missed() {
+        startAll();
+        int group = ledBy(2, 1).get(0);
+        for (int ticks = 1; ticks < 2 * ELECTION_TICKS; ticks++) {
+            lost = packet -> (packet.message().from() == 1 && packet.message().to() == 2)
+                    || (packet.message().to() == 1 && packet.group() == SingleMember.GROUP + group);
+            tick(ELECTION_TICKS);
+            var unused = client(2, group).propose(Proposal.of(Store.put("k", ticks)), Duration.ofHours(1));
+            tick(ticks);
+            lost = packet -> false;
+            tick(LONG);
+            assertThat(client(1, group).status().appliedIndex())
+                    .as("back after %d ticks", ticks)
+                    .isEqualTo(client(2, group).status().appliedIndex());
+        }
     }
 
     private List<Long> terms(long asked) {

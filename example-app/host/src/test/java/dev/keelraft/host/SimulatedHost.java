@@ -213,7 +213,9 @@ public final class SimulatedHost<S, C, R> implements Host {
                 clients.random().nextLong(),
                 site.config().electionTicks(),
                 message -> transport().send(Neighbours.GROUP, message),
-                clients.groupsRest() && site.config().heartbeatTicks() == 1 ? 1 : Integer.MAX_VALUE);
+                clients.groupsRest() && site.config().heartbeatTicks() == 1
+                        ? new RestingGroups.Limits(1, 4, 4)
+                        : RestingGroups.Limits.NO_REST);
     }
 
     private SimulatedTransport transport() {

@@ -110,10 +110,10 @@ final class SingleMember implements AutoCloseable {
     /** Opens one of several voters, whose messages go to the transport of the test. */
     SingleMember(
             MemoryLogDisk disk, Path snapshots, Random random, List<Long> voters, Transport transport, Timing timing) {
-        this(ID, disk, snapshots, random, voters, transport, timing, Integer.MAX_VALUE);
+        this(ID, disk, snapshots, random, voters, transport, timing, RestingGroups.Limits.NO_REST);
     }
 
-    /** Opens a member whose groups rest if there are at least so many. */
+    /** Opens a member whose groups can rest. */
     SingleMember(
             long id,
             MemoryLogDisk disk,
@@ -122,7 +122,7 @@ final class SingleMember implements AutoCloseable {
             List<Long> voters,
             Transport transport,
             Timing timing,
-            int fewestResting) {
+            RestingGroups.Limits limits) {
         this.id = id;
         wal = disk.open();
         files = new SnapshotFiles(snapshots, wal.recovered().bootCount());
@@ -133,8 +133,8 @@ final class SingleMember implements AutoCloseable {
                 random.nextLong(),
                 timing.electionTicks(),
                 message -> transport.send(Neighbours.GROUP, message),
-                fewestResting);
-        host = new HostLoop(inbox, log, new AddressBook(addresses -> {}, 0, 100), timing, groups, 8, failure -> {});
+                limits);
+        host = new HostLoop(inbox, log, new AddressBook(addresses -> {}, 0, 100), timing, groups, NEVER, failure -> {});
         loops.add(host);
         this.voters = voters;
         this.transport = transport;
@@ -181,6 +181,11 @@ final class SingleMember implements AutoCloseable {
     /** Lets a tick pass, and does what the threads would do then. Only before {@link #start}. */
     void tick() {
         now += TICK_NANOS;
+        turn();
+    }
+
+    /** Does what the threads would do between two ticks. Only before {@link #start}. */
+    void turn() {
         loops.forEach(loop -> loop.turn(now));
         log.runPending();
     }
