@@ -32,7 +32,7 @@ func main() {
 		return
 	}
 	launcher := flag.String("keel", "../../../keel-kv", "the launcher of keel-kv")
-	warm := flag.Duration("warm", 4*time.Minute, "how long keel-kv gets load before the measurement, because a JVM compiles the busiest code")
+	warm := flag.Duration("warm", 3*time.Minute, "how long keel-kv gets load before the measurement, because a JVM compiles the busiest code")
 	window := flag.Duration("window", 4*time.Second, "how long one measurement takes")
 	rounds := flag.Int("rounds", 3, "how often each row is measured")
 	flag.Parse()

@@ -30,7 +30,7 @@ import java.util.concurrent.TimeUnit;
 final class Rehearsal {
     private static final int MEMBERS = 3;
     /** Enough for the JVM to see which methods are busy. With ten times as many it compiles so much after a start that clients wait. */
-    private static final int WRITES = 100;
+    private static final int WRITES = 50;
 
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
@@ -57,6 +57,13 @@ final class Rehearsal {
         for (int i = 0; i < MEMBERS; i++) {
             cluster.put("m" + i, List.of(urls.get(i)));
         }
+        runCluster(directory, urls, cluster);
+        // A restart needs other classes: those that read the log and a snapshot.
+        runCluster(directory, urls, cluster);
+    }
+
+    private static void runCluster(Path directory, List<URI> urls, Map<String, List<URI>> cluster)
+            throws ServerFailure, InterruptedException {
         List<KeelServer> servers = new ArrayList<>();
         try {
             for (int i = 0; i < MEMBERS; i++) {
@@ -94,6 +101,7 @@ final class Rehearsal {
                         .setKey(key)
                         .setValue(ByteString.copyFrom(new byte[100]))
                         .build();
+                client.put(put, PATIENCE);
                 client.txn(
                         TxnRequest.newBuilder()
                                 .addSuccess(RequestOp.newBuilder().setRequestPut(put))

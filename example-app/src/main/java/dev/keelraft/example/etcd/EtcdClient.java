@@ -98,6 +98,11 @@ public final class EtcdClient implements AutoCloseable {
                 channel, MaintenanceService.STATUS, options(timeout), StatusRequest.getDefaultInstance());
     }
 
+    /** Writes a key. Blocks for at most {@code timeout}. */
+    public PutResponse put(PutRequest request, Duration timeout) {
+        return ClientCalls.blockingUnaryCall(channel, KvService.PUT, options(timeout), request);
+    }
+
     /**
      * Writes a key, and returns at once.
      *

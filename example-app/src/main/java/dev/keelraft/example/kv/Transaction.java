@@ -86,7 +86,7 @@ final class Transaction {
 
     /** Returns the changes of the request, in their order. */
     List<Change> changes() {
-        return changes;
+        return List.copyOf(changes);
     }
 
     /** Returns whether the request has changed a key. */
@@ -138,6 +138,8 @@ final class Transaction {
                 .setLease(request.getLease());
         PutResponse.Builder response = PutResponse.newBuilder();
         if (previous != null) {
+            // The history keeps the previous pair, and need not keep a copy of the key.
+            next.setKey(previous.getKey());
             next.setCreateRevision(previous.getCreateRevision()).setVersion(previous.getVersion() + 1);
             if (request.getIgnoreValue()) {
                 next.setValue(previous.getValue());

@@ -4,14 +4,18 @@ import com.google.protobuf.Message;
 import dev.keelraft.example.peer.wire.Proposal;
 import dev.keelraft.example.peer.wire.ProposeResponse;
 import dev.keelraft.example.peer.wire.SnapshotFrame;
+import io.grpc.Drainable;
+import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
 import io.grpc.protobuf.ProtoUtils;
 import java.io.ByteArrayInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 
 /**
  * The methods of the service {@code keel.kv.Peer}; {@code keel_peer.proto} describes them.
@@ -57,17 +61,35 @@ final class PeerMethods {
         return ProtoUtils.marshaller(prototype);
     }
 
-    /** Transfers bytes unchanged. Outgoing arrays are not copied. */
+    private static final class Outgoing extends ByteArrayInputStream implements KnownLength, Drainable {
+        Outgoing(byte[] bytes) {
+            super(bytes);
+        }
+
+        @Override
+        public int drainTo(OutputStream target) throws IOException {
+            return (int) transferTo(target);
+        }
+    }
+
+    /** Transfers bytes unchanged. Plain streams would need a buffer of 8 KiB for each message: a quarter of all that a member allocates. */
     private static final class BytesMarshaller implements Marshaller<byte[]> {
         @Override
         public InputStream stream(byte[] value) {
-            return new ByteArrayInputStream(value);
+            return new Outgoing(value);
         }
 
         @Override
         public byte[] parse(InputStream stream) {
             try {
-                return stream.readAllBytes();
+                if (!(stream instanceof KnownLength)) {
+                    return stream.readAllBytes();
+                }
+                byte[] bytes = new byte[stream.available()];
+                if (stream.readNBytes(bytes, 0, bytes.length) < bytes.length) {
+                    throw new EOFException("the message ends before its " + bytes.length + " bytes");
+                }
+                return bytes;
             } catch (IOException e) {
                 throw Status.INTERNAL
                         .withDescription("reading a message")

@@ -54,7 +54,9 @@ final class ClientServers {
         longReads = Executors.newFixedThreadPool(
                 2 * Runtime.getRuntime().availableProcessors(), new DefaultThreadFactory("keel-client-" + name, true));
         clock = Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("keel-client-clock-" + name, true));
-        network = EventLoops.fastest(0, new DefaultThreadFactory("keel-client-net-" + name, true));
+        // With netty's default of two threads for each processor, each thread wakes up for fewer requests.
+        int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+        network = EventLoops.fastest(threads, new DefaultThreadFactory("keel-client-net-" + name, true));
     }
 
     /**

@@ -23,7 +23,8 @@ record HeapBudget(long maxHeapBytes, long quotaBytes) {
      */
     private static final int DATA_PERCENT = 60;
 
-    private static final long MAX_LOG_CACHE_BYTES = 32L << 20;
+    /** The entries of a second or two of load. A follower that lags more gets them from the files, which are read in the background. */
+    private static final long MAX_LOG_CACHE_BYTES = 8L << 20;
 
     HeapBudget(long maxHeapBytes) {
         this(maxHeapBytes, 0);
