@@ -820,7 +820,10 @@ public final class RawNode {
         raft.applied(index, applyingBytes(raft.config(), entries), entries);
     }
 
-    /** Returns what entries count against the next Ready until they are applied. Without asynchronous storage writes there is no such Ready. */
+    /**
+     * Returns by how many bytes these committed entries reduce those of later Readys, until the host has applied them. Without asynchronous
+     * storage writes this is 0, because the host applies a Ready before it takes the next one.
+     */
     private static long applyingBytes(RaftConfig config, List<Entry> entries) {
         return config.asyncStorageWrites() ? Entry.wireBytes(entries) : 0;
     }

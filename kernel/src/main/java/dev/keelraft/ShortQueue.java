@@ -3,6 +3,7 @@ package dev.keelraft;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,8 +81,7 @@ final class ShortQueue<E> {
 
     /** Returns a copy of the elements. */
     List<E> toList() {
-        List<E> all = takeAll();
-        all.forEach(this::add);
-        return all;
+        Stream<E> firstTwo = Stream.concat(Stream.ofNullable(first), Stream.ofNullable(second));
+        return (rest == null ? firstTwo : Stream.concat(firstTwo, rest.stream())).toList();
     }
 }
