@@ -163,29 +163,7 @@ final class GroupLoop<S, C, R>
 
     boolean isDue;
 
-    /** Whether this group gets no ticks, and whether it is in the list of those that do; see {@link RestingGroups}. */
-    boolean isResting;
-
-    boolean isTicking;
-
-    /** Whether it will wake soon. */
-    boolean isWaking;
-
-    /** The end of the log when all members last agreed to rest. */
-    long agreedIndex;
-
-    /** The end of the log when this leader last asked them, and the tick at which it did. */
-    long askedIndex;
-
-    long askedAt;
-
-    /** If the group rests without a leader: the tick at which it has lost it, and how many of the ticks since then the kernel has passed. */
-    long orphanedAt;
-
-    int passedTicks;
-
-    /** How often other members have said since then that their clients wait. */
-    int demands;
+    final Rest rest = new Rest();
 
     /** For how many ticks the group has had nothing to do, and the end of its log then. */
     private int calmTicks;
@@ -266,7 +244,7 @@ final class GroupLoop<S, C, R>
 
     /** Returns whether the group rests without a leader: see {@link Orphans}. */
     boolean isOrphan() {
-        return isResting && !hasLeader();
+        return rest.isResting && !hasLeader();
     }
 
     boolean hasLeader() {
@@ -275,9 +253,7 @@ final class GroupLoop<S, C, R>
 
     /** Notes that the group rests without a leader since a tick. */
     void loseLeader(long tick) {
-        orphanedAt = tick;
-        passedTicks = 0;
-        demands = 0;
+        rest.orphan(tick);
         awaitsCandidate = true;
         hasLostLeader = true;
         status = statusNow();
@@ -444,7 +420,7 @@ final class GroupLoop<S, C, R>
         firstCampaigns = timing.electionTicks();
     }
 
-    /* Another campaign would depose the member that is being elected, or was. */
+    /* An election has begun or ended. If this member campaigned now, it could depose the winner. */
     private void endFirstCampaigns() {
         firstCampaigns = 0;
         awaitsCandidate = false;
@@ -787,7 +763,7 @@ final class GroupLoop<S, C, R>
         }
         // Only leaders send these.
         hasLostLeader &= message.type() != MessageType.HEARTBEAT && message.type() != MessageType.APPEND;
-        if (leader == id && message.type() == MessageType.APPEND_RESPONSE && mayLackIncarnations()) {
+        if (leader == id && message.type() == MessageType.APPEND_RESPONSE && parts.incarnation != 0) {
             memberChanges.heard(id, parts.incarnation);
             memberChanges.heard(message.from(), message.incarnation());
         }
@@ -795,10 +771,6 @@ final class GroupLoop<S, C, R>
             // The log gets the entries at once, so that they are counted when the next ones arrive.
             work();
         }
-    }
-
-    private boolean mayLackIncarnations() {
-        return parts.incarnation != 0 && !applied.members().isEmpty();
     }
 
     /**
@@ -951,6 +923,16 @@ final class GroupLoop<S, C, R>
         founders.forEach((member, address) -> known.put(member, new MemberInfo(address, 0)));
         known.putAll(applied.members());
         return known;
+    }
+
+    @Override
+    public boolean isUsed() {
+        for (MemberInfo member : applied.members().values()) {
+            if (member.incarnation() != 0) {
+                return true;
+            }
+        }
+        return false;
     }
 
     @Override

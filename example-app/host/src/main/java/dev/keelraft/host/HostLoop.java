@@ -25,7 +25,7 @@ final class HostLoop {
     /** How many tasks one turn takes if no tick is due. It bounds how large a batch becomes. */
     private static final int TASKS_PER_TURN = 1024;
 
-    /** How many groups may begin in one turn. The first command of a group takes some twenty turns, and waits for these in each. */
+    /** How many groups may begin in one turn. More would make turns long, and the first command of a group needs about twenty turns. */
     private static final int BEGINNINGS_PER_TURN = 16;
 
     private final Inbox inbox;
@@ -267,7 +267,7 @@ final class HostLoop {
     /** Gives a group a message. The last answers to the heartbeats of a leader that rests by now wake nobody. */
     void receive(GroupLoop<?, ?, ?> group, Message message) {
         add(group);
-        if (!group.isResting || message.type() != MessageType.HEARTBEAT_RESPONSE) {
+        if (!group.rest.isResting || message.type() != MessageType.HEARTBEAT_RESPONSE) {
             groups.prepareFor(group, message.type());
             proceed(group, () -> group.step(message));
         }

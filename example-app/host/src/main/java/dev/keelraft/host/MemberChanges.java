@@ -45,6 +45,9 @@ final class MemberChanges {
         /** Returns what the group knows about its members. */
         Map<Long, MemberInfo> members();
 
+        /** Returns whether a member has sent commands. It has then told the group of its own incarnation. */
+        boolean isUsed();
+
         /** Returns whether this member leads. */
         boolean leads();
     }
@@ -160,16 +163,11 @@ final class MemberChanges {
      * nothing to lose, and of 100,000 groups most may never get one.
      */
     void heard(long member, long incarnation) {
-        if (incarnation != 0 && group.confState().incarnation(member) == 0 && isUsed()) {
+        if (incarnation != 0 && group.confState().incarnation(member) == 0 && group.isUsed()) {
             heard.put(member, incarnation);
             mayLackIncarnation = true;
             hasChanged = true;
         }
-    }
-
-    /** Returns whether a member has sent commands. It has then told the group of its own incarnation. */
-    private boolean isUsed() {
-        return group.members().values().stream().anyMatch(member -> member.incarnation() != 0);
     }
 
     /** Lets a tick pass. */
@@ -238,6 +236,9 @@ final class MemberChanges {
         if (!isOut && mayLackIncarnation && group.leads() && !group.confState().isJoint()) {
             Optional<ConfChange> next = nextIncarnation();
             mayLackIncarnation = next.isPresent();
+            if (!mayLackIncarnation) {
+                heard.clear();
+            }
             next.ifPresent(change -> propose(change, result -> isOut = false));
         }
     }
@@ -334,7 +335,6 @@ final class MemberChanges {
                 return change(ChangeType.UPDATE, id, incarnation, "");
             }
         }
-        heard.clear();
         return Optional.empty();
     }
 

@@ -74,9 +74,9 @@ final class Orphans {
 
     /** Returns how many ticks a group has still to make up for: less than an election time-out, after which the member could campaign. */
     int ticksToPass(GroupLoop<?, ?, ?> group, long now) {
-        int passed = group.passedTicks;
-        group.passedTicks = (int) Math.min(now - group.orphanedAt, electionTicks - 1);
-        return group.passedTicks - passed;
+        int passed = group.rest.passedTicks;
+        group.rest.passedTicks = (int) Math.min(now - group.rest.orphanedAt, electionTicks - 1);
+        return group.rest.passedTicks - passed;
     }
 
     private void decideAt(long tick, Decision decision) {

@@ -56,14 +56,14 @@ final class Recoveries {
     /** Frees the places of the groups that have rested or ended by themselves, or take too long. */
     void tick(long now) {
         running.entrySet()
-                .removeIf(each -> each.getKey().isResting || each.getKey().hasEnded() || each.getValue() < now);
+                .removeIf(each -> each.getKey().rest.isResting || each.getKey().hasEnded() || each.getValue() < now);
     }
 
     /** Adds a leader that is to wake when there is room, unless all members agree on another rest before that. */
     void addLeader(GroupLoop<?, ?, ?> group) {
-        group.agreedIndex = 0;
-        if (!group.isWaking) {
-            group.isWaking = true;
+        group.rest.agreedIndex = 0;
+        if (!group.rest.isWaking) {
+            group.rest.isWaking = true;
             leaders.add(group);
         }
     }
@@ -77,8 +77,8 @@ final class Recoveries {
     GroupLoop<?, ?, ?> nextLeader() {
         while (!leaders.isEmpty()) {
             GroupLoop<?, ?, ?> next = leaders.remove();
-            next.isWaking = false;
-            if (next.isResting && next.leads() && next.agreedIndex == 0) {
+            next.rest.isWaking = false;
+            if (next.rest.isResting && next.leads() && next.rest.agreedIndex == 0) {
                 return next;
             }
         }

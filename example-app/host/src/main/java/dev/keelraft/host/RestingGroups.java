@@ -158,7 +158,7 @@ final class RestingGroups implements Neighbours.Listener {
             wake(group);
             return;
         }
-        group.isResting = true;
+        group.rest.isResting = true;
         group.loseLeader(now);
         seeking.add(group);
     }
@@ -211,7 +211,7 @@ final class RestingGroups implements Neighbours.Listener {
         if (!recoveries.isRunning(group) || !group.hasLeader() || group.hasEnded()) {
             return;
         }
-        if (group.isResting || !group.leads() || group.isAwaited()) {
+        if (group.rest.isResting || !group.leads() || group.isAwaited()) {
             recoveries.finish(group);
         } else if (group.isReplicatedTo(running(group))) {
             recoveries.finish(group);
@@ -255,7 +255,7 @@ final class RestingGroups implements Neighbours.Listener {
 
     /** Returns the groups of this thread that do not rest. */
     List<GroupLoop<?, ?, ?>> awake() {
-        return ticking.stream().filter(group -> !group.isResting).toList();
+        return ticking.stream().filter(group -> !group.rest.isResting).toList();
     }
 
     /** Returns the group with an id; null if there is none. */
@@ -275,9 +275,9 @@ final class RestingGroups implements Neighbours.Listener {
     }
 
     private void wake(GroupLoop<?, ?, ?> group) {
-        group.isResting = false;
-        if (!group.isTicking) {
-            group.isTicking = true;
+        group.rest.isResting = false;
+        if (!group.rest.isTicking) {
+            group.rest.isTicking = true;
             ticking.add(group);
         }
     }
@@ -291,7 +291,7 @@ final class RestingGroups implements Neighbours.Listener {
     }
 
     private void disturb(GroupLoop<?, ?, ?> group, int leastTicksOfLeader) {
-        if (!group.isResting) {
+        if (!group.rest.isResting) {
             return;
         }
         Question question = questions.remove(group.group());
@@ -302,7 +302,7 @@ final class RestingGroups implements Neighbours.Listener {
             ticks = Math.max(
                     silenceOfQuorum(group.confState()), question == null ? leastTicksOfLeader : question.ticks);
             // The silence may have begun before the rest, and the leader has had those ticks.
-            ticks = (int) Math.min(ticks, now - group.askedAt);
+            ticks = (int) Math.min(ticks, now - group.rest.askedAt);
         } else {
             ticks = neighbours.silentTicks(group.leader());
         }
@@ -331,7 +331,7 @@ final class RestingGroups implements Neighbours.Listener {
     void prepareFor(GroupLoop<?, ?, ?> group, MessageType type) {
         if (group.isOrphan() && (type == MessageType.PRE_VOTE || type == MessageType.VOTE)) {
             group.passTicks(orphans.ticksToPass(group, now));
-            if (now - group.orphanedAt >= electionTicks) {
+            if (now - group.rest.orphanedAt >= electionTicks) {
                 group.forgetLeader();
             }
         } else {
@@ -385,13 +385,13 @@ final class RestingGroups implements Neighbours.Listener {
         }
         List<GroupLoop<?, ?, ?>> due = new ArrayList<>(ticking.size());
         for (GroupLoop<?, ?, ?> group : ticking) {
-            if (areMany() && !group.isResting && !group.hasEnded() && group.leads() && isTimeToRest(group)) {
+            if (areMany() && !group.rest.isResting && !group.hasEnded() && group.leads() && isTimeToRest(group)) {
                 ask(group);
             } else if (hasMany && !group.hasLeader() && group.isAwaited()) {
                 demandLeader(group);
             }
-            group.isTicking = !group.isResting && !group.hasEnded();
-            if (group.isTicking) {
+            group.rest.isTicking = !group.rest.isResting && !group.hasEnded();
+            if (group.rest.isTicking) {
                 due.add(group);
             } else if (group.hasEnded()) {
                 forget(group);
@@ -406,7 +406,7 @@ final class RestingGroups implements Neighbours.Listener {
     private boolean isTimeToRest(GroupLoop<?, ?, ?> group) {
         return group.isCalm()
                 || (ticking.size() > limits.mostAwake
-                        && group.askedIndex != group.lastIndex()
+                        && group.rest.askedIndex != group.lastIndex()
                         && group.isReplicatedTo(running(group)));
     }
 
@@ -425,11 +425,11 @@ final class RestingGroups implements Neighbours.Listener {
             return;
         }
         News question = new News(Kind.ASKS, group.group(), group.status().term(), group.lastIndex());
-        group.askedIndex = question.index();
-        group.askedAt = now;
+        group.rest.askedIndex = question.index();
+        group.rest.askedAt = now;
         List<Long> missing = running(group);
         missing.forEach(member -> neighbours.send(member, question));
-        group.isResting = true;
+        group.rest.isResting = true;
         if (!missing.isEmpty()) {
             questions.put(
                     group.group(),
@@ -449,7 +449,7 @@ final class RestingGroups implements Neighbours.Listener {
                 || !group.beginRest()) {
             return false;
         }
-        group.isResting = true;
+        group.rest.isResting = true;
         group.saveMemory();
         neighbours.send(asked.leader, new News(Kind.RESTS, question.group(), question.term(), question.index()));
         return true;
@@ -492,14 +492,14 @@ final class RestingGroups implements Neighbours.Listener {
     public void lost(long member) {
         unanswered.removeIf(asked -> asked.leader == member);
         for (GroupLoop<?, ?, ?> group : all()) {
-            if (!group.isResting) {
+            if (!group.rest.isResting) {
                 continue;
             }
             if (group.leads() && neighbours.isLong(silenceOfQuorum(group.confState()))) {
                 wakeSoon(group);
             } else if (group.leader() == member) {
                 group.loseLeader(now - neighbours.silentTicks(member));
-                orphans.add(group, group.orphanedAt);
+                orphans.add(group, group.rest.orphanedAt);
             }
         }
         orphans.chooseAgain(now);
@@ -511,8 +511,8 @@ final class RestingGroups implements Neighbours.Listener {
             if (!isNew && group.isOrphan() && group.leader() == member) {
                 group.regainLeader();
             }
-            if (group.isResting && others(group).contains(member)) {
-                if (group.leads() && group.lastIndex() != group.agreedIndex) {
+            if (group.rest.isResting && others(group).contains(member)) {
+                if (group.leads() && group.lastIndex() != group.rest.agreedIndex) {
                     wakeSoon(group);
                 } else if (group.leader() == NodeId.NONE) {
                     askForLeader(group, member);
@@ -539,8 +539,8 @@ final class RestingGroups implements Neighbours.Listener {
                 // The chosen member may lack entries. Then another one must campaign after its time-out.
                 if (group.leads()
                         || (group.isOrphan()
-                                && now - group.orphanedAt > electionTicks
-                                && ++group.demands > electionTicks / 2)) {
+                                && now - group.rest.orphanedAt > electionTicks
+                                && ++group.rest.demands > electionTicks / 2)) {
                     disturb(group);
                 }
             }
@@ -553,19 +553,19 @@ final class RestingGroups implements Neighbours.Listener {
                         && question.missing.isEmpty()) {
                     questions.remove(news.group());
                     if (question.isToAll) {
-                        group.agreedIndex = news.index();
+                        group.rest.agreedIndex = news.index();
                     }
                     group.saveMemory();
                 }
             }
             case NO_LONGER_LEADS -> {
-                if (group.isResting && group.leader() == member) {
+                if (group.rest.isResting && group.leader() == member) {
                     disturb(group);
                 }
             }
             case SEEKS -> {
                 // A leader that is awake sends heartbeats.
-                if (group.isResting && group.leads()) {
+                if (group.rest.isResting && group.leads()) {
                     if (group.lastIndex() == news.index() && group.lastTerm() == news.term()) {
                         long term = group.status().term();
                         neighbours.send(member, new News(Kind.LEADS, news.group(), term, news.index()));

@@ -51,6 +51,11 @@ class MemberChangesTest {
         }
 
         @Override
+        public boolean isUsed() {
+            return known.values().stream().anyMatch(member -> member.incarnation() != 0);
+        }
+
+        @Override
         public boolean leads() {
             return leads;
         }
