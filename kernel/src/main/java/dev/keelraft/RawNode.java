@@ -11,6 +11,7 @@ import dev.keelraft.model.HardState;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.model.NodeId;
+import dev.keelraft.model.RaftRole;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.model.SoftState;
 import java.util.ArrayList;
@@ -53,13 +54,18 @@ import org.jspecify.annotations.Nullable;
 public final class RawNode {
     private static final long[] NOTHING_DROPPED = {};
 
+    private static final SoftState AT_START = new SoftState(NodeId.NONE, RaftRole.FOLLOWER);
+
     private final RaftConfig config;
     private final Raft raft;
 
-    /** The soft state of the last Ready; {@link #handedOutHardState} is the hard state that goes with it. */
+    /** The soft state of the last Ready. */
     private SoftState handedOutSoftState;
 
-    private HardState handedOutHardState;
+    // The hard state of the last Ready. As an object it would cost each idle node 24 bytes more.
+    private long handedOutTerm;
+    private long handedOutVote;
+    private long handedOutCommit;
 
     /** Readys that are not durable yet, in order; at most one without asynchronous storage writes. */
     private final ShortQueue<Ready> toPersist = new ShortQueue<>();
@@ -94,8 +100,8 @@ public final class RawNode {
     private RawNode(RaftConfig config, Raft raft, HardState stored) {
         this.config = config;
         this.raft = raft;
-        this.handedOutSoftState = new SoftState(raft.lead(), raft.role().kind());
-        this.handedOutHardState = stored;
+        this.handedOutSoftState = AT_START;
+        handOut(stored);
     }
 
     // Create a node
@@ -576,7 +582,7 @@ public final class RawNode {
     private boolean hasWork() {
         // The most frequent reasons come first.
         return raft.log().unstable().hasNextEntries()
-                || raft.commitToStore() != handedOutHardState.commit()
+                || raft.commitToStore() != handedOutCommit
                 || !raft.outbox().isEmpty()
                 || raft.hasMessagesToBuild()
                 || softStateChanged()
@@ -591,7 +597,13 @@ public final class RawNode {
     }
 
     private boolean promisesChanged() {
-        return raft.term() != handedOutHardState.term() || raft.vote() != handedOutHardState.vote();
+        return raft.term() != handedOutTerm || raft.vote() != handedOutVote;
+    }
+
+    private void handOut(HardState hardState) {
+        handedOutTerm = hardState.term();
+        handedOutVote = hardState.vote();
+        handedOutCommit = hardState.commit();
     }
 
     private boolean isWaitingForAdvance() {
@@ -650,13 +662,13 @@ public final class RawNode {
         boolean isEnd = end == log.lastIndex();
         long commit = Math.min(raft.commitToStore(), end);
         Invariant.check(
-                commit >= handedOutHardState.commit(),
+                commit >= handedOutCommit,
                 "the commit index to store, %d, does not fall below %d",
                 commit,
-                handedOutHardState.commit());
+                handedOutCommit);
         boolean promisesChanged = promisesChanged();
-        boolean hardStateChanged = promisesChanged || commit != handedOutHardState.commit();
-        HardState hardState = hardStateChanged ? new HardState(raft.term(), raft.vote(), commit) : handedOutHardState;
+        boolean hardStateChanged = promisesChanged || commit != handedOutCommit;
+        HardState hardState = hardStateChanged ? new HardState(raft.term(), raft.vote(), commit) : HardState.EMPTY;
         long highest = highestToApply(end);
         List<Entry> committed = log.nextCommitted(highest);
         List<Message> afterPersist = raft.outbox().takeAfterPersist(end, isEnd);
@@ -671,7 +683,7 @@ public final class RawNode {
         Ready ready = new Ready(
                 handedOutSoftState,
                 softStateChanged,
-                hardStateChanged ? hardState : HardState.EMPTY,
+                hardState,
                 snapshot,
                 entries,
                 committed,
@@ -685,7 +697,7 @@ public final class RawNode {
                 marks ? unstable.get(end) : null);
 
         if (hardStateChanged) {
-            handedOutHardState = hardState;
+            handOut(hardState);
         }
         unstable.handOut(isEnd ? unstable.lastIndex() : end);
         if (!committed.isEmpty()) {
@@ -906,6 +918,10 @@ public final class RawNode {
      */
     public int readysOut() {
         checkDoor();
+        // Hosts ask with each tick, and this is the usual case.
+        if (toApply.isEmpty()) {
+            return toPersist.size();
+        }
         List<Ready> notDurable = toPersist.toList();
         int count = notDurable.size();
         for (Ready ready : toApply.toList()) {

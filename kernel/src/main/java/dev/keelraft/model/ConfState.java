@@ -128,6 +128,7 @@ public record ConfState(
                         "node " + Long.toUnsignedString(copy.get(i)) + " occurs twice in " + name);
             }
         }
-        return List.copyOf(copy);
+        // An immutable list that is in order needs no copy, so the groups of a process can share it.
+        return List.copyOf(copy.equals(ids) ? ids : copy);
     }
 }
