@@ -13,10 +13,13 @@ import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -33,6 +36,11 @@ import java.util.stream.IntStream;
  * input, and prints one line when it has done each.
  */
 public final class ManyGroups {
+    /** The name of a property. If it has a number, no group rests, and a tick has so many milliseconds. */
+    static final String AWAKE = "keel.awake";
+
+    private static final long AWAKE_TICK_MILLIS = Long.getLong(AWAKE, 0);
+
     private static final int OUT = 256;
 
     private static final Executor LATER = CompletableFuture.delayedExecutor(20, TimeUnit.MILLISECONDS);
@@ -49,12 +57,14 @@ public final class ManyGroups {
     enum Step {
         /** Opens all groups, uses some of them at once, and waits until all have a leader. */
         START,
-        /** Measures the processor time and the memory while the groups rest. */
-        REST,
+        /** Measures the processor time and the memory while the groups have no work. */
+        IDLE,
         /** Gives each group its first command, which also opens a session and makes the disks of the members known. */
         WRITE_FIRST,
         WRITE_TO_SOME,
         WRITE_TO_ALL,
+        /** Measures how long single writes take, for a comparison with {@link #SURVIVE}. */
+        WRITE_SINGLY,
         /** Waits until the groups of member 1, which was just killed, have other leaders. */
         SURVIVE
     }
@@ -97,6 +107,9 @@ public final class ManyGroups {
         if (arguments.length > 5) {
             settings.loopThreads(Integer.parseInt(arguments[5]));
         }
+        if (AWAKE_TICK_MILLIS > 0) {
+            settings.withoutRest().tick(Duration.ofMillis(AWAKE_TICK_MILLIS));
+        }
         HostOptions options = settings.listener(new HostListener() {
                     @Override
                     public void synced(int groups, long nanos) {
@@ -115,11 +128,12 @@ public final class ManyGroups {
                 IntPredicate inTime = count -> System.nanoTime() - end < 0;
                 String result = switch (Step.valueOf(step)) {
                     case START -> start(host, Map.copyOf(members), groupCount, groups);
-                    case REST -> rest(groupCount);
+                    case IDLE -> idle(groups, seconds);
                     case WRITE_FIRST -> write(led, count -> count < led.size(), syncs);
                     case WRITE_TO_SOME ->
                         write(led.subList(0, Math.min(led.size(), WRITTEN / members.size())), inTime, syncs);
                     case WRITE_TO_ALL -> write(led, inTime, syncs);
+                    case WRITE_SINGLY -> writeSingly(led, inTime);
                     case SURVIVE -> survive(led, ledBy(1, groups));
                 };
                 System.out.println("member " + id + ": " + result);
@@ -155,38 +169,63 @@ public final class ManyGroups {
         return ManagementFactory.getRuntimeMXBean().getUptime() / 1e3;
     }
 
-    private static String rest(int groups) throws InterruptedException {
+    private static String idle(List<RaftGroup<Counter>> groups, long seconds) throws InterruptedException {
         TimeUnit.SECONDS.sleep(3);
         long bytes = usedBytes();
+        long terms = terms(groups);
         TimeUnit.SECONDS.sleep(3);
-        long cpu = cpuNanos();
-        TimeUnit.SECONDS.sleep(4);
+        long before = cpuNanos();
+        TimeUnit.SECONDS.sleep(seconds);
+        double micros = (cpuNanos() - before) / 1e3 / seconds;
         return String.format(
-                "%.1f %% of a processor, %d bytes of heap for each group", (cpuNanos() - cpu) / 4e7, bytes / groups);
+                "%.1f %% of a processor, %d elections, %d groups without a leader; for each group %.1f microseconds a second, %d bytes of heap",
+                micros / 1e4,
+                terms(groups) - terms,
+                ledBy(0, groups).size(),
+                micros / groups.size(),
+                bytes / groups.size());
+    }
+
+    private static long terms(List<RaftGroup<Counter>> groups) {
+        return groups.stream().mapToLong(group -> group.status().term()).sum();
     }
 
     /** Writes to the groups that this member leads, one write at a time, until the others have a leader again. */
     private static String survive(List<RaftGroup<Counter>> led, List<RaftGroup<Counter>> unled)
             throws InterruptedException {
         var answers = use(some(unled));
-        List<Long> millis = new ArrayList<>();
-        int failed = 0;
-        for (RaftGroup<Counter> group : unled) {
-            while (group.status().leader() <= 1) {
-                long sent = System.nanoTime();
-                failed += led.get(millis.size() % led.size())
-                        .propose(COMMAND)
-                        .handle((answer, failure) -> failure == null ? 0 : 1)
-                        .join();
-                millis.add((System.nanoTime() - sent) / 1_000_000);
-                // Otherwise the fast writes before the first election would decide the median.
-                TimeUnit.MILLISECONDS.sleep(20);
+        ArrayDeque<RaftGroup<Counter>> left = new ArrayDeque<>(unled);
+        String others = writeSingly(led, count -> {
+            while (!left.isEmpty() && left.element().status().leader() > 1) {
+                left.remove();
             }
-        }
-        Collections.sort(millis);
+            return !left.isEmpty();
+        });
         return String.format(
-                "%d groups have a new leader; %s; writes to other groups took %d ms, at most %d ms, and %d failed",
-                unled.size(), answers.join(), millis.get(millis.size() / 2), millis.get(millis.size() - 1), failed);
+                "%d groups have a new leader; %s; in other groups %s", unled.size(), answers.join(), others);
+    }
+
+    private static String writeSingly(List<RaftGroup<Counter>> groups, IntPredicate goesOn)
+            throws InterruptedException {
+        List<Double> millis = new ArrayList<>();
+        // Pauses of equal length could always meet the periodic work of the host, or never.
+        Random pauses = new Random(1);
+        int failed = 0;
+        do {
+            long sent = System.nanoTime();
+            failed += groups.get(millis.size() % groups.size())
+                    .propose(COMMAND)
+                    .handle((answer, failure) -> failure == null ? 0 : 1)
+                    .join();
+            millis.add((System.nanoTime() - sent) / 1e6);
+            // Without a pause, fast periods would have most of the writes, and decide the median.
+            TimeUnit.MILLISECONDS.sleep(pauses.nextInt(10, 30));
+        } while (goesOn.test(millis.size()));
+        Collections.sort(millis);
+        int count = millis.size();
+        return String.format(
+                "%d writes took %.1f ms (90th percentile: %.1f ms, slowest: %.0f ms), %d failed",
+                count, millis.get(count / 2), millis.get(count * 9 / 10), millis.get(count - 1), failed);
     }
 
     /** Returns some of these groups, evenly spread. */

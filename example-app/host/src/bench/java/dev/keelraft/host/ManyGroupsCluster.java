@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Measures three processes with many groups: {@code ManyGroupsCluster GROUPS SECONDS}. After the measurements of {@link ManyGroups} it kills a
- * member, and starts it again.
+ * Measures three processes with many groups: {@code ManyGroupsCluster GROUPS SECONDS [TICK]}. After the measurements of {@link ManyGroups} it
+ * kills a member, and starts it again. With TICK, in milliseconds, it only measures groups that have no work and do not rest.
  */
 public final class ManyGroupsCluster {
     private static final int MEMBERS = 3;
@@ -26,8 +26,10 @@ public final class ManyGroupsCluster {
 
     private final List<String> arguments;
     private final Path directory;
+    private final long awakeTick;
 
-    private ManyGroupsCluster(List<String> arguments, Path directory) {
+    private ManyGroupsCluster(List<String> arguments, Path directory, long awakeTick) {
+        this.awakeTick = awakeTick;
         this.arguments = arguments;
         this.directory = directory;
     }
@@ -38,34 +40,43 @@ public final class ManyGroupsCluster {
                 .map(port -> Integer.toString(port))
                 .collect(Collectors.joining(","));
         Path directory = Files.createTempDirectory("keel-many-groups-");
-        ManyGroupsCluster cluster = new ManyGroupsCluster(List.of(arguments[0], arguments[1], ports), directory);
+        long awakeTick = arguments.length > 2 ? Long.parseLong(arguments[2]) : 0;
+        ManyGroupsCluster cluster =
+                new ManyGroupsCluster(List.of(arguments[0], arguments[1], ports), directory, awakeTick);
         List<Member> members = new ArrayList<>();
         try {
             for (int id = 1; id <= MEMBERS; id++) {
                 members.add(cluster.start(id));
             }
-            for (Step step : List.of(
-                    Step.START,
-                    Step.REST,
-                    Step.WRITE_FIRST,
-                    Step.WRITE_TO_ALL,
-                    Step.WRITE_TO_ALL,
-                    Step.WRITE_TO_SOME,
-                    Step.REST)) {
-                take(step, members);
+            take(Step.START, members);
+            take(Step.IDLE, members);
+            if (awakeTick > 0) {
+                // By now the JVMs have compiled the code.
+                take(Step.IDLE, members);
+            } else {
+                cluster.work(members);
             }
-            System.out.println("kill -9 of member 1");
-            members.get(0).process.destroyForcibly();
-            take(Step.SURVIVE, members.subList(1, MEMBERS));
-            members.get(0).process.waitFor();
-            members.set(0, cluster.start(1));
-            take(Step.START, members.subList(0, 1));
         } finally {
             for (Member member : members) {
                 member.process.destroyForcibly().waitFor();
             }
             delete(directory);
         }
+    }
+
+    private void work(List<Member> members) throws IOException, InterruptedException, TimeoutException {
+        for (Step step :
+                List.of(Step.WRITE_FIRST, Step.WRITE_TO_ALL, Step.WRITE_TO_ALL, Step.WRITE_TO_SOME, Step.IDLE)) {
+            take(step, members);
+        }
+        List<Member> survivors = members.subList(1, MEMBERS);
+        take(Step.WRITE_SINGLY, survivors);
+        System.out.println("kill -9 of member 1");
+        members.get(0).process.destroyForcibly();
+        take(Step.SURVIVE, survivors);
+        members.get(0).process.waitFor();
+        members.set(0, start(1));
+        take(Step.START, members.subList(0, 1));
     }
 
     private static void take(Step step, List<Member> members)
@@ -98,6 +109,7 @@ public final class ManyGroupsCluster {
                 "-XX:FreqInlineSize=50",
                 "-XX:InlineSmallCode=500",
                 "-XX:MaxInlineLevel=5",
+                "-D" + ManyGroups.AWAKE + "=" + awakeTick,
                 "-cp",
                 System.getProperty("java.class.path"),
                 ManyGroups.class.getName(),

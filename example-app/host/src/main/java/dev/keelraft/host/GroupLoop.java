@@ -645,6 +645,7 @@ final class GroupLoop<S, C, R>
             applied.moveTo(entry, outcome.get().state());
             outcome.get().splitOff().ifPresent(splitOff -> split(entry, splitOff));
             writes.applied(outcome.get());
+            parts.host.served(this);
         }
         snapshots.applied(entry);
     }

@@ -52,6 +52,9 @@ final class HostLoop {
     /** When the next tick is due, as {@link System#nanoTime}. */
     private long nextTick;
 
+    /** When the next batch of {@link Recoveries} is due. */
+    private long nextBatch;
+
     private volatile boolean stopping;
 
     /**
@@ -111,7 +114,7 @@ final class HostLoop {
             while (!stopping) {
                 failWithLog();
                 turn(System.nanoTime());
-                inbox.await(isDue() ? 0 : nextTick - System.nanoTime());
+                inbox.await(isDue() ? 0 : nextTurn() - System.nanoTime());
             }
         } finally {
             end();
@@ -121,6 +124,7 @@ final class HostLoop {
     /** Begins to count time. Only for a caller that turns the loop by hand, as all public steps of {@link #run}. */
     void begin(long nowNanos) {
         nextTick = nowNanos + timing.tickNanos();
+        nextBatch = nowNanos;
     }
 
     /**
@@ -138,6 +142,10 @@ final class HostLoop {
         if (tick) {
             tick(nowNanos);
         }
+        if (nowNanos - nextBatch >= 0) {
+            nextBatch = nowNanos + Recoveries.pauseNanos(timing);
+            groups.recoveries().nextBatch();
+        }
         groups.recover();
         for (int left = due.size(); left > 0; left--) {
             GroupLoop<?, ?, ?> group = due.remove();
@@ -152,9 +160,9 @@ final class HostLoop {
         return !due.isEmpty() || !arrived.isEmpty() || groups.canRecover();
     }
 
-    /** Returns when the next tick is due, as {@link System#nanoTime}. */
-    long nextTick() {
-        return nextTick;
+    /** Returns when the next turn is due if no task arrives, as {@link System#nanoTime}. */
+    long nextTurn() {
+        return groups.recoveries().pauses() && nextBatch - nextTick < 0 ? nextBatch : nextTick;
     }
 
     /** Returns whether {@link #stop} was called. */
@@ -255,7 +263,15 @@ final class HostLoop {
     /** Runs the request of a client. Its group need not wait for its turn to begin. */
     void serve(GroupLoop<?, ?, ?> group, Runnable request) {
         add(group);
+        served(group);
         run(group, request);
+    }
+
+    /** Notes that a group works for a client of any member. A client of a group without a leader gains nothing if other groups wait. */
+    void served(GroupLoop<?, ?, ?> group) {
+        if (group.hasLeader()) {
+            groups.recoveries().served();
+        }
     }
 
     /** Runs something that continues the work of a group. The group gets a turn, but no ticks for it. */

@@ -20,6 +20,7 @@ public final class HostOptions {
     private final HostListener listener;
     private final Optional<Runnable> wakeUp;
     private final LongConsumer onNewGroup;
+    private final RestingGroups.Limits limits;
 
     private HostOptions(Builder builder) {
         this.tick = builder.tick;
@@ -33,6 +34,7 @@ public final class HostOptions {
         this.listener = builder.listener;
         this.wakeUp = builder.wakeUp;
         this.onNewGroup = builder.onNewGroup;
+        this.limits = builder.limits;
     }
 
     /** Returns the settings that suit most hosts. */
@@ -59,6 +61,7 @@ public final class HostOptions {
         builder.listener = listener;
         builder.wakeUp = wakeUp;
         builder.onNewGroup = onNewGroup;
+        builder.limits = limits;
         return builder;
     }
 
@@ -108,6 +111,10 @@ public final class HostOptions {
         return onNewGroup;
     }
 
+    RestingGroups.Limits limits() {
+        return limits;
+    }
+
     boolean isTurnedByHand() {
         return wakeUp.isPresent();
     }
@@ -130,6 +137,7 @@ public final class HostOptions {
         private HostListener listener = HostListener.NONE;
         private Optional<Runnable> wakeUp = Optional.empty();
         private LongConsumer onNewGroup = group -> {};
+        private RestingGroups.Limits limits = RestingGroups.Limits.USUAL;
 
         private Builder() {}
 
@@ -228,6 +236,12 @@ public final class HostOptions {
          */
         public Builder onNewGroup(LongConsumer consumer) {
             onNewGroup = consumer;
+            return this;
+        }
+
+        /** Lets no group rest, so that a benchmark can measure what resting saves. */
+        Builder withoutRest() {
+            limits = RestingGroups.Limits.NO_REST;
             return this;
         }
 

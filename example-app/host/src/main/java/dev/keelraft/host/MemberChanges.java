@@ -45,7 +45,7 @@ final class MemberChanges {
         /** Returns what the group knows about its members. */
         Map<Long, MemberInfo> members();
 
-        /** Returns whether a member has sent commands. It has then told the group of its own incarnation. */
+        /** Returns whether a member has sent commands. Such a member has told the group of its own incarnation. */
         boolean isUsed();
 
         /** Returns whether this member leads. */

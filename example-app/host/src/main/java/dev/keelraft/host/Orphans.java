@@ -31,7 +31,7 @@ final class Orphans {
     private final ToLongFunction<GroupLoop<?, ?, ?>> chosen;
 
     /** By the tick at which it is time to decide about them. */
-    private final TreeMap<Long, List<Decision>> waiting = new TreeMap<>();
+    private final TreeMap<Long, Queue<Decision>> waiting = new TreeMap<>();
 
     /** The groups for which this member is to campaign, as soon as there is room. */
     private final Queue<GroupLoop<?, ?, ?>> ours = new ArrayDeque<>();
@@ -80,7 +80,7 @@ final class Orphans {
     }
 
     private void decideAt(long tick, Decision decision) {
-        waiting.computeIfAbsent(tick, at -> new ArrayList<>()).add(decision);
+        waiting.computeIfAbsent(tick, at -> new ArrayDeque<>()).add(decision);
     }
 
     /** Chooses again for all groups, because a member that was chosen may be lost. */
@@ -91,13 +91,19 @@ final class Orphans {
         all.forEach(group -> decideAt(now, new Decision(group, false)));
     }
 
-    /** Decides what is due at the tick with this number. */
-    void tick(long now) {
-        while (!waiting.isEmpty() && waiting.firstKey() <= now) {
-            for (Decision next : waiting.pollFirstEntry().getValue()) {
-                if (next.group.isOrphan()) {
-                    decide(next, now);
-                }
+    /** Returns whether a decision is due at the tick with this number. */
+    boolean hasDue(long now) {
+        return !waiting.isEmpty() && waiting.firstKey() <= now;
+    }
+
+    /** Decides what is due at the tick with this number, for so many groups at most. */
+    void decide(long now, int most) {
+        for (int i = 0; i < most && hasDue(now); i++) {
+            Decision next = waiting.firstEntry().getValue().poll();
+            if (next == null) {
+                waiting.pollFirstEntry();
+            } else if (next.group.isOrphan()) {
+                choose(next, now);
             }
         }
     }
@@ -127,7 +133,7 @@ final class Orphans {
         return null;
     }
 
-    private void decide(Decision due, long now) {
+    private void choose(Decision due, long now) {
         GroupLoop<?, ?, ?> group = due.group;
         if (due.isLate) {
             late.add(group);

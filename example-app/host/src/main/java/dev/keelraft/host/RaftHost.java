@@ -172,7 +172,7 @@ public final class RaftHost implements AutoCloseable {
                 random.nextLong(),
                 options.electionTicks(),
                 message -> transport.send(Neighbours.GROUP, message),
-                RestingGroups.Limits.USUAL);
+                options.limits());
         ThreadFactory threads = options.isTurnedByHand() ? Thread::new : options.threads();
         loops = new HostLoops(
                 new HostLoop(inbox, log, addresses, timing, groupsOfLoop, logSegments(options), options.onFailure()),
@@ -452,7 +452,7 @@ public final class RaftHost implements AutoCloseable {
             return Long.MAX_VALUE;
         }
         boolean hasMore = loop.isDue() || background.hasNext() || !loop.inbox().rest();
-        return hasMore ? 0 : Math.max(0, loop.nextTick() - System.nanoTime());
+        return hasMore ? 0 : Math.max(0, loop.nextTurn() - System.nanoTime());
     }
 
     private void endTurns() {

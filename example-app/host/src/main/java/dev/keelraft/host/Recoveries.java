@@ -2,22 +2,30 @@ package dev.keelraft.host;
 
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongPredicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Limits how many groups recover at a time: they elect a leader, or send a member what it has missed. Belongs to one thread of the host, as
  * its groups do.
  *
- * <p>The next group wakes as soon as another one has finished. So the groups recover as fast as the slowest of the processors, disks and
- * networks allows, and the request of a client waits for the work of these few groups at most.
+ * <p>Without clients, the next group wakes as soon as another one has finished. So the groups recover as fast as the slowest of the processors,
+ * disks and networks allows. While clients use other groups, the groups wake in small batches with pauses, and most requests meet no batch.
  */
 final class Recoveries {
     /** After so many election time-outs, a group that has not finished leaves its place to another one. */
     private static final int PATIENCE = 2;
 
+    /** The longest time from one batch of a thread to its next one. A batch then takes about a tenth of the thread's time. */
+    private static final long PAUSE_NANOS = 10_000_000;
+
     private final int most;
+    private final int batch;
     private final int electionTicks;
 
     /** The groups that recover, and the last tick for which each keeps its place. */
@@ -26,13 +34,58 @@ final class Recoveries {
     /** The leaders that are to wake, because a process was lost or has come back. */
     private final Queue<GroupLoop<?, ?, ?>> leaders = new ArrayDeque<>();
 
-    Recoveries(int most, int electionTicks) {
+    /** Whether this thread has served a client since its last tick. */
+    private boolean hasServed;
+
+    /** Counts the ticks in which any thread of the host has served a client. The groups of all threads share the log and the network. */
+    private final AtomicLong servedTicks;
+
+    private long seenServedTicks;
+
+    /** For how many ticks the last request of a client still counts. */
+    private int servingTicks;
+
+    /** How many groups have woken since the last pause. */
+    private int inBatch;
+
+    Recoveries(int most, int batch, int electionTicks) {
+        this(most, batch, electionTicks, new AtomicLong());
+    }
+
+    private Recoveries(int most, int batch, int electionTicks, AtomicLong servedTicks) {
         this.most = most;
+        this.batch = batch;
         this.electionTicks = electionTicks;
+        this.servedTicks = servedTicks;
+    }
+
+    /** Returns an object for the groups of another thread of the host. */
+    Recoveries another() {
+        return new Recoveries(most, batch, electionTicks, servedTicks);
     }
 
     boolean hasRoom() {
-        return running.size() < most;
+        return running.size() < most && !pauses();
+    }
+
+    /** Notes that a group with a leader works for a client. */
+    void served() {
+        hasServed = true;
+    }
+
+    /** Returns whether no group may wake before {@link #nextBatch}. */
+    boolean pauses() {
+        return servingTicks > 0 && inBatch >= batch;
+    }
+
+    /** Returns the time from one batch to the next one. */
+    static long pauseNanos(Timing timing) {
+        return Math.min(PAUSE_NANOS, timing.tickNanos() / 10);
+    }
+
+    /** Ends the pause. */
+    void nextBatch() {
+        inBatch = 0;
     }
 
     /**
@@ -42,6 +95,7 @@ final class Recoveries {
      * @param canLead whether this member votes, and a majority is running. Otherwise the group cannot finish, and soon leaves its place
      */
     void begin(GroupLoop<?, ?, ?> group, long now, boolean canLead) {
+        inBatch++;
         running.put(group, now + (canLead ? (long) PATIENCE * electionTicks : electionTicks / 2));
     }
 
@@ -53,18 +107,30 @@ final class Recoveries {
         running.remove(group);
     }
 
-    /** Frees the places of the groups that have rested or ended by themselves, or take too long. */
+    /** Lets a tick pass, and frees the places of the groups that have rested or ended by themselves, or take too long. */
     void tick(long now) {
+        long served = hasServed ? servedTicks.incrementAndGet() : servedTicks.get();
+        servingTicks = served == seenServedTicks ? Math.max(0, servingTicks - 1) : electionTicks;
+        seenServedTicks = served;
+        hasServed = false;
         running.entrySet()
                 .removeIf(each -> each.getKey().rest.isResting || each.getKey().hasEnded() || each.getValue() < now);
     }
 
-    /** Adds a leader that is to wake when there is room, unless all members agree on another rest before that. */
-    void addLeader(GroupLoop<?, ?, ?> group) {
+    /**
+     * Adds a leader that is to wake when it is its turn, unless all members agree on another rest before that.
+     *
+     * @param member see {@link Rest#wakesFor}
+     */
+    void addLeader(GroupLoop<?, ?, ?> group, long member) {
         group.rest.agreedIndex = 0;
-        if (!group.rest.isWaking) {
-            group.rest.isWaking = true;
+        List<Long> members = group.rest.wakesFor;
+        if (members.isEmpty()) {
+            group.rest.wakesFor = List.of(member);
             leaders.add(group);
+        } else if (!members.contains(member)) {
+            group.rest.wakesFor =
+                    Stream.concat(members.stream(), Stream.of(member)).toList();
         }
     }
 
@@ -72,13 +138,18 @@ final class Recoveries {
         return !leaders.isEmpty();
     }
 
-    /** Removes and returns the next leader to wake; null if there is none. */
+    /**
+     * Removes and returns the next leader to wake; null if there is none. A leader does not wake for a process that is lost again, and is
+     * added again when that process is back. The process may only be overloaded, and since no leader waits for a lost process, all leaders
+     * would send to that process at once.
+     */
     @Nullable
-    GroupLoop<?, ?, ?> nextLeader() {
+    GroupLoop<?, ?, ?> nextLeader(LongPredicate isLost) {
         while (!leaders.isEmpty()) {
             GroupLoop<?, ?, ?> next = leaders.remove();
-            next.rest.isWaking = false;
-            if (next.rest.isResting && next.leads() && next.rest.agreedIndex == 0) {
+            boolean isNeeded = !next.rest.wakesFor.stream().allMatch(isLost::test);
+            next.rest.wakesFor = List.of();
+            if (isNeeded && next.rest.isResting && next.leads() && next.rest.agreedIndex == 0) {
                 return next;
             }
         }

@@ -1,5 +1,7 @@
 package dev.keelraft.host;
 
+import java.util.List;
+
 /** What {@link RestingGroups}, {@link Orphans} and {@link Recoveries} know about one group. */
 final class Rest {
     /** Whether the group gets no ticks. */
@@ -8,8 +10,8 @@ final class Rest {
     /** Whether the group is in the list of those that get ticks. A group that begins to rest leaves the list with the next tick. */
     boolean isTicking;
 
-    /** Whether the group is a leader that waits for its turn to wake. */
-    boolean isWaking;
+    /** If the group is a leader that waits for its turn to wake: the members that need it. A leader that must step down names itself. */
+    List<Long> wakesFor = List.of();
 
     /** The end of the log when all members last agreed to rest. */
     long agreedIndex;

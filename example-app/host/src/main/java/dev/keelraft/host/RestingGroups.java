@@ -9,6 +9,7 @@ import dev.keelraft.model.NodeId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,14 +42,25 @@ final class RestingGroups implements Neighbours.Listener {
      * @param fewest with fewer groups, none rests: the conversation of the processes would cost as much as the groups' own
      * @param mostAwake with more groups awake, each rests as soon as its work is done, because heartbeats would cost more than commands
      * @param mostRecovering how many groups recover at a time. They share syncs and packets, so fewer would take longer; more would delay clients
+     * @param batch how many groups begin to recover together while there are clients
+     * @param examined how many groups one turn examines after the loss of a process. All of them at once would make clients wait
      */
-    record Limits(int fewest, int mostAwake, int mostRecovering) {
-        static final Limits USUAL = new Limits(16, 256, 128);
-        static final Limits NO_REST = new Limits(Integer.MAX_VALUE, USUAL.mostAwake, USUAL.mostRecovering);
+    record Limits(int fewest, int mostAwake, int mostRecovering, int batch, int examined) {
+        static final Limits USUAL = new Limits(16, 256, 128, 16, 256);
+        static final Limits NO_REST =
+                new Limits(Integer.MAX_VALUE, USUAL.mostAwake, USUAL.mostRecovering, USUAL.batch, USUAL.examined);
     }
 
     /** How many groups ask for their leaders in one tick. All questions at once would keep the other processes busy for a second or more. */
     private static final int MOST_SEEKING = 2000;
+
+    /**
+     * The loss of a process.
+     *
+     * @param heardAt the tick at which the process was last heard
+     * @param unexamined the groups that may depend on the process
+     */
+    private record Loss(long member, long heardAt, Iterator<GroupLoop<?, ?, ?>> unexamined) {}
 
     /** The leader's question, as long as an answer is missing. */
     private static final class Question {
@@ -93,6 +105,9 @@ final class RestingGroups implements Neighbours.Listener {
     /** The groups that have just begun, and are to ask the other members who leads them. */
     private final Queue<GroupLoop<?, ?, ?>> seeking = new ArrayDeque<>();
 
+    /** The last loss, until all groups are examined. */
+    private @Nullable Loss loss;
+
     /** The number of the current tick. */
     private long now;
 
@@ -115,7 +130,7 @@ final class RestingGroups implements Neighbours.Listener {
         this.electionTicks = electionTicks;
         this.count = new AtomicInteger();
         this.neighbours = new Neighbours(self, start, electionTicks, network, this);
-        this.recoveries = new Recoveries(limits.mostRecovering, electionTicks);
+        this.recoveries = new Recoveries(limits.mostRecovering, limits.batch, electionTicks);
         this.orphans = new Orphans(electionTicks, this::nextLeader);
     }
 
@@ -124,7 +139,7 @@ final class RestingGroups implements Neighbours.Listener {
         this.electionTicks = first.electionTicks;
         this.count = first.count;
         this.neighbours = first.neighbours.another(this);
-        this.recoveries = new Recoveries(limits.mostRecovering, electionTicks);
+        this.recoveries = first.recoveries.another();
         this.orphans = new Orphans(electionTicks, this::nextLeader);
     }
 
@@ -183,15 +198,27 @@ final class RestingGroups implements Neighbours.Listener {
         return true;
     }
 
+    /** Returns what limits the groups that recover. */
+    Recoveries recoveries() {
+        return recoveries;
+    }
+
     /** Returns whether {@link #recover} has something to do. */
     boolean canRecover() {
+        return loss != null || orphans.hasDue(now) || canWake();
+    }
+
+    private boolean canWake() {
         return recoveries.hasRoom() && (orphans.hasNext() || recoveries.hasLeaders());
     }
 
-    /** Wakes the next groups that must recover, as far as there is room. */
+    /** Finds the next groups that must recover, and wakes as many as {@link Recoveries} allows. */
     void recover() {
-        while (canRecover()) {
-            GroupLoop<?, ?, ?> group = recoveries.hasLeaders() ? recoveries.nextLeader() : orphans.next();
+        examine(limits.examined);
+        orphans.decide(now, limits.examined);
+        while (canWake()) {
+            GroupLoop<?, ?, ?> group =
+                    recoveries.hasLeaders() ? recoveries.nextLeader(neighbours::isLost) : orphans.next();
             if (group != null) {
                 recoveries.begin(group, now, canLead(group));
                 // One tick lets a leader send heartbeats.
@@ -219,13 +246,13 @@ final class RestingGroups implements Neighbours.Listener {
         }
     }
 
-    /** Wakes a leader when it is its turn. */
-    private void wakeSoon(GroupLoop<?, ?, ?> group) {
+    /** Queues a leader to wake for a member; see {@link Rest#wakesFor}. */
+    private void wakeSoon(GroupLoop<?, ?, ?> group, long member) {
         Question question = questions.get(group.group());
         if (question != null) {
             question.isToAll = false;
         }
-        recoveries.addLeader(group);
+        recoveries.addLeader(group, member);
     }
 
     private void askForLeader(GroupLoop<?, ?, ?> group, long member) {
@@ -374,7 +401,6 @@ final class RestingGroups implements Neighbours.Listener {
                 seeking.add(next);
             }
         }
-        orphans.tick(now);
         for (Question question : List.copyOf(questions.values())) {
             question.ticks++;
             GroupLoop<?, ?, ?> group = groups.get(question.asked.group());
@@ -491,29 +517,46 @@ final class RestingGroups implements Neighbours.Listener {
     @Override
     public void lost(long member) {
         unanswered.removeIf(asked -> asked.leader == member);
-        for (GroupLoop<?, ?, ?> group : all()) {
+        examine(Integer.MAX_VALUE);
+        loss = new Loss(member, now - neighbours.silentTicks(member), all().iterator());
+        examine(limits.examined);
+        orphans.chooseAgain(now);
+    }
+
+    /** Looks for groups that have lost their leader or their majority with the last loss, among so many groups at most. */
+    private void examine(int most) {
+        Loss last = loss;
+        if (last == null) {
+            return;
+        }
+        for (int i = 0; i < most && last.unexamined.hasNext(); i++) {
+            GroupLoop<?, ?, ?> group = last.unexamined.next();
             if (!group.rest.isResting) {
                 continue;
             }
             if (group.leads() && neighbours.isLong(silenceOfQuorum(group.confState()))) {
-                wakeSoon(group);
-            } else if (group.leader() == member) {
-                group.loseLeader(now - neighbours.silentTicks(member));
-                orphans.add(group, group.rest.orphanedAt);
+                wakeSoon(group, group.member());
+            } else if (group.leader() == last.member) {
+                group.loseLeader(last.heardAt);
+                orphans.add(group, last.heardAt);
             }
         }
-        orphans.chooseAgain(now);
+        loss = last.unexamined.hasNext() ? last : null;
     }
 
     @Override
     public void found(long member, boolean isNew) {
+        // Later, a group that follows this process again would look like one that has lost it.
+        examine(Integer.MAX_VALUE);
         for (GroupLoop<?, ?, ?> group : groups.values()) {
             if (!isNew && group.isOrphan() && group.leader() == member) {
                 group.regainLeader();
             }
-            if (group.rest.isResting && others(group).contains(member)) {
+            if (group.rest.isResting
+                    && (group.leads() || group.leader() == NodeId.NONE)
+                    && others(group).contains(member)) {
                 if (group.leads() && group.lastIndex() != group.rest.agreedIndex) {
-                    wakeSoon(group);
+                    wakeSoon(group, member);
                 } else if (group.leader() == NodeId.NONE) {
                     askForLeader(group, member);
                 }
@@ -570,7 +613,7 @@ final class RestingGroups implements Neighbours.Listener {
                         long term = group.status().term();
                         neighbours.send(member, new News(Kind.LEADS, news.group(), term, news.index()));
                     } else {
-                        wakeSoon(group);
+                        wakeSoon(group, member);
                     }
                 }
             }

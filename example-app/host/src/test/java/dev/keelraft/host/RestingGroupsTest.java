@@ -54,6 +54,8 @@ class RestingGroupsTest {
     private int groupCount = 30;
     private int mostAwake = Limits.USUAL.mostAwake();
     private int mostRecovering = Limits.USUAL.mostRecovering();
+    private int batch = Limits.USUAL.batch();
+    private int examined = Limits.USUAL.examined();
 
     /** How many further turns each host has between two ticks. A message is on its way for one turn. */
     private int moreTurns;
@@ -80,7 +82,7 @@ class RestingGroupsTest {
                 List.of(1L, 2L, 3L),
                 new Network(),
                 TIMING,
-                new Limits(30, mostAwake, mostRecovering));
+                new Limits(30, mostAwake, mostRecovering, batch, examined));
         // On a busy machine, turns could otherwise end early, and proposals come too late.
         member.clock(() -> 0);
         List<GroupClient<Replica<Store>, Proposal, byte[]>> groups = new ArrayList<>(List.of(member.client()));
@@ -528,6 +530,98 @@ class RestingGroupsTest {
                     .as("back after %d ticks", ticks)
                     .isEqualTo(client(2, group).status().appliedIndex());
         }
+    }
+
+    /** Lets member 1 stop while a client of member 2 writes with each tick, until the first groups of member 1 have other leaders. */
+    private void loseProcessDuringWrites() {
+        groupCount = 600;
+        batch = 2;
+        moreTurns = 20;
+        startAll();
+        int used = ledBy(2, 2).get(0);
+        int led = ledBy(2, 2).size();
+        members.remove(1L);
+        for (int i = 0; i < LONG && ledBy(2, 2).size() == led; i++) {
+            var answer = client(2, used).propose(Proposal.of(Store.put("k", i)), Duration.ofHours(1));
+            tick(1);
+            assertThat(answer).isCompleted();
+        }
+    }
+
+    /** Member 3 has no client, but the client of member 2 waits for it too. */
+    @Test
+    void while_there_are_clients_groups_elect_in_small_batches_and_afterwards_all_at_once() {
+        loseProcessDuringWrites();
+        for (long member = 2; member <= 3; member++) {
+            int before = ledBy(member, 2).size();
+            tick(1);
+            assertThat(ledBy(member, 2)).hasSize(before + batch * loops());
+        }
+        tick(ELECTION_TICKS + 1);
+        assertThat(ledBy(0, 2)).isEmpty();
+    }
+
+    @Test
+    void the_next_batch_does_not_wait_for_a_tick() {
+        loseProcessDuringWrites();
+        sent.clear();
+        long slept = Objects.requireNonNull(members.get(2L)).sleepAndTurn();
+        assertThat(slept).isEqualTo(TIMING.tickNanos() / 10);
+        assertThat(sent).hasSize(batch * loops());
+    }
+
+    @Test
+    void a_process_that_is_back_before_all_groups_are_examined_goes_on_to_lead() {
+        examined = 2;
+        startAll();
+        List<Integer> led = ledBy(1, 2);
+        lost = packet -> packet.message().from() == 1;
+        tick(ELECTION_TICKS / 2 + 2);
+        assertThat(ledBy(1, 2)).hasSizeBetween(1, led.size() - 1);
+        lost = packet -> false;
+        assertThat(talking(LONG)).isEmpty();
+        assertThat(ledBy(1, 2)).isEqualTo(led);
+    }
+
+    @Test
+    void leaders_do_not_flood_a_process_that_stalls_while_it_catches_up() {
+        groupCount = 300;
+        mostRecovering = 2;
+        moreTurns = 40;
+        startAll();
+        members.remove(1L);
+        tick(LONG);
+        Objects.requireNonNull(disks.get(1L)).crash(new Random(1));
+        start(1);
+        lost = packet -> packet.message().to() == 1;
+        tick(2);
+        SingleMember stalled = Objects.requireNonNull(members.remove(1L));
+
+        assertThat(talking(LONG)).hasSizeBetween(1, 2 * loops() * mostRecovering);
+
+        members.put(1L, stalled);
+        lost = packet -> false;
+        tick(ELECTION_TICKS);
+        for (int group = 0; group < groupCount; group++) {
+            assertThat(client(1, group).status().appliedIndex())
+                    .isEqualTo(client(2, group).status().appliedIndex());
+        }
+    }
+
+    @Test
+    void leaders_step_down_if_they_lose_their_majority_while_they_wait_to_wake() {
+        mostRecovering = 1;
+        moreTurns = 20;
+        startAll();
+        members.remove(1L);
+        tick(LONG);
+        Objects.requireNonNull(disks.get(1L)).crash(new Random(1));
+        start(1);
+        lost = packet -> packet.message().to() == 1;
+        tick(2);
+        members.keySet().retainAll(Set.of(2L));
+        tick(2 * LONG);
+        assertThat(ledBy(2, 2)).isEmpty();
     }
 
     private List<Long> terms(long asked) {

@@ -214,7 +214,7 @@ public final class SimulatedHost<S, C, R> implements Host {
                 site.config().electionTicks(),
                 message -> transport().send(Neighbours.GROUP, message),
                 clients.groupsRest() && site.config().heartbeatTicks() == 1
-                        ? new RestingGroups.Limits(1, 4, 4)
+                        ? new RestingGroups.Limits(1, 4, 4, 2, 3)
                         : RestingGroups.Limits.NO_REST);
     }
 

@@ -184,6 +184,14 @@ final class SingleMember implements AutoCloseable {
         turn();
     }
 
+    /** Does a turn at the time at which the first thread would wake without a task. Returns how many nanoseconds it has slept. */
+    long sleepAndTurn() {
+        long slept = loops.get(0).nextTurn() - now;
+        now += slept;
+        turn();
+        return slept;
+    }
+
     /** Does what the threads would do between two ticks. Only before {@link #start}. */
     void turn() {
         loops.forEach(loop -> loop.turn(now));
