@@ -22,21 +22,46 @@ final class IncomingProposals extends ServerCall.Listener<Proposal> {
     private final Executor network;
     private final Proposer proposer;
     private final Supplier<Status> refusal;
+    private final Bundler<ProposeResponse> answers;
+
+    /** How many proposals have no answer yet. */
+    private int open;
+
+    /** How many messages gRPC may still deliver. */
+    private int requested;
+
     private boolean ended;
 
     /**
      * Accepts the stream.
      *
+     * @param headers the headers of the peer
      * @param refusal returns why the peer may propose no more; {@link Status#OK} if it may
      */
     IncomingProposals(
-            ServerCall<Proposal, ProposeResponse> call, Executor network, Proposer proposer, Supplier<Status> refusal) {
+            ServerCall<Proposal, ProposeResponse> call,
+            Metadata headers,
+            Executor network,
+            Proposer proposer,
+            Supplier<Status> refusal) {
         this.call = call;
         this.network = network;
         this.proposer = proposer;
         this.refusal = refusal;
-        call.sendHeaders(new Metadata());
-        call.request(Proposals.MAX_OPEN);
+        answers = new Bundler<>(
+                network, (first, more) -> first.toBuilder().addAllMore(more).build(), call::sendMessage);
+        answers.heard(headers);
+        call.sendHeaders(Bundler.headers());
+        requestMore();
+    }
+
+    /* Each message may be a full bundle, so fewer than twice MAX_OPEN proposals are open. */
+    private void requestMore() {
+        int count = Proposals.MAX_OPEN / Bundler.MAX_MESSAGES - requested;
+        if (count > 0 && open < Proposals.MAX_OPEN) {
+            requested += count;
+            call.request(count);
+        }
     }
 
     @Override
@@ -46,6 +71,19 @@ final class IncomingProposals extends ServerCall.Listener<Proposal> {
             end(status);
             return;
         }
+        if (proposal.getMoreCount() >= Bundler.MAX_MESSAGES) {
+            end(Status.INVALID_ARGUMENT.withDescription("keel: invalid bundle of " + (1 + proposal.getMoreCount())
+                    + " proposals: send at most " + Bundler.MAX_MESSAGES));
+            return;
+        }
+        requested--;
+        propose(proposal);
+        proposal.getMoreList().forEach(this::propose);
+        requestMore();
+    }
+
+    private void propose(Proposal proposal) {
+        open++;
         var unused = proposer.propose(proposal.getCommand().toByteArray(), proposal.getTimeoutMillis())
                 .whenComplete(
                         (result, failure) -> network.execute(() -> answer(proposal.getNumber(), result, failure)));
@@ -62,8 +100,9 @@ final class IncomingProposals extends ServerCall.Listener<Proposal> {
             Status status = PeerService.status(failure);
             response.setFailureCode(status.getCode().value()).setFailure(String.valueOf(status.getDescription()));
         }
-        call.sendMessage(response.setNumber(number).build());
-        call.request(1);
+        answers.send(response.setNumber(number).build());
+        open--;
+        requestMore();
     }
 
     @Override
@@ -74,6 +113,7 @@ final class IncomingProposals extends ServerCall.Listener<Proposal> {
     private void end(Status status) {
         if (!ended) {
             ended = true;
+            answers.flush();
             call.close(status, new Metadata());
         }
     }

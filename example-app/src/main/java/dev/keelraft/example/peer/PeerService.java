@@ -77,7 +77,7 @@ final class PeerService {
     ServerServiceDefinition definition() {
         ServerServiceDefinition service = ServerServiceDefinition.builder(PeerMethods.SERVICE)
                 .addMethod(PeerMethods.MESSAGES, (call, headers) -> messages(call))
-                .addMethod(PeerMethods.PROPOSALS, (call, headers) -> proposals(call))
+                .addMethod(PeerMethods.PROPOSALS, this::proposals)
                 .addMethod(PeerMethods.PROPOSE, ServerCalls.asyncUnaryCall(this::propose))
                 .addMethod(PeerMethods.SNAPSHOT, (call, headers) -> snapshot(call))
                 .build();
@@ -152,10 +152,11 @@ final class PeerService {
         return type == MessageType.TRANSFER_LEADER || type == MessageType.PROPOSE || type == MessageType.READ_INDEX;
     }
 
-    private ServerCall.Listener<Proposal> proposals(ServerCall<Proposal, ProposeResponse> call) {
+    private ServerCall.Listener<Proposal> proposals(ServerCall<Proposal, ProposeResponse> call, Metadata headers) {
         Peer caller = ServerHandshake.CALLER.get();
         return new IncomingProposals(
                 call,
+                headers,
                 workers.calls(),
                 (command, millis) -> ask(command, Duration.ofMillis(millis)),
                 () -> handshake.hasRemoved(caller.id()) ? REMOVED : Status.OK);

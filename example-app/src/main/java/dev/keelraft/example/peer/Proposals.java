@@ -44,7 +44,7 @@ final class Proposals {
 
         /** The stream that carries the proposal, if there is one. Belongs to the thread of the network. */
         @Nullable
-        ClientCall<Proposal, ProposeResponse> carrier;
+        Stream carrier;
 
         Open(byte[] data, Deadline deadline, CompletableFuture<ProposalResult> future) {
             this.data = data;
@@ -64,7 +64,7 @@ final class Proposals {
     private boolean closed;
 
     // These fields belong to the thread of the network.
-    private @Nullable ClientCall<Proposal, ProposeResponse> stream;
+    private @Nullable Stream stream;
     private boolean knowsNoStream;
 
     Proposals(Channel channel, Workers workers, long bytesMax) {
@@ -150,28 +150,43 @@ final class Proposals {
             return;
         }
         if (stream == null) {
-            stream = channel.newCall(PeerMethods.PROPOSALS, CallOptions.DEFAULT.withExecutor(workers.calls()));
-            stream.start(new Listener(stream), new Metadata());
-            stream.request(MAX_OPEN);
+            stream = new Stream();
+            stream.start();
         }
         proposal.carrier = stream;
-        stream.sendMessage(Proposal.newBuilder()
+        stream.bundler.send(Proposal.newBuilder()
                 .setNumber(number)
                 .setCommand(UnsafeByteOperations.unsafeWrap(proposal.data))
                 .setTimeoutMillis(Math.max(1, proposal.deadline.timeRemaining(TimeUnit.MILLISECONDS)))
                 .build());
     }
 
-    private final class Listener extends ClientCall.Listener<ProposeResponse> {
-        private final ClientCall<Proposal, ProposeResponse> call;
+    private final class Stream extends ClientCall.Listener<ProposeResponse> {
+        private final ClientCall<Proposal, ProposeResponse> call =
+                channel.newCall(PeerMethods.PROPOSALS, CallOptions.DEFAULT.withExecutor(workers.calls()));
+        private final Bundler<Proposal> bundler = new Bundler<>(
+                workers.calls(),
+                (first, more) -> first.toBuilder().addAllMore(more).build(),
+                call::sendMessage);
 
-        Listener(ClientCall<Proposal, ProposeResponse> call) {
-            this.call = call;
+        void start() {
+            call.start(this, Bundler.headers());
+            call.request(MAX_OPEN);
+        }
+
+        @Override
+        public void onHeaders(Metadata headers) {
+            bundler.heard(headers);
         }
 
         @Override
         public void onMessage(ProposeResponse response) {
             call.request(1);
+            answered(response);
+            response.getMoreList().forEach(this::answered);
+        }
+
+        private void answered(ProposeResponse response) {
             Open proposal = find(response.getNumber());
             if (proposal != null) {
                 new Answer(proposal.future).onNext(response);
@@ -184,7 +199,7 @@ final class Proposals {
             knowsNoStream |= status.getCode() == Status.Code.UNIMPLEMENTED;
             for (long number : numbers()) {
                 Open proposal = find(number);
-                if (proposal == null || proposal.carrier != call) {
+                if (proposal == null || proposal.carrier != this) {
                     // Another call has it, or it has not been sent yet, and will be.
                     continue;
                 }

@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.ProposalResult;
 import dev.keelraft.ProposalResult.Outcome;
+import dev.keelraft.example.peer.wire.Proposal;
 import dev.keelraft.example.peer.wire.ProposeResponse;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.inprocess.InProcessChannelBuilder;
@@ -21,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -70,6 +74,7 @@ class ProposalsTest {
                 calls.incrementAndGet();
                 return new IncomingProposals(
                         call,
+                        headers,
                         workers.calls(),
                         (command, millis) -> CompletableFuture.completedFuture(ACCEPTED),
                         () -> Status.OK);
@@ -90,6 +95,65 @@ class ProposalsTest {
     void all_proposals_share_a_stream() throws IOException {
         propose(to(service(true)), 100);
         assertThat(calls).hasValue(1);
+    }
+
+    /** More bundles than the window of the stream, so that both sides must ask for more. */
+    @Test
+    void each_proposal_of_a_bundle_gets_its_own_answer() throws IOException {
+        Proposals proposals = to(ServerServiceDefinition.builder(PeerMethods.SERVICE)
+                .addMethod(
+                        PeerMethods.PROPOSALS,
+                        (call, headers) -> new IncomingProposals(
+                                call,
+                                headers,
+                                workers.calls(),
+                                (command, millis) -> CompletableFuture.completedFuture(
+                                        new ProposalResult(Outcome.ACCEPTED, 1, command.length, 1)),
+                                () -> {
+                                    calls.incrementAndGet();
+                                    return Status.OK;
+                                })));
+        int rounds = 2 * Proposals.MAX_OPEN;
+        for (int round = 0; round < rounds; round++) {
+            assertThat(proposeTogether(proposals))
+                    .map(answer -> answer.join().index())
+                    .containsExactly(1L, 2L, 3L);
+        }
+        assertThat(calls)
+                .as("messages; those of the first round leave before the headers arrive")
+                .hasValue(rounds + 2);
+    }
+
+    @Test
+    void a_peer_with_a_stream_but_without_bundles_gets_each_proposal() throws IOException {
+        Proposals proposals = to(ServerServiceDefinition.builder(PeerMethods.SERVICE)
+                .addMethod(PeerMethods.PROPOSALS, (call, headers) -> {
+                    call.sendHeaders(new Metadata());
+                    call.request(Proposals.MAX_OPEN);
+                    return new ServerCall.Listener<Proposal>() {
+                        @Override
+                        public void onMessage(Proposal first) {
+                            call.sendMessage(ProposalResults.encode(ACCEPTED).toBuilder()
+                                    .setNumber(first.getNumber())
+                                    .build());
+                        }
+                    };
+                }));
+        propose(proposals, 1);
+        assertThat(proposeTogether(proposals))
+                .map(CompletableFuture::join)
+                .containsExactly(ACCEPTED, ACCEPTED, ACCEPTED);
+    }
+
+    /** Proposes commands of one, two and three bytes before the thread of the network can send any. */
+    private List<CompletableFuture<ProposalResult>> proposeTogether(Proposals proposals) {
+        Deadline deadline = Deadline.after(30, TimeUnit.SECONDS);
+        return CompletableFuture.supplyAsync(
+                        () -> Stream.of(1, 2, 3)
+                                .map(bytes -> proposals.propose(new byte[bytes], deadline))
+                                .toList(),
+                        workers.calls())
+                .join();
     }
 
     /** The end of the stream comes when the second proposal is accepted, but has not been sent. */
