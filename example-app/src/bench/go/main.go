@@ -35,16 +35,21 @@ func main() {
 	warm := flag.Duration("warm", 3*time.Minute, "how long keel-kv gets load before the measurement, because a JVM compiles the busiest code")
 	window := flag.Duration("window", 4*time.Second, "how long one measurement takes")
 	rounds := flag.Int("rounds", 3, "how often each row is measured")
+	cold := flag.Bool("cold", false, "measure each row in the first ten seconds of new clusters")
+	other := flag.String("other", "", "a launcher of another version of keel-kv, which takes the place of etcd")
 	flag.Parse()
 
 	directory, err := os.MkdirTemp("", "beside-")
 	check(err)
-	etcd := newCluster("etcd", directory, func(m member) []string { return m.etcdCommand() })
+	peer := newCluster("etcd-"+version.Version, directory, func(m member) []string { return m.etcdCommand() })
+	if *other != "" {
+		peer = newCluster("other", directory, func(m member) []string { return m.keelCommand(*other) })
+	}
 	keel := newCluster("keel", directory, func(m member) []string { return m.keelCommand(*launcher) })
-	both := []*cluster{keel, etcd}
+	both := []*cluster{keel, peer}
 	cleanUp = func() {
 		keel.stop()
-		etcd.stop()
+		peer.stop()
 		os.RemoveAll(directory)
 	}
 	defer cleanUp()
@@ -52,31 +57,68 @@ func main() {
 	signal.Notify(interrupted, os.Interrupt, syscall.SIGTERM)
 	go func() { fail(<-interrupted) }()
 
-	for _, c := range both {
-		c.start()
+	if *cold {
+		measureCold(both, *rounds)
+		return
 	}
-	fmt.Printf("Just started, 100 clients, puts/s:")
-	for _, c := range both {
-		fmt.Printf("  %s %.0f", c.name, c.load(row{put, 100}, 10*time.Second).rate)
+	fmt.Printf("After %s of load; -cold measures the first ten seconds:\n", *warm)
+	keel.start()
+	peer.start()
+	keel.warmUp(*warm)
+	if *other != "" {
+		peer.warmUp(*warm)
+	} else {
+		peer.warmUp(12 * time.Second)
 	}
-	fmt.Println()
+	printTable(both, *rounds, func(c *cluster, r row) result { return c.load(r, *window) })
+	printMemory(both)
+	if *other != "" {
+		// Release 0.1.0 has no watches and no leases.
+		printRestarts(both)
+		return
+	}
+	measureMany(both, watchedPuts, *rounds)
+	printRestarts(both)
+	measureMany(both, grants, *rounds)
+	printMemory(both)
+}
 
-	for start := time.Now(); time.Since(start) < *warm; {
+// measureCold gives each measurement a new cluster.
+func measureCold(clusters []*cluster, rounds int) {
+	fmt.Println("The first ten seconds of new clusters, in which gets find no keys:")
+	printTable(clusters, rounds, func(c *cluster, r row) result {
+		c.start()
+		defer c.stop()
+		return c.load(r, 10*time.Second)
+	})
+	fmt.Println("Without any key, after ten seconds of serializable gets:")
+	for _, c := range clusters {
+		c.start()
+		c.load(row{serializableGet, 100}, 10*time.Second)
+		printMemory([]*cluster{c})
+	}
+	printRestarts(clusters)
+}
+
+// warmUp sends the requests of all rows in turn.
+func (c *cluster) warmUp(duration time.Duration) {
+	each := min(5*time.Second, duration/time.Duration(len(rows)))
+	for start := time.Now(); time.Since(start) < duration; {
 		for _, r := range rows {
-			keel.load(r, 5*time.Second)
+			c.load(r, each)
 		}
 	}
-	for _, r := range rows {
-		etcd.load(r, 2*time.Second)
-	}
+}
 
-	fmt.Printf("\n| clients | request | Keel | etcd %s | ratio |\n| --- | --- | --- | --- | --- |\n", version.Version)
+// printTable measures each row with two clusters in turn.
+func printTable(clusters []*cluster, rounds int, measure func(*cluster, row) result) {
+	fmt.Printf("| clients | request | %s | %s | ratio |\n| --- | --- | --- | --- | --- |\n", clusters[0].name, clusters[1].name)
 	results := map[row][2][]result{}
-	for range *rounds {
+	for range rounds {
 		for _, r := range rows {
 			pair := results[r]
-			for i, c := range both {
-				pair[i] = append(pair[i], c.load(r, *window))
+			for i, c := range clusters {
+				pair[i] = append(pair[i], measure(c, r))
 			}
 			results[r] = pair
 		}
@@ -85,12 +127,11 @@ func main() {
 		k, e := summarize(results[r][0]), summarize(results[r][1])
 		fmt.Printf("| %d | %s | %s | %s | %.2f |\n", r.clients, r.request, k, e, k.rate/e.rate)
 	}
-
 	fmt.Println()
-	printMemory(both)
-	measureMany(both, watchedPuts, *rounds)
+}
 
-	for _, c := range both {
+func printRestarts(clusters []*cluster) {
+	for _, c := range clusters {
 		var times []time.Duration
 		for range 5 {
 			times = append(times, c.restartFollower())
@@ -99,9 +140,6 @@ func main() {
 		fmt.Printf("%s: a killed member answers a linearizable get %.1f s after its restart (%.1f to %.1f s)\n", c.name,
 			times[2].Seconds(), times[0].Seconds(), times[4].Seconds())
 	}
-
-	measureMany(both, grants, *rounds)
-	printMemory(both)
 }
 
 func measureMany(clusters []*cluster, test manyTest, rounds int) {

@@ -173,11 +173,13 @@ func (c *cluster) residentMegabytes() int {
 	return total / len(c.members)
 }
 
+// stop kills the members, and removes their data.
 func (c *cluster) stop() {
 	for _, m := range c.members {
 		if m.process != nil {
 			m.process.Process.Kill()
 			m.process.Wait()
 		}
+		os.RemoveAll(m.data)
 	}
 }
