@@ -624,6 +624,24 @@ class RestingGroupsTest {
         assertThat(ledBy(2, 2)).isEmpty();
     }
 
+    /** Each group gets its command with another tick, so the loss meets the leaders in all steps towards a rest. */
+    @Test
+    void leaders_step_down_if_they_lose_their_majority_while_they_are_awake() {
+        groupCount = 150;
+        moreTurns = 20;
+        startAll();
+        for (int group : ledBy(2, 2)) {
+            var unused = client(2, group).propose(Proposal.of(Store.put("k", 1)), Duration.ofHours(1));
+            tick(1);
+        }
+        // The groups still hear each other for a moment, when the processes no longer do.
+        lost = packet -> packet.group() == Neighbours.GROUP && packet.message().to() == 2;
+        tick(ELECTION_TICKS);
+        members.keySet().retainAll(Set.of(2L));
+        tick(LONG);
+        assertThat(ledBy(2, 2)).isEmpty();
+    }
+
     private List<Long> terms(long asked) {
         return Objects.requireNonNull(clients.get(asked)).stream()
                 .map(client -> client.status().term())
