@@ -60,6 +60,7 @@ final class SimulatedGroups {
     private int digits = 1;
 
     private boolean restartsAtEachStep;
+    private final Map<String, Integer> faults = new TreeMap<>();
     private long now;
     private long numbers;
     private long moments;
@@ -122,6 +123,7 @@ final class SimulatedGroups {
 
         /** Continues with a state that was read from a snapshot. */
         void restart() {
+            count("restarts");
             try {
                 byte[] snapshot = snapshot();
                 machine = machines.get();
@@ -136,6 +138,7 @@ final class SimulatedGroups {
         }
 
         void stopFor(long millis) {
+            count("outages");
             downUntil = now + millis;
         }
 
@@ -152,6 +155,9 @@ final class SimulatedGroups {
         <T> CompletableFuture<T> ask(Function<Member<M>, T> question) {
             CompletableFuture<T> answer = new CompletableFuture<>();
             for (int copy = 0; copy < (isFaulty() && random.nextInt(10) == 0 ? 2 : 1); copy++) {
+                if (copy > 0) {
+                    count("repeated requests");
+                }
                 if (!isLost()) {
                     after(random.nextInt(20), () -> {
                         if (isRunning()) {
@@ -175,7 +181,20 @@ final class SimulatedGroups {
     }
 
     private boolean isLost() {
-        return isFaulty() && random.nextInt(12) == 0;
+        boolean isLost = isFaulty() && random.nextInt(12) == 0;
+        if (isLost) {
+            count("lost messages");
+        }
+        return isLost;
+    }
+
+    private void count(String fault) {
+        faults.merge(fault, 1, Integer::sum);
+    }
+
+    /** Returns how many faults of each class have happened. */
+    Map<String, Integer> faults() {
+        return faults;
     }
 
     void after(long millis, Runnable action) {

@@ -7,7 +7,9 @@ import dev.keelraft.example.shards.wire.ControllerCommand;
 import dev.keelraft.example.shards.wire.Move;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -95,9 +97,11 @@ class SimulationOfShardsTest {
         long moves = 0;
         long ended = 0;
         long splits = 0;
+        Map<String, Integer> faults = new TreeMap<>();
         for (long seed = 1; seed <= RUNS; seed++) {
             SimulatedGroups groups = new Run(seed).run();
             operations += groups.operations();
+            groups.faults().forEach((fault, count) -> faults.merge(fault, count, Integer::sum));
             moves += groups.moves();
             splits += groups.splits();
             ended += groups.newest().getLastGroup()
@@ -105,8 +109,9 @@ class SimulationOfShardsTest {
                     - groups.stores().size();
         }
         System.out.printf(
-                "Shards: %,d runs, %,d operations, %,d shards have moved, %,d groups were split, %,d were deleted%n",
-                RUNS, operations, moves, splits, ended);
+                "Shards: %,d runs, %,d operations, %,d shards have moved, %,d groups were split, %,d were deleted; %s%n",
+                RUNS, operations, moves, splits, ended, faults);
+        assertThat(faults).containsOnlyKeys("lost messages", "outages", "repeated requests", "restarts");
         assertThat(moves).isGreaterThan(RUNS);
         assertThat(ended).isGreaterThan(RUNS);
         assertThat(splits).isPositive();
