@@ -583,11 +583,8 @@ class RestingGroupsTest {
         assertThat(ledBy(1, 2)).isEqualTo(led);
     }
 
-    @Test
-    void leaders_do_not_flood_a_process_that_stalls_while_it_catches_up() {
-        groupCount = 300;
-        mostRecovering = 2;
-        moreTurns = 40;
+    /** Lets member 1 miss elections and restart. It receives nothing, so most leaders still wait to wake for it. */
+    private void restartWithoutCatchingUp() {
         startAll();
         members.remove(1L);
         tick(LONG);
@@ -595,6 +592,14 @@ class RestingGroupsTest {
         start(1);
         lost = packet -> packet.message().to() == 1;
         tick(2);
+    }
+
+    @Test
+    void leaders_do_not_flood_a_process_that_stalls_while_it_catches_up() {
+        groupCount = 300;
+        mostRecovering = 2;
+        moreTurns = 40;
+        restartWithoutCatchingUp();
         SingleMember stalled = Objects.requireNonNull(members.remove(1L));
 
         assertThat(talking(LONG)).hasSizeBetween(1, 2 * loops() * mostRecovering);
@@ -612,13 +617,7 @@ class RestingGroupsTest {
     void leaders_step_down_if_they_lose_their_majority_while_they_wait_to_wake() {
         mostRecovering = 1;
         moreTurns = 20;
-        startAll();
-        members.remove(1L);
-        tick(LONG);
-        Objects.requireNonNull(disks.get(1L)).crash(new Random(1));
-        start(1);
-        lost = packet -> packet.message().to() == 1;
-        tick(2);
+        restartWithoutCatchingUp();
         members.keySet().retainAll(Set.of(2L));
         tick(2 * LONG);
         assertThat(ledBy(2, 2)).isEmpty();
