@@ -124,7 +124,7 @@ final class LogWriter {
         this.groups = groups;
         this.bootCount = bootCount;
         this.mostStateBytes = mostStateBytes;
-        this.spares = new SegmentPreparer(files, layout, options);
+        this.spares = new SegmentPreparer(files, layout, options, segments);
         this.sparse = segments.tail().header().sparse();
         this.writing = groups.of(Groups.FIRST);
         this.endLsn = end.lsn();

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,8 +22,11 @@ import org.jspecify.annotations.Nullable;
  *   writer   any state -> ABANDONED        if the job was done, the writer deletes the file
  */
 final class PreparedSegment implements Runnable {
-    /** How many bytes the job writes before it checks again whether the file is still needed. */
-    private static final long PIECE_BYTES = 4 << 20;
+    /**
+     * How many bytes the job writes and syncs at a time. A sync of the log waits for the bytes that the disk got before
+     * it: a whole segment would delay all groups by a tenth of a second, even on a fast disk.
+     */
+    static final int PIECE_BYTES = 1 << 20;
 
     /** The result: an open file, or the reason why there is none. */
     private record Outcome(@Nullable OpenFile file, String failure) {}
@@ -34,13 +38,21 @@ final class PreparedSegment implements Runnable {
     private final Path directory;
     private final Path path;
     private final long fileBytes;
+    private final LongSupplier dueBytes;
     private final AtomicReference<Outcome> outcome = new AtomicReference<>(PENDING);
 
-    PreparedSegment(FileLayer files, Path directory, Path path, long fileBytes) {
+    /**
+     * Creates the job.
+     *
+     * @param dueBytes returns how many bytes the file should have by now. With fewer bytes, the job saves time and
+     *     syncs no pieces
+     */
+    PreparedSegment(FileLayer files, Path directory, Path path, long fileBytes, LongSupplier dueBytes) {
         this.files = files;
         this.directory = directory;
         this.path = path;
         this.fileBytes = fileBytes;
+        this.dueBytes = dueBytes;
     }
 
     Path path() {
@@ -67,7 +79,11 @@ final class PreparedSegment implements Runnable {
         }
         try {
             for (long from = 0; from < fileBytes && isPending(); from += PIECE_BYTES) {
-                Segment.zero(file, from, Math.min(fileBytes, from + PIECE_BYTES));
+                long to = Math.min(fileBytes, from + PIECE_BYTES);
+                Segment.zero(file, from, to);
+                if (to < fileBytes && to >= dueBytes.getAsLong()) {
+                    file.force(false);
+                }
             }
             file.force(true);
             files.syncDirectory(directory);

@@ -4,23 +4,26 @@ import dev.keelraft.wal.files.FileLayer;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Lets the host's executor prepare the file of the next segment, so that the append that needs this segment does not
  * have to write megabytes of zeros. There is at most one prepared segment. Only the writer's thread uses this class,
- * except for {@link #status}.
+ * except for {@link #status} and {@link #dueBytes}.
  */
 final class SegmentPreparer {
     private final FileLayer files;
     private final Layout layout;
+    private final Segments segments;
     private final Optional<Executor> preparer;
     private final int segmentBytes;
     private final RandomGenerator random;
     private volatile @Nullable PreparedSegment current;
 
-    SegmentPreparer(FileLayer files, Layout layout, WalOptions options) {
+    SegmentPreparer(FileLayer files, Layout layout, WalOptions options, Segments segments) {
+        this.segments = segments;
         this.files = files;
         this.layout = layout;
         this.preparer = options.preparer();
@@ -34,14 +37,23 @@ final class SegmentPreparer {
         if (preparer.isEmpty() || (before != null && before.failure().isEmpty())) {
             return;
         }
+        // Pieces only cost time if the host waits for the job: after a failure, or on the writer's own thread.
+        Thread writer = Thread.currentThread();
+        boolean isRetry = before != null;
+        LongSupplier due = () -> isRetry || writer.equals(Thread.currentThread()) ? segmentBytes : dueBytes();
         PreparedSegment next =
-                new PreparedSegment(files, layout.segments(), layout.spare(random.nextLong()), segmentBytes);
+                new PreparedSegment(files, layout.segments(), layout.spare(random.nextLong()), segmentBytes, due);
         current = next;
         try {
             preparer.get().execute(next);
         } catch (RuntimeException e) {
             next.fail(e); // The executor is full, or shut down.
         }
+    }
+
+    /* The next segment should be ready when a quarter of the last one is used, however slow the syncs of the disk are. */
+    private long dueBytes() {
+        return 4 * (segments.writtenLsn() - segments.tail().startLsn());
     }
 
     /**
@@ -65,7 +77,8 @@ final class SegmentPreparer {
     /** Records that the caller could not prepare a segment itself. */
     void failed(IOException cause) {
         if (preparer.isPresent()) {
-            PreparedSegment none = new PreparedSegment(files, layout.segments(), layout.nextSegment(), segmentBytes);
+            PreparedSegment none =
+                    new PreparedSegment(files, layout.segments(), layout.nextSegment(), segmentBytes, this::dueBytes);
             none.fail(cause);
             current = none;
         }

@@ -19,9 +19,9 @@ import java.util.random.RandomGenerator;
  * @param ownThread whether one thread writes the log while another thread reads {@link Wal#storage()}: see
  *     {@link WalStorage}. Default false
  * @param preparer an executor of the host that prepares segments before they are needed, so that the thread that
- *     appends does not have to. Its jobs are short: each writes and syncs {@code segmentBytes} of zeros. The executor
- *     may run a job at any time, late, or never. If a segment is not ready, the append that needs it prepares it.
- *     Default none: then every segment is prepared in this way
+ *     appends does not have to. Each job writes and syncs {@code segmentBytes} of zeros. On another thread it syncs
+ *     them in small pieces. The executor may run a job at any time, late, or never. If a segment is not ready, the
+ *     append that needs it prepares it. Default none: then every segment is prepared in this way
  * @param random the source of the salts and identities. Clients must not be able to predict it, and it must never
  *     repeat the same numbers, except in tests. Default {@link SecureRandom}
  * @param clock the source of the times in files. They are for information only; nothing depends on them. Default the

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import net.jqwik.api.Example;
 
@@ -282,6 +283,56 @@ class PreparedSegmentTest {
         direct.sync();
         direct.close();
         direct.open();
+    }
+
+    @Example
+    void the_disk_gets_the_zeros_piece_by_piece() {
+        assertThat(syncsOfSpare(withSegmentsOfEightPieces())).isEqualTo(8);
+    }
+
+    @Example
+    void a_job_on_the_thread_of_the_writer_syncs_once() {
+        MemoryFiles disk = withSegmentsOfEightPieces().files();
+        List<String> operations = disk.log();
+        disk.runJobs();
+        assertThat(operations)
+                .filteredOn(each -> each.startsWith("force spare"))
+                .hasSize(1);
+    }
+
+    @Example
+    void a_late_preparation_syncs_no_pieces_until_it_has_caught_up() {
+        Driver large = withSegmentsOfEightPieces();
+        // After a little more than one piece of the log, a little more than four pieces are due.
+        large.entries(1, 1, 1, PreparedSegment.PIECE_BYTES);
+        large.sync();
+        assertThat(syncsOfSpare(large)).isEqualTo(4);
+    }
+
+    @Example
+    void further_attempts_on_a_full_disk_sync_no_zeros() {
+        Driver large = withSegmentsOfEightPieces();
+        large.files().limit(large.files().used() + 3 * PreparedSegment.PIECE_BYTES);
+        assertThat(syncsOfSpare(large)).isEqualTo(3);
+        large.wal().prepareSpare();
+        assertThat(large.wal().spareStatus().state()).isEqualTo(State.PREPARING);
+        assertThat(syncsOfSpare(large)).isZero();
+    }
+
+    private static Driver withSegmentsOfEightPieces() {
+        WalOptions options = Driver.smallOptions(1).withSegmentBytes(8 * PreparedSegment.PIECE_BYTES);
+        Driver large = new Driver(new MemoryFiles(), options, true);
+        large.create();
+        return large;
+    }
+
+    private static long syncsOfSpare(Driver driver) {
+        List<String> operations = driver.files().log();
+        CompletableFuture.runAsync(driver.files()::runJobs, job -> new Thread(job).start())
+                .join();
+        return operations.stream()
+                .filter(each -> each.startsWith("force spare"))
+                .count();
     }
 
     private State state() {

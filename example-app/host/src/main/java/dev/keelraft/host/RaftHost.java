@@ -109,6 +109,8 @@ public final class RaftHost implements AutoCloseable {
             wal = Wal.exists(directory)
                     ? Wal.open(directory, identity, walOptions)
                     : Wal.create(directory, identity, walOptions);
+            // A host without threads prepares its next segment now, which would make its first turn long.
+            background.runNext();
             return start(wal, cluster, member, transport, options, background);
         } catch (IOException | RuntimeException | Error e) {
             if (wal != null) {
