@@ -25,9 +25,6 @@ import java.util.zip.CRC32C;
  * @param <S> the state
  */
 final class ReceivedSnapshot<S> implements SnapshotSink {
-    /** The sender does not wait long for {@link #finish}, so the disk works while the bytes arrive. */
-    private static final long FORCE_BYTES = 16 << 20;
-
     /** A snapshot that is complete on the disk and ready for the log, and its state. */
     record Arrived<S>(Message message, Stored stored, PreparedSnapshot prepared, S state) {
         Snapshot snapshot() {
@@ -57,9 +54,12 @@ final class ReceivedSnapshot<S> implements SnapshotSink {
     private final Runnable end;
     private final String name;
     private final FileChannel channel;
+
+    /** The sender does not wait long for {@link #finish}, so the disk works while the bytes arrive. */
+    private final SyncingChannel output;
+
     private final CRC32C crc = new CRC32C();
     private long bytes;
-    private long forcedBytes;
 
     /**
      * Begins with an empty file.
@@ -99,6 +99,7 @@ final class ReceivedSnapshot<S> implements SnapshotSink {
             files.release(name);
             throw e;
         }
+        output = new SyncingChannel(channel);
     }
 
     @Override
@@ -108,13 +109,7 @@ final class ReceivedSnapshot<S> implements SnapshotSink {
             throw new IOException("the file is longer than the announced " + descriptor.bytes() + " bytes");
         }
         crc.update(chunk.duplicate());
-        while (chunk.hasRemaining()) {
-            channel.write(chunk);
-        }
-        if (bytes - forcedBytes >= FORCE_BYTES) {
-            channel.force(false);
-            forcedBytes = bytes;
-        }
+        output.write(chunk);
     }
 
     @Override

@@ -86,7 +86,8 @@ final class SnapshotFiles {
             try (FileChannel channel =
                     FileChannel.open(unfinished, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
                 OutputStream out = new BufferedOutputStream(
-                        new CheckedOutputStream(Channels.newOutputStream(channel), crc), BUFFER_BYTES);
+                        new CheckedOutputStream(Channels.newOutputStream(new SyncingChannel(channel)), crc),
+                        BUFFER_BYTES);
                 writer.writeTo(out);
                 out.flush();
                 bytes = channel.position();
