@@ -16,34 +16,24 @@ final class DurabilityChecker {
     private final SimulatedCluster cluster;
     private final SimulatedMember member;
 
-    /** The hard state that was written last since the start. */
-    private HardState last = HardState.EMPTY;
-
     DurabilityChecker(SimulatedCluster cluster, SimulatedMember member) {
         this.cluster = cluster;
         this.member = member;
     }
 
-    void restarted() {
-        last = member.expectedLog().written().hardState();
-    }
-
-    void forgotten() {
-        last = member.expectedLog().written().hardState();
-    }
-
+    /** Checks a Ready before the expected log gets it. */
     void written(Ready ready) {
         HardState next = ready.hardState();
         if (next.isEmpty()) {
             return;
         }
+        HardState last = member.expectedLog().written().hardState();
         boolean ok = next.term() >= last.term()
                 && next.commit() >= last.commit()
                 && (next.term() > last.term() || last.vote() == NodeId.NONE || next.vote() == last.vote());
         if (!ok) {
             throw new Violation(Rule.MONOTONY, "node " + member.id() + " goes back from " + last + " to " + next);
         }
-        last = next;
     }
 
     /** Checks that the disk holds what a message guarantees. A message of an old term guarantees nothing any more. */

@@ -179,7 +179,6 @@ final class SimulatedMember {
         cluster.trace().started(id);
         cluster.coverage().count(Coverage.Seen.UNSYNCED_LOST, lost);
         cluster.coverage().count(Coverage.Seen.UNSYNCED_SURVIVED, unsynced - lost);
-        durabilityChecker.restarted();
         cluster.safetyChecker().started(this);
         SimulatedProcess starting = new SimulatedProcess(cluster, this, dice, log);
         process = starting;
@@ -312,7 +311,6 @@ final class SimulatedMember {
             throw logThrew(thrown); // no fault was planned here
         }
         other.kill();
-        durabilityChecker.forgotten();
         incarnation = Math.abs(dice.nextLong() | 1);
     }
 

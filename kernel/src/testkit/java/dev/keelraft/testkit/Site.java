@@ -91,8 +91,8 @@ public interface Site {
     void synced();
 
     /**
-     * Reports that the last announced write did not happen because the disk was full. For hosts that write their log
-     * themselves.
+     * Reports that the last announced write did not happen because the disk was full. Each further call reports this
+     * for the write before. For hosts that write their log themselves.
      */
     void undone();
 
