@@ -357,6 +357,16 @@ public final class Wal implements AutoCloseable {
     }
 
     /**
+     * Appends several Readys to the log of one group as one batch: see {@link #append(long, Ready)}. If this method
+     * refuses the batch, it has appended none of the Readys.
+     *
+     * @param group the id of the group; 0 if the host has only one
+     */
+    public void appendAll(long group, ReadyBatch readys) {
+        append(group, readys.hardState(), Snapshot.NONE, SnapshotFile.NONE, null, readys.entries());
+    }
+
+    /**
      * Begins the log of a new group with a snapshot, and syncs: the group has data from the start. All of its members must
      * begin with the same data, at the same index. Afterwards, {@link #recovered(long)} has the snapshot, and
      * {@link dev.keelraft.RawNode#restart} creates the node.

@@ -3,6 +3,7 @@ package dev.keelraft.host;
 import dev.keelraft.Ready;
 import dev.keelraft.host.SnapshotFiles.Stored;
 import dev.keelraft.wal.PreparedSnapshot;
+import dev.keelraft.wal.ReadyBatch;
 import dev.keelraft.wal.SnapshotFile;
 import dev.keelraft.wal.SpareStatus;
 import dev.keelraft.wal.Wal;
@@ -48,6 +49,54 @@ final class LogThread {
     private interface Job {
         /** Returns false if there is no room for it. Then it has had no effect, and must be tried again. */
         boolean run();
+    }
+
+    /** Appends a Ready without a snapshot. The Readys of the same group that are next in the queue go into the same batch. */
+    private final class Append implements Job {
+        private final GroupLog group;
+        private final Ready ready;
+
+        /** Whether the group needs a confirmation that the Ready is durable. */
+        private final boolean isAwaited;
+
+        Append(GroupLog group, Ready ready, boolean isAwaited) {
+            this.group = group;
+            this.ready = ready;
+            this.isAwaited = isAwaited;
+        }
+
+        @Override
+        public boolean run() {
+            ReadyBatch batch = new ReadyBatch(ready);
+            // A full disk may still have room for a vote, but not for the entries after the vote.
+            int joined = isBlocked || toldFull ? 0 : addNextJobs(batch);
+            if (!write(group, batch.readys(), () -> wal.appendAll(group.id(), batch))) {
+                return false;
+            }
+            written();
+            for (int i = 0; i < joined; i++) {
+                ((Append) jobs.remove()).written();
+            }
+            return true;
+        }
+
+        /** Returns how many jobs were added. They stay in the queue until the log has the batch. */
+        private int addNextJobs(ReadyBatch batch) {
+            int count = 0;
+            for (Job job : jobs) {
+                if (!(job instanceof Append later && later.group == group && batch.add(later.ready))) {
+                    break;
+                }
+                count++;
+            }
+            return count;
+        }
+
+        private void written() {
+            if (isAwaited) {
+                confirmLater(group, ready);
+            }
+        }
     }
 
     private record Durable(GroupLog group, List<Ready> readys) {}
@@ -121,12 +170,12 @@ final class LogThread {
     }
 
     void append(GroupLog group, Ready ready, Optional<PreparedSnapshot> prepared) {
-        submit(() -> appendNow(group, ready, prepared));
+        submit(prepared.isPresent() ? () -> install(group, ready, prepared.get()) : new Append(group, ready, true));
     }
 
     /** Appends a Ready that has only a commit index, when this thread wakes up for something else, or with the next {@link #tick}. */
     void note(GroupLog group, Ready ready) {
-        jobs.add(() -> write(group, ready, Optional.empty()));
+        jobs.add(new Append(group, ready, false));
     }
 
     /** Lets a tick pass: this thread does what has waited so far. */
@@ -337,12 +386,12 @@ final class LogThread {
     }
 
     /** Returns false if there is no room. */
-    private boolean write(GroupLog group, Ready ready, Optional<PreparedSnapshot> prepared) {
-        group.observer().appends(ready);
+    private boolean write(GroupLog group, List<Ready> readys, Runnable append) {
+        readys.forEach(group.observer()::appends);
         try {
-            prepared.ifPresentOrElse(file -> wal.append(group.id(), ready, file), () -> wal.append(group.id(), ready));
+            append.run();
         } catch (WalSpaceExhausted e) {
-            group.observer().undone();
+            readys.forEach(ready -> group.observer().undone());
             // There was room for what was appended before.
             confirm();
             if (!isBlocked) {
@@ -357,23 +406,25 @@ final class LogThread {
         return true;
     }
 
-    private boolean appendNow(GroupLog group, Ready ready, Optional<PreparedSnapshot> prepared) {
-        if (!write(group, ready, prepared)) {
+    private boolean install(GroupLog group, Ready ready, PreparedSnapshot prepared) {
+        if (!write(group, List.of(ready), () -> wal.append(group.id(), ready, prepared))) {
             return false;
         }
+        confirmLater(group, ready);
+        confirm();
+        group.newestSnapshot(ready.snapshot().index());
+        // After the sync, a restart cannot need an older snapshot, nor the entries before this one.
+        wal.release(group.id(), ready.snapshot().index());
+        release(group.id(), prepared.file());
+        return true;
+    }
+
+    private void confirmLater(GroupLog group, Ready ready) {
         if (group.appended().isEmpty()) {
             unsynced.add(group);
         }
         group.appended().add(ready);
         mustSync |= ready.mustSync();
-        if (prepared.isPresent()) {
-            confirm();
-            group.newestSnapshot(ready.snapshot().index());
-            // After the sync, a restart cannot need an older snapshot, nor the entries before this one.
-            wal.release(group.id(), ready.snapshot().index());
-            release(group.id(), prepared.get().file());
-        }
-        return true;
     }
 
     /** Syncs if any Ready since the last sync needs it, and reports all of these Readys. */

@@ -22,7 +22,7 @@ interface Observer {
     /** Everything so far is durable. */
     default void synced() {}
 
-    /** The last call has had no effect, because the disk is full. */
+    /** Reports that the disk had no room for an announced write. Called once for each such write, the newest first. */
     default void undone() {}
 
     /** The member has applied an entry. */
