@@ -24,6 +24,9 @@ final class Recoveries {
     /** The longest time from one batch of a thread to its next one. A batch then takes about a tenth of the thread's time. */
     private static final long PAUSE_NANOS = 10_000_000;
 
+    /** How many turns between two pauses may search for the groups that must recover. With 100,000 groups, the search takes half a second. */
+    static final int SEARCHES = 8;
+
     private final int most;
     private final int batch;
     private final int electionTicks;
@@ -48,6 +51,9 @@ final class Recoveries {
     /** How many groups have woken since the last pause. */
     private int inBatch;
 
+    /** How many turns have searched since the last pause. */
+    private int searches;
+
     Recoveries(int most, int batch, int electionTicks) {
         this(most, batch, electionTicks, new AtomicLong());
     }
@@ -65,7 +71,16 @@ final class Recoveries {
     }
 
     boolean hasRoom() {
-        return running.size() < most && !pauses();
+        return running.size() < most && (servingTicks == 0 || inBatch < batch);
+    }
+
+    /** Returns whether this turn may search for groups that must recover. A search without pauses would take a whole processor. */
+    boolean maySearch() {
+        return servingTicks == 0 || searches < SEARCHES;
+    }
+
+    void searched() {
+        searches++;
     }
 
     /** Notes that a group with a leader works for a client. */
@@ -73,9 +88,9 @@ final class Recoveries {
         hasServed = true;
     }
 
-    /** Returns whether no group may wake before {@link #nextBatch}. */
+    /** Returns whether the search or the waking of groups must wait for {@link #nextBatch}. */
     boolean pauses() {
-        return servingTicks > 0 && inBatch >= batch;
+        return servingTicks > 0 && (inBatch >= batch || searches >= SEARCHES);
     }
 
     /** Returns the time from one batch to the next one. */
@@ -86,6 +101,7 @@ final class Recoveries {
     /** Ends the pause. */
     void nextBatch() {
         inBatch = 0;
+        searches = 0;
     }
 
     /**

@@ -205,7 +205,11 @@ final class RestingGroups implements Neighbours.Listener {
 
     /** Returns whether {@link #recover} has something to do. */
     boolean canRecover() {
-        return loss != null || orphans.hasDue(now) || canWake();
+        return canSearch() || canWake();
+    }
+
+    private boolean canSearch() {
+        return (loss != null || orphans.hasDue(now)) && recoveries.maySearch();
     }
 
     private boolean canWake() {
@@ -214,8 +218,11 @@ final class RestingGroups implements Neighbours.Listener {
 
     /** Finds the next groups that must recover, and wakes as many as {@link Recoveries} allows. */
     void recover() {
-        examine(limits.examined);
-        orphans.decide(now, limits.examined);
+        if (canSearch()) {
+            recoveries.searched();
+            examine(limits.examined);
+            orphans.decide(now, limits.examined);
+        }
         while (canWake()) {
             GroupLoop<?, ?, ?> group =
                     recoveries.hasLeaders() ? recoveries.nextLeader(neighbours::isLost) : orphans.next();
@@ -321,6 +328,7 @@ final class RestingGroups implements Neighbours.Listener {
         if (!group.rest.isResting) {
             return;
         }
+        noticeLoss(group);
         Question question = questions.remove(group.group());
         int ticks;
         if (group.isOrphan()) {
@@ -356,6 +364,7 @@ final class RestingGroups implements Neighbours.Listener {
      * would soon ask for votes too.
      */
     void prepareFor(GroupLoop<?, ?, ?> group, MessageType type) {
+        noticeLoss(group);
         if (group.isOrphan() && (type == MessageType.PRE_VOTE || type == MessageType.VOTE)) {
             group.passTicks(orphans.ticksToPass(group, now));
             if (now - group.rest.orphanedAt >= electionTicks) {
@@ -531,17 +540,25 @@ final class RestingGroups implements Neighbours.Listener {
         }
         for (int i = 0; i < most && last.unexamined.hasNext(); i++) {
             GroupLoop<?, ?, ?> group = last.unexamined.next();
-            if (!group.rest.isResting) {
-                continue;
-            }
-            if (group.leads() && neighbours.isLong(silenceOfQuorum(group.confState()))) {
+            if (group.rest.isResting && group.leads() && neighbours.isLong(silenceOfQuorum(group.confState()))) {
                 wakeSoon(group, group.member());
-            } else if (group.leader() == last.member) {
-                group.loseLeader(last.heardAt);
-                orphans.add(group, last.heardAt);
+            } else {
+                noticeLoss(group);
             }
         }
         loss = last.unexamined.hasNext() ? last : null;
+    }
+
+    /** Makes a group an orphan if the last loss was that of its leader. A group that is needed does not wait until the search reaches it. */
+    private void noticeLoss(GroupLoop<?, ?, ?> group) {
+        Loss last = loss;
+        if (last == null || !group.rest.isResting || group.leader() != last.member) {
+            return;
+        }
+        if (group.hasLeader() || group.rest.orphanedAt != last.heardAt) {
+            group.loseLeader(last.heardAt);
+            orphans.add(group, last.heardAt);
+        }
     }
 
     @Override
@@ -578,6 +595,7 @@ final class RestingGroups implements Neighbours.Listener {
                 }
             }
             case AWAITS -> {
+                noticeLoss(group);
                 hurry(group);
                 // The chosen member may lack entries. Then another one must campaign after its time-out.
                 if (group.leads()

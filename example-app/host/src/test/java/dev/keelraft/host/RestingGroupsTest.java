@@ -468,11 +468,28 @@ class RestingGroupsTest {
         startAll();
         for (int group = 0; group < groupCount; group++) {
             assertThat(leaderOf(group, 1)).isZero();
-            CompletableFuture<byte[]> answer =
-                    client(1, group).propose(Proposal.of(Store.put("k", 1)), Duration.ofHours(1));
-            tick(4);
-            assertThat(answer).as("group %d", group).isCompleted();
+            assertQuickWrite(1, group);
         }
+    }
+
+    @Test
+    void a_client_does_not_wait_until_the_search_after_a_loss_reaches_its_group() {
+        examined = 0;
+        moreTurns = 20;
+        startAll();
+        IntStream.range(0, groupCount).forEach(group -> assertQuickWrite(2, group));
+        tick(LONG);
+        List<Integer> led = ledBy(1, 2);
+        members.remove(1L);
+        tick(ELECTION_TICKS + 1);
+        assertThat(ledBy(1, 2)).isNotEmpty().isEqualTo(led);
+        led.forEach(group -> assertQuickWrite(2, group));
+    }
+
+    private void assertQuickWrite(long member, int group) {
+        var answer = client(member, group).propose(Proposal.of(Store.put("k", 1)), Duration.ofHours(1));
+        tick(4);
+        assertThat(answer).as("group %d", group).isCompleted();
     }
 
     @Test
@@ -568,6 +585,28 @@ class RestingGroupsTest {
         long slept = Objects.requireNonNull(members.get(2L)).sleepAndTurn();
         assertThat(slept).isEqualTo(TIMING.tickNanos() / 10);
         assertThat(sent).hasSize(batch * loops());
+    }
+
+    @Test
+    void while_there_are_clients_the_search_for_the_groups_of_a_lost_process_makes_pauses() {
+        groupCount = 300;
+        examined = 1;
+        moreTurns = groupCount;
+        startAll();
+        int used = ledBy(2, 2).get(0);
+        members.remove(1L);
+        for (int i = 0; i < LONG && ledBy(0, 2).isEmpty(); i++) {
+            var answer = client(2, used).propose(Proposal.of(Store.put("k", i)), Duration.ofHours(1));
+            tick(1);
+            assertThat(answer).isCompleted();
+        }
+        int found = ledBy(0, 2).size();
+        assertThat(found).isBetween(1, Recoveries.SEARCHES * loops());
+
+        SingleMember member = Objects.requireNonNull(members.get(2L));
+        assertThat(member.sleepAndTurn()).isEqualTo(TIMING.tickNanos() / 10);
+        tick(1);
+        assertThat(ledBy(0, 2)).hasSizeGreaterThan(found);
     }
 
     @Test
