@@ -9,6 +9,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
+import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -51,6 +52,9 @@ public final class ManyGroups {
     /** How many groups get the writes of {@link Step#WRITE_TO_SOME}. */
     private static final int WRITTEN = 1000;
 
+    /** About as many writes as {@link Step#SURVIVE} has with 100,000 groups, so that the slowest writes of both steps can be compared. */
+    private static final int SINGLE_WRITES = 550;
+
     private static final byte[] COMMAND = new byte[128];
 
     /** What a member can measure. It has {@link #OUT} writes on their way at a time, to the groups that it leads, in turn. */
@@ -65,7 +69,7 @@ public final class ManyGroups {
         WRITE_TO_ALL,
         /** Measures how long single writes take, for a comparison with {@link #SURVIVE}. */
         WRITE_SINGLY,
-        /** Waits until the groups of member 1, which was just killed, have other leaders. */
+        /** Waits until the groups of member 1, which has just failed, have other leaders. */
         SURVIVE
     }
 
@@ -133,7 +137,7 @@ public final class ManyGroups {
                     case WRITE_TO_SOME ->
                         write(led.subList(0, Math.min(led.size(), WRITTEN / members.size())), inTime, syncs);
                     case WRITE_TO_ALL -> write(led, inTime, syncs);
-                    case WRITE_SINGLY -> writeSingly(led, inTime);
+                    case WRITE_SINGLY -> writeSingly(led, count -> count < SINGLE_WRITES);
                     case SURVIVE -> survive(led, ledBy(1, groups));
                 };
                 System.out.println("member " + id + ": " + result);
@@ -211,6 +215,9 @@ public final class ManyGroups {
         // Pauses of equal length could always meet the periodic work of the host, or never.
         Random pauses = new Random(1);
         int failed = 0;
+        long begin = System.nanoTime();
+        long cpuBefore = cpuNanos();
+        long collectedBefore = collectorMillis();
         do {
             long sent = System.nanoTime();
             failed += groups.get(millis.size() % groups.size())
@@ -224,8 +231,22 @@ public final class ManyGroups {
         Collections.sort(millis);
         int count = millis.size();
         return String.format(
-                "%d writes took %.1f ms (90th percentile: %.1f ms, slowest: %.0f ms), %d failed",
-                count, millis.get(count / 2), millis.get(count * 9 / 10), millis.get(count - 1), failed);
+                "%d writes took %.1f ms (90th percentile: %.1f ms, 99th: %.1f ms, slowest: %.0f ms), %d failed;"
+                        + " %.0f %% of a processor, %d ms of garbage collection",
+                count,
+                millis.get(count / 2),
+                millis.get(count * 9 / 10),
+                millis.get(count * 99 / 100),
+                millis.get(count - 1),
+                failed,
+                100.0 * (cpuNanos() - cpuBefore) / (System.nanoTime() - begin),
+                collectorMillis() - collectedBefore);
+    }
+
+    private static long collectorMillis() {
+        return ManagementFactory.getGarbageCollectorMXBeans().stream()
+                .mapToLong(GarbageCollectorMXBean::getCollectionTime)
+                .sum();
     }
 
     /** Returns some of these groups, evenly spread. */

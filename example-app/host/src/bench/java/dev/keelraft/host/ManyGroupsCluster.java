@@ -17,8 +17,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Measures three processes with many groups: {@code ManyGroupsCluster GROUPS SECONDS [TICK]}. After the measurements of {@link ManyGroups} it
- * kills a member, and starts it again. With TICK, in milliseconds, it only measures groups that have no work and do not rest.
+ * Measures three processes with many groups: {@code ManyGroupsCluster GROUPS SECONDS [TICK | kill]}. After the measurements of {@link ManyGroups}
+ * a member fails, and starts again. With TICK, in milliseconds, the benchmark only measures groups that have no work and do not rest.
+ *
+ * <p>The member first freezes, and is killed after the elections. With {@code kill}, it is killed at once. Then
+ * the machine frees the member's memory during the elections, which can stall the disk of a virtual machine.
  */
 public final class ManyGroupsCluster {
     private static final int MEMBERS = 3;
@@ -40,7 +43,8 @@ public final class ManyGroupsCluster {
                 .map(port -> Integer.toString(port))
                 .collect(Collectors.joining(","));
         Path directory = Files.createTempDirectory("keel-many-groups-");
-        long awakeTick = arguments.length > 2 ? Long.parseLong(arguments[2]) : 0;
+        boolean killsAtOnce = arguments.length > 2 && arguments[2].equals("kill");
+        long awakeTick = arguments.length > 2 && !killsAtOnce ? Long.parseLong(arguments[2]) : 0;
         ManyGroupsCluster cluster =
                 new ManyGroupsCluster(List.of(arguments[0], arguments[1], ports), directory, awakeTick);
         List<Member> members = new ArrayList<>();
@@ -54,7 +58,7 @@ public final class ManyGroupsCluster {
                 // By now the JVMs have compiled the code.
                 take(Step.IDLE, members);
             } else {
-                cluster.work(members);
+                cluster.work(members, killsAtOnce);
             }
         } finally {
             for (Member member : members) {
@@ -64,17 +68,17 @@ public final class ManyGroupsCluster {
         }
     }
 
-    private void work(List<Member> members) throws IOException, InterruptedException, TimeoutException {
+    private void work(List<Member> members, boolean killsAtOnce)
+            throws IOException, InterruptedException, TimeoutException {
         for (Step step :
                 List.of(Step.WRITE_FIRST, Step.WRITE_TO_ALL, Step.WRITE_TO_ALL, Step.WRITE_TO_SOME, Step.IDLE)) {
             take(step, members);
         }
         List<Member> survivors = members.subList(1, MEMBERS);
         take(Step.WRITE_SINGLY, survivors);
-        System.out.println("kill -9 of member 1");
-        members.get(0).process.destroyForcibly();
+        members.get(0).signal(killsAtOnce ? "KILL" : "STOP");
         take(Step.SURVIVE, survivors);
-        members.get(0).process.waitFor();
+        members.get(0).process.destroyForcibly().waitFor();
         members.set(0, start(1));
         take(Step.START, members.subList(0, 1));
     }
@@ -128,9 +132,19 @@ public final class ManyGroupsCluster {
 
         Member(Process process) {
             this.process = process;
+            // A frozen process would not end with Ctrl-C.
+            Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly));
             Thread reader = new Thread(this::read);
             reader.setDaemon(true);
             reader.start();
+        }
+
+        void signal(String name) throws IOException, InterruptedException {
+            String command = "kill -s " + name + " " + process.pid();
+            System.out.println(command);
+            if (new ProcessBuilder("sh", "-c", command).inheritIO().start().waitFor() != 0) {
+                throw new IOException("the benchmark needs a POSIX shell that can run: " + command);
+            }
         }
 
         private void read() {
