@@ -37,7 +37,11 @@ func main() {
 	rounds := flag.Int("rounds", 3, "how often each row is measured")
 	cold := flag.Bool("cold", false, "measure each row in the first ten seconds of new clusters")
 	other := flag.String("other", "", "a launcher of another version of keel-kv, which takes the place of etcd")
+	countBytes := flag.Bool("bytes", false, "count the bytes of a put between the members and in their logs; needs -other, and the program ss")
 	flag.Parse()
+	if *countBytes && *other == "" {
+		fail("-bytes compares two versions of keel-kv: name the launcher of the second one with -other")
+	}
 
 	directory, err := os.MkdirTemp("", "beside-")
 	check(err)
@@ -57,6 +61,10 @@ func main() {
 	signal.Notify(interrupted, os.Interrupt, syscall.SIGTERM)
 	go func() { fail(<-interrupted) }()
 
+	if *countBytes {
+		measureBytes(keel, peer, *rounds)
+		return
+	}
 	if *cold {
 		measureCold(both, *rounds)
 		return
