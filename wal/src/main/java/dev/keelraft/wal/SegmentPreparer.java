@@ -37,7 +37,7 @@ final class SegmentPreparer {
         if (preparer.isEmpty() || (before != null && before.failure().isEmpty())) {
             return;
         }
-        // Pieces only cost time if the host waits for the job: after a failure, or on the writer's own thread.
+        // After a failure, or on the writer's own thread, the host waits for the job. The job then syncs only once.
         Thread writer = Thread.currentThread();
         boolean isRetry = before != null;
         LongSupplier due = () -> isRetry || writer.equals(Thread.currentThread()) ? segmentBytes : dueBytes();

@@ -109,7 +109,7 @@ public final class RaftHost implements AutoCloseable {
             wal = Wal.exists(directory)
                     ? Wal.open(directory, identity, walOptions)
                     : Wal.create(directory, identity, walOptions);
-            // A host without threads prepares its next segment now, which would make its first turn long.
+            // A host without threads prepares its next segment now. Otherwise its first turn would be long.
             background.runNext();
             return start(wal, cluster, member, transport, options, background);
         } catch (IOException | RuntimeException | Error e) {

@@ -549,7 +549,7 @@ final class RestingGroups implements Neighbours.Listener {
         loss = last.unexamined.hasNext() ? last : null;
     }
 
-    /** Makes a group an orphan if the last loss was that of its leader. A group that is needed does not wait until the search reaches it. */
+    /** Makes a group an orphan if the lost process has led it. Requests and messages call this method too, and do not wait for the search. */
     private void noticeLoss(GroupLoop<?, ?, ?> group) {
         Loss last = loss;
         if (last == null || !group.rest.isResting || group.leader() != last.member) {
