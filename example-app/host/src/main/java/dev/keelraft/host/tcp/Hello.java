@@ -103,4 +103,9 @@ record Hello(
     long signMillis() {
         return Math.max(10, Math.min(1000, silenceMillis / 3));
     }
+
+    /** Returns whether the same process has sent both frames, and this one first. */
+    boolean isOlderThan(Hello other) {
+        return process == other.process && number < other.number;
+    }
 }

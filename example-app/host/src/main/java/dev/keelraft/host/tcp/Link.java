@@ -1,7 +1,6 @@
 package dev.keelraft.host.tcp;
 
 import dev.keelraft.ProposalResult;
-import dev.keelraft.host.TransportHandler;
 import dev.keelraft.host.tcp.SendQueue.Offer;
 import dev.keelraft.model.Message;
 import java.io.IOException;
@@ -32,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * If the smaller id has a connection and gets another HELLO, there are two possible reasons: the larger id has lost that
  * connection, or it has sent the HELLO before it knew of the connection. The numbers in the HELLOs of the larger id tell
  * which: in the first case the number is higher than the number on the existing connection. The larger id makes this true: it
- * does not connect while it waits for a START.
+ * does not connect while it waits for a START. Such a HELLO can also arrive after that connection has ended, or after its
+ * process has ended.
  *
  * A link is CONNECTING at first: messages wait, because the first requests for votes of a new cluster should not be lost. It
  * is DOWN after a failure: messages are dropped, because a leader sends later what the member needs.
@@ -73,6 +73,9 @@ final class Link {
     private @Nullable Chosen chosen;
     /** On the side that does not decide: a connection that may get a START. */
     private @Nullable Connection promised;
+
+    /** The member's HELLO on the last connection that has ended. */
+    private @Nullable Hello ended;
 
     private long choices;
     private long lastNumber;
@@ -328,11 +331,7 @@ final class Link {
                 if (closed) {
                     return;
                 }
-                if (chosen != null
-                        && chosen.hello.process() == hello.process()
-                        && chosen.hello.number() > hello.number()) {
-                    throw new RefusedException("the two members are connected already", true);
-                }
+                refuseIfLate(hello);
                 report = choose(connection, hello);
                 number = ++lastNumber;
             }
@@ -340,6 +339,18 @@ final class Link {
             use(connection, hello, () -> connection.greet(context.identity.hello(member, Hello.MESSAGES, number)));
         } else if (awaitStart(connection, hello)) {
             use(connection, hello, () -> {});
+        }
+    }
+
+    /** Refuses a HELLO that is older than the present connection, or than the last one. Must be called in the monitor. */
+    private void refuseIfLate(Hello hello) throws RefusedException {
+        if (chosen != null && hello.isOlderThan(chosen.hello)) {
+            throw new RefusedException("the two members are connected already", true);
+        }
+        if (ended != null && hello.isOlderThan(ended)) {
+            // Only once: a process that has removed this member, and has added it again, counts from 1 again.
+            ended = null;
+            throw new RefusedException("the two members have had a newer connection; connect again", true);
         }
     }
 
@@ -450,6 +461,7 @@ final class Link {
     private Runnable lose(String why) {
         if (chosen != null) {
             chosen.connection.close();
+            ended = chosen.hello;
             chosen = null;
         }
         boolean news = state != State.DOWN;
@@ -458,6 +470,10 @@ final class Link {
         state = State.DOWN;
         problem = why;
         context.counters.droppedUnreachable.add(queue.close());
+        if (news) {
+            // Queued in the monitor, so that the report comes before all reports about the next connection.
+            context.report(handler -> handler.unreachable(member));
+        }
         List<CompletableFuture<ProposalResult>> lost = proposals.all();
         return () -> {
             if (newProblem) {
@@ -468,9 +484,6 @@ final class Link {
                         what,
                         name(member),
                         why);
-            }
-            if (news) {
-                context.report((TransportHandler handler) -> handler.unreachable(member));
             }
             Proposals.fail(lost, "the connection to member " + name(member) + " is lost: " + why);
         };

@@ -208,6 +208,58 @@ class HandshakeTest {
         }
     }
 
+    /** Connects as member 2, closes the connection, and waits until the transport has noticed the end. */
+    private void connectAndLeave(long process, long number) throws IOException {
+        try (Socket socket = new Socket()) {
+            assertThat(connect(socket, process, number)).isEqualTo(FrameType.HELLO);
+            TestHost.await("connected", () -> transport.isReachable(2));
+        }
+        TestHost.await("disconnected", () -> !transport.isReachable(2));
+    }
+
+    @Test
+    void a_late_first_frame_of_a_process_that_has_ended_does_not_make_its_member_reachable() throws IOException {
+        connectAndLeave(123, 5);
+        try (Socket late = new Socket()) {
+            assertThat(connect(late, 123, 4)).isEqualTo(FrameType.REFUSED);
+            assertThat(transport.isReachable(2)).isFalse();
+        }
+    }
+
+    @Test
+    void a_late_first_frame_of_a_process_that_has_ended_does_not_disconnect_the_next_process() throws IOException {
+        connectAndLeave(123, 5);
+        try (Socket restarted = new Socket();
+                Socket late = new Socket()) {
+            assertThat(connect(restarted, 124, 1)).isEqualTo(FrameType.HELLO);
+            assertThat(connect(late, 123, 4)).isEqualTo(FrameType.REFUSED);
+        }
+    }
+
+    /** A process counts from 1 again when it has removed a member and adds it again. */
+    @Test
+    void a_process_that_counts_from_1_again_is_accepted_at_its_second_attempt() throws IOException {
+        connectAndLeave(123, 5);
+        try (Socket first = new Socket();
+                Socket second = new Socket()) {
+            connect(first, 123, 1);
+            assertThat(connect(second, 123, 2)).isEqualTo(FrameType.HELLO);
+        }
+    }
+
+    /** A late report would seem to be about the next connection. */
+    @Test
+    void the_report_of_a_lost_connection_does_not_wait_for_the_logger() throws IOException {
+        TestHost.await("the report of the first attempt", () -> host.unreachable.size() == 1);
+        log.warnings.acquireUninterruptibly();
+        try {
+            connectAndLeave(123, 5);
+            TestHost.await("the report of the loss", () -> host.unreachable.size() == 2);
+        } finally {
+            log.warnings.release();
+        }
+    }
+
     @Test
     void two_members_that_connect_at_once_use_one_connection_and_lose_nothing() throws IOException {
         TestHost other = new TestHost();

@@ -3,7 +3,9 @@ package dev.keelraft.host.tcp;
 import java.text.MessageFormat;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
 import java.util.logging.Handler;
+import java.util.logging.Level;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 
@@ -11,6 +13,9 @@ import java.util.logging.Logger;
 final class LogLines extends Handler implements AutoCloseable {
     private final Logger logger = Logger.getLogger(TcpTransport.class.getName());
     private final List<String> lines = new CopyOnWriteArrayList<>();
+
+    /** While a test holds the permit, the threads that log a warning wait. */
+    final Semaphore warnings = new Semaphore(1);
 
     LogLines() {
         logger.addHandler(this);
@@ -25,6 +30,10 @@ final class LogLines extends Handler implements AutoCloseable {
 
     @Override
     public void publish(LogRecord line) {
+        if (line.getLevel().equals(Level.WARNING)) {
+            warnings.acquireUninterruptibly();
+            warnings.release();
+        }
         lines.add(
                 line.getParameters() == null
                         ? line.getMessage()
