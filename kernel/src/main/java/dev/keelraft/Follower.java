@@ -33,6 +33,7 @@ final class Follower extends Role {
 
     @Override
     boolean rest() {
+        raft.timer().restart();
         return true;
     }
 

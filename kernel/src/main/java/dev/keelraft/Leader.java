@@ -16,6 +16,7 @@ import dev.keelraft.quorum.VoteResult;
 import dev.keelraft.tracker.Peers;
 import dev.keelraft.tracker.Progress;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -197,31 +198,35 @@ final class Leader extends Role implements LongFunction<VoteAnswer> {
     /**
      * {@inheritDoc}
      *
-     * <p>While the leader rests, it does not notice that time passes. So its lease ends now. The members that have just
-     * answered count as if they had answered after the rest: nobody asks them in the meantime. Those that have been silent
-     * for longer than that, but not for an election time-out, keep the leader awake: they may have stopped.
+     * <p>While the leader rests, it does not notice that time passes. So its lease ends now. The rest does not
+     * count as silence of the members, because the leader asks them nothing. Their silence before the rest goes on to
+     * count, or repeated rests would keep a leader without a majority from stepping down. A member that has missed two
+     * heartbeats keeps the leader awake until an election time-out has passed: the member may have stopped.
      */
     @Override
     boolean rest() {
+        long quorumHeardAt = raft.membership().voters().committedIndex(this::heardAt);
         if (transferTarget != NodeId.NONE
                 || heartbeatDue
                 || !reads.canRest()
                 || raft.membership().confState().autoLeave()
-                || raft.membership().voters().voteResult(this::voteToRest) != VoteResult.WON) {
+                || !isFresh(quorumHeardAt)) {
             return false;
         }
         long last = raft.log().lastIndex();
         for (int i = 0; i < peers.size(); i++) {
             Progress progress = peers.progress(i);
-            boolean isDone = isFresh(peers.id(i), progress) && progress.match() == last && !progress.wantsAppend();
+            boolean isDone = isFresh(heardAt(peers.id(i))) && progress.match() == last && !progress.wantsAppend();
             if (!isDone && isThere(progress)) {
                 return false;
             }
         }
-        long after = reads.now() + raft.config().electionTicks();
+        raft.timer().restart();
+        raft.timer().tick((int) (reads.now() - quorumHeardAt));
         for (int i = 0; i < peers.size(); i++) {
-            if (isThere(peers.progress(i))) {
-                peers.progress(i).heard(after);
+            Progress progress = peers.progress(i);
+            if (isThere(progress)) {
+                progress.heard(progress.heardTick() + raft.config().electionTicks());
             }
         }
         reads.pass(raft.config().electionTicks());
@@ -233,15 +238,16 @@ final class Leader extends Role implements LongFunction<VoteAnswer> {
         return isLive(progress) && !progress.isUnreachable();
     }
 
-    private VoteAnswer voteToRest(long voter) {
-        Progress progress = peers.find(voter);
-        return progress != null && isFresh(voter, progress) ? VoteAnswer.GRANTED : VoteAnswer.REJECTED;
+    /** Returns the tick of the last answer of a member; the present tick for this leader. */
+    private long heardAt(long member) {
+        return member == raft.id()
+                ? reads.now()
+                : Objects.requireNonNull(peers.find(member)).heardTick();
     }
 
-    /** Returns whether a member has answered the last heartbeat, or the one before it. */
-    private boolean isFresh(long member, Progress progress) {
-        return member == raft.id()
-                || reads.now() - progress.heardTick() <= 2L * raft.config().heartbeatTicks();
+    /** Returns whether an answer at this tick was to the last heartbeat, or to the one before it. */
+    private boolean isFresh(long tick) {
+        return reads.now() - tick <= 2L * raft.config().heartbeatTicks();
     }
 
     // Messages

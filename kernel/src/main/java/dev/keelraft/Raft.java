@@ -404,11 +404,7 @@ final class Raft {
     boolean rest() {
         long last = log.lastIndex();
         boolean isDone = log.applied() == last && reads.pendingCount() == 0 && orderedTicks == 0 && lead != NodeId.NONE;
-        if (!isDone || !role.rest()) {
-            return false;
-        }
-        timer.restart();
-        return true;
+        return isDone && role.rest();
     }
 
     /** Handles one tick of a node that does not lead. */

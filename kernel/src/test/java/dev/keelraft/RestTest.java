@@ -120,6 +120,31 @@ class RestTest {
     }
 
     @Test
+    void the_silence_before_a_rest_counts_for_the_check_of_the_quorum() {
+        TestNode leader = cluster.elect(1);
+        calmDown();
+        cluster.isolate(1);
+        cluster.tick(2);
+        assertThat(leader.raw.rest()).isTrue();
+        cluster.tick(2 * ELECTION_TICKS - 3);
+        assertThat(leader.role()).isEqualTo(RaftRole.LEADER);
+        cluster.tick(1);
+        assertThat(leader.role()).isEqualTo(RaftRole.FOLLOWER);
+    }
+
+    @Test
+    void a_leader_without_answers_steps_down_although_it_tries_to_rest_after_each_tick() {
+        TestNode leader = cluster.elect(1);
+        calmDown();
+        cluster.isolate(1);
+        for (int silent = 0; silent < 2 * ELECTION_TICKS; silent++) {
+            assertThat(leader.raw.rest()).as("after %d ticks", silent).isEqualTo(silent <= 2);
+            cluster.tick(1);
+        }
+        assertThat(leader.role()).isEqualTo(RaftRole.FOLLOWER);
+    }
+
+    @Test
     void a_node_does_not_rest_without_a_leader_or_with_work() {
         assertThat(cluster.node(1).raw.rest()).isFalse();
         cluster.elect(1);
