@@ -33,6 +33,9 @@ final class LeaderChecker {
         /** The ticks at which the members last answered a leader's message, by term and member. */
         private final Map<Long, Map<Long, Long>> heard = new HashMap<>();
 
+        /** The tick at which the host last heard the process of each member while the node rested. */
+        private final Map<Long, Long> heardWhileResting = new HashMap<>();
+
         /** The tick at which each member was added. */
         private final Map<Long, Long> joined = new HashMap<>();
 
@@ -88,6 +91,11 @@ final class LeaderChecker {
                 // Does not matter to a leader.
             }
         }
+    }
+
+    /** Records a call of {@link Site#heardWhileResting}. */
+    void heardWhileResting(SimulatedMember member, long other) {
+        seen(member).heardWhileResting.put(other, member.ticks());
     }
 
     /** Checks the node after it has handled a message. */
@@ -249,7 +257,8 @@ final class LeaderChecker {
 
     /* Once in an election time-out a leader checks which members have answered since the last check. */
     private void checkIsHeard(SimulatedMember member, RaftConfig config, Status status, Seen of) {
-        long last = quorum(status, id -> of.lastOf(id, of.heardThen), member.ticks());
+        Ticks heard = id -> Math.max(of.lastOf(id, of.heardThen), of.lastOf(id, of.heardWhileResting));
+        long last = quorum(status, heard, member.ticks());
         long since = Math.max(Math.max(last, of.ledSince), of.configuredAt);
         // Transfer requests extend this by one election time-out, no matter how many there are.
         int timeouts = of.transferAskedAt > since ? 3 : 2;

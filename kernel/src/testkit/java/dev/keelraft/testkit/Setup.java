@@ -67,7 +67,7 @@ record Setup(
                 dice.of(List.of(70, 400)),
                 dice.of(List.of(5, 20, 100, 400)),
                 dice.of(List.of(1, 5, 100)),
-                dice.of(List.of(20, 200, 1_000)),
+                options.thinkMillis() > 0 ? options.thinkMillis() : dice.of(List.of(20, 200, 1_000)),
                 options.clients() >= 0 ? options.clients() : dice.between(2, 6),
                 options.choices().apply(dice));
     }

@@ -233,7 +233,7 @@ final class SimulatedCluster {
                 || members.size() > safetyChecker.newestConfiguration().voters().size();
         long patience = disturbed ? 3 : 1;
         queue.runFor(
-                patience * RECOVERY_TIMEOUTS * timeout,
+                patience * RECOVERY_TIMEOUTS * timeout + options.thinkMillis(),
                 setup.tickMillis(),
                 () -> leader().isPresent()
                         && (setup.clients() == 0 || clients.completed() > before)

@@ -103,6 +103,11 @@ final class SimulatedProcess implements Site {
     }
 
     @Override
+    public void heardWhileResting(long other) {
+        cluster.leaderChecker().heardWhileResting(member, other);
+    }
+
+    @Override
     public void sendOther(Message message) {
         if (!isOver()) {
             cluster.network().send(message);

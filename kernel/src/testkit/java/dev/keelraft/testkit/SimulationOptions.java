@@ -18,6 +18,7 @@ public final class SimulationOptions implements Cloneable {
     private Set<Fault.Kind> kinds = EnumSet.allOf(Fault.Kind.class);
     private int members;
     private int clients = -1;
+    private int thinkMillis;
     private long millis = 30_000;
     private int tickMillis = 100;
     private int faultsPerMinute = 60;
@@ -97,6 +98,11 @@ public final class SimulationOptions implements Cloneable {
         return with(options -> options.clients = count);
     }
 
+    /** Sets the longest pause of a client between two requests, in milliseconds; 0, the default, draws up to 1,000. */
+    public SimulationOptions withThinkMillis(int time) {
+        return with(options -> options.thinkMillis = time);
+    }
+
     /** Sets how long faults occur, in milliseconds of virtual time; then the group must recover. */
     public SimulationOptions withMillis(long time) {
         return with(options -> options.millis = time);
@@ -155,6 +161,10 @@ public final class SimulationOptions implements Cloneable {
 
     int clients() {
         return clients;
+    }
+
+    int thinkMillis() {
+        return thinkMillis;
     }
 
     long millis() {

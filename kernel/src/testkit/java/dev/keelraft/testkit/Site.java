@@ -55,6 +55,13 @@ public interface Site {
     }
 
     /**
+     * Reports that the host has heard the process of another member while the node rests ({@link
+     * dev.keelraft.RawNode#rest}). A leader that rests gets no answers, so the simulator lets it lead as long as it
+     * hears a majority in this way.
+     */
+    default void heardWhileResting(long member) {}
+
+    /**
      * Stores a Ready after all earlier writes: calls {@link HostLog#append}, and {@link HostLog#sync} if
      * {@link Ready#mustSync()}.
      *

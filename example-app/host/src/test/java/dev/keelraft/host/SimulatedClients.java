@@ -53,6 +53,9 @@ public final class SimulatedClients<S, C, R> {
     /** The first register that the simulator's clients do not use. */
     static final int BACKGROUND_REGISTER = 1_000_000;
 
+    /** Groups rest if the seed has this bit. The lowest bit selects the faults of the disks. */
+    static final long REST_BIT = 2;
+
     private static final int BACKGROUND_REGISTERS = 8;
 
     /** How many groups are split off in a run, at most, and after how many writes, about. */
@@ -93,7 +96,7 @@ public final class SimulatedClients<S, C, R> {
         this.registers = registers;
         this.random = new Dice(~seed);
         this.groups = groups;
-        this.groupsRest = seed % 2 == 0;
+        this.groupsRest = (seed & REST_BIT) != 0;
         this.commandsAreSlow = seed % 3 == 0;
     }
 

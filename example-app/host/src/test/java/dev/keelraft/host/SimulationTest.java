@@ -114,4 +114,19 @@ class SimulationTest {
         Lives lives = Lives.simulate(SimulationTest::manyGroups, Lives.firstSeed(), SECONDS);
         System.out.println("host.SimulationTest, 2 to 17 groups: " + lives + ", 0 violations");
     }
+
+    /** Returns settings with so few requests that most faults find the groups at rest, also the group that all checks watch. */
+    static SimulationOptions restingGroups(long seed) {
+        return manyGroups(seed | SimulatedClients.REST_BIT)
+                .withClients(2)
+                .withThinkMillis(12_000)
+                .withFaultsPerMinute(30)
+                .withMillis(60_000);
+    }
+
+    @Test
+    void no_rule_is_broken_when_groups_rest_for_several_election_time_outs() {
+        Lives lives = Lives.simulate(SimulationTest::restingGroups, Lives.firstSeed(), SECONDS);
+        System.out.println("host.SimulationTest, groups at rest: " + lives + ", 0 violations");
+    }
 }
