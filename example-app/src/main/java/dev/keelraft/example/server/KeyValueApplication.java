@@ -35,6 +35,9 @@ final class KeyValueApplication implements Application<KeyValueState, Command.Bu
     private final MemberAttributes self;
     private final Optional<History> history;
 
+    /** The name of the command that was encoded last. Belongs to the host's thread. */
+    private CommandName last = new CommandName(0, 0, 0);
+
     /**
      * Creates the application.
      *
@@ -78,11 +81,20 @@ final class KeyValueApplication implements Application<KeyValueState, Command.Bu
         return encode(Command.newBuilder().setRegister(registration), name);
     }
 
+    /*
+     * A command does not repeat the acknowledgment of the command before it, which saves about 4 bytes. If that command is lost, the
+     * state only keeps some results for longer. A full session needs the acknowledgment in the oldest pending command. That command
+     * always carries it, because the command before it has acknowledged less.
+     */
     @Override
     public byte[] encode(Command.Builder command, CommandName name) {
+        boolean repeats = name.session() == last.session()
+                && name.sequence() == last.sequence() + 1
+                && name.acknowledgedBelow() == last.acknowledgedBelow();
+        last = name;
         return CommandCodec.encode(command.setSession(name.session())
                 .setSequence(name.sequence())
-                .setAcknowledgedBelow(name.acknowledgedBelow())
+                .setAcknowledgedBelow(repeats ? 0 : name.acknowledgedBelow())
                 .build());
     }
 

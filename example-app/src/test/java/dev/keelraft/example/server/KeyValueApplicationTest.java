@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.keelraft.example.etcd.History;
 import dev.keelraft.example.etcd.wire.PutRequest;
+import dev.keelraft.example.kv.CommandCodec;
 import dev.keelraft.example.kv.KeyValueState;
 import dev.keelraft.example.kv.wire.Command;
 import dev.keelraft.example.kv.wire.MemberAttributes;
@@ -31,11 +32,15 @@ class KeyValueApplicationTest {
             MemberAttributes.newBuilder().setId(7).setName("m7").build(), new History());
 
     private byte[] put(long sequence) {
+        return put(new CommandName(3, sequence, sequence));
+    }
+
+    private byte[] put(CommandName name) {
         Command.Builder command = Command.newBuilder()
                 .setPut(PutRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8("a"))
                         .setValue(ByteString.copyFromUtf8("b")));
-        return application.encode(command, new CommandName(3, sequence, sequence));
+        return application.encode(command, name);
     }
 
     private KeyValueState registered() {
@@ -57,6 +62,32 @@ class KeyValueApplicationTest {
         assertThat(put.sequence()).isEqualTo(2);
         KeyValueState later = application.apply(put.state(), 3, put(3)).state();
         assertThat(application.apply(later, 4, put(2)).kind()).isEqualTo(Kind.NOT_EXECUTED);
+    }
+
+    /** Encodes a put, and returns the acknowledgment that it carries. */
+    private long carried(long session, long sequence, long acknowledgedBelow) throws Exception {
+        return CommandCodec.decode(put(new CommandName(session, sequence, acknowledgedBelow)))
+                .getAcknowledgedBelow();
+    }
+
+    @Test
+    void a_command_does_not_repeat_the_acknowledgment_of_the_command_before_it() throws Exception {
+        assertThat(carried(3, 5, 5)).isEqualTo(5);
+        assertThat(carried(3, 6, 5)).isZero();
+        assertThat(carried(3, 7, 5)).isZero();
+        assertThat(carried(3, 8, 6)).as("a new value").isEqualTo(6);
+        assertThat(carried(3, 6, 6)).as("the oldest pending command again").isEqualTo(6);
+        assertThat(carried(4, 7, 6)).as("another session").isEqualTo(6);
+    }
+
+    @Test
+    void a_command_without_an_acknowledgment_does_not_let_an_old_copy_be_executed_again() {
+        byte[] old = put(2);
+        KeyValueState state = application.apply(registered(), 2, old).state();
+        state = application.apply(state, 3, put(3)).state();
+        Outcome<KeyValueState, Result> next = application.apply(state, 4, put(new CommandName(3, 4, 3)));
+        assertThat(next.kind()).isEqualTo(Kind.EXECUTED);
+        assertThat(application.apply(next.state(), 5, old).kind()).isEqualTo(Kind.NOT_EXECUTED);
     }
 
     @Test
