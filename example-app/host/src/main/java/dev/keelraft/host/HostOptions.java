@@ -80,7 +80,7 @@ public final class HostOptions {
         return maxEntryBytes;
     }
 
-    /** Returns by how many bytes the log of a group grows between two snapshots, at most. */
+    /** Returns by how many bytes the log of a group grows between two snapshots. */
     public long snapshotLogBytes() {
         return snapshotLogBytes;
     }
@@ -163,8 +163,8 @@ public final class HostOptions {
         }
 
         /**
-         * Sets by how many bytes the log of a group grows between two snapshots, at most: 64 MiB if this is not called. If the state is
-         * smaller, snapshots are written up to four times as often.
+         * Sets by how many bytes the log of a group grows between two snapshots: 64 MiB if this is not called. A restart executes these
+         * entries again, so a lower value makes restarts faster, and writes more snapshots.
          */
         public Builder snapshotLogBytes(long bytes) {
             snapshotLogBytes = bytes;

@@ -9,7 +9,6 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -20,14 +19,11 @@ import java.util.function.LongSupplier;
  * Decides when this member takes a snapshot of a group, and how much of the log may be released then. Belongs to the host's thread. The
  * file is written, read once more and synced on another thread, and only the reference to it is written on the thread of the log.
  *
- * <p>A snapshot is due when the log has grown by a number of bytes since the last one, the limit, or earlier if the state is small: when the
- * entries since then have as many bytes as the last snapshot, and at least a quarter of the limit. A start executes these entries again, so
- * it is quick, and snapshots still write no more bytes than the log does.
- *
- * <p>Three quarters of the limit stay in the log, so that a follower that is a little late, or was away for a moment, needs no snapshot: a
- * snapshot sends the whole state, and an entry only itself. Twice as much stays if a live follower needs it, or while a snapshot is on its
- * way to one. The entries after that snapshot must still be there when it arrives, or the follower would need the next snapshot, and so on
- * ({@link dev.keelraft.RawNode#safeCompactIndex}).
+ * <p>A snapshot is due when the log has grown by a number of bytes since the last one. The younger half of these bytes stays in the log,
+ * so that a follower that is a little late, or was away for a moment, needs no snapshot: a snapshot sends the whole state, and an
+ * entry only itself. Up to all of these bytes stay if a live follower needs them, or while a snapshot is on its way to one. The entries
+ * after that snapshot must still be there when it arrives, or the follower would need the next snapshot, and so on ({@link
+ * dev.keelraft.RawNode#safeCompactIndex}).
  *
  * <p>A snapshot is also due when the members have changed since the last one, because a new member accepts no snapshot that does not
  * name it. If its vote is needed to commit anything more, as that of the second member is, the log would not grow, and so no
@@ -38,12 +34,6 @@ final class Snapshots {
 
     /** The pause after a failure. With the usual tick this is ten seconds, as each attempt writes the whole state. */
     private static final int PAUSE_TICKS = 100;
-
-    /** How many quarters of the limit stay in the log. */
-    private static final int KEPT = 3;
-
-    /** How many stay if a live follower needs them. */
-    private static final int KEPT_IF_NEEDED = 6;
 
     private final long group;
     private final GroupLog log;
@@ -61,14 +51,11 @@ final class Snapshots {
     /** The bytes of the entries that were applied since the last snapshot was begun. */
     private long appliedBytes;
 
-    /**
-     * The indexes at which another quarter of the limit was applied, the newest first. The log before a start was not counted and has the
-     * index of the snapshot there, so it can be released soon: otherwise the log of a member that restarts often would only grow.
-     */
-    private final long[] quarters = new long[KEPT_IF_NEEDED + 1];
+    /** The index at which these were half of what makes a snapshot due. */
+    private long halfIndex;
 
-    /** The bytes that were applied since the newest of them. */
-    private long quarterBytes;
+    /** The index after which these entries begin. */
+    private long beginIndex;
 
     /** The index of the newest applied change of the members, if there was one. */
     private long changeIndex;
@@ -85,7 +72,7 @@ final class Snapshots {
      * Continues from what the log has.
      *
      * @param newest the snapshot that the log refers to
-     * @param logBytes how far the log grows between two snapshots, at most
+     * @param logBytes how far the log grows between two snapshots
      * @param safeCompactIndex returns the index up to which no live member needs the log; called on the host's thread
      * @param background writes the files
      */
@@ -103,7 +90,7 @@ final class Snapshots {
         this.files = files;
         this.newest = newest;
         this.previous = newest;
-        Arrays.fill(quarters, newest.snapshot().index());
+        this.beginIndex = newest.snapshot().index();
         this.logBytes = logBytes;
         this.safeCompactIndex = safeCompactIndex;
         this.background = background;
@@ -116,16 +103,9 @@ final class Snapshots {
             changeIndex = entry.index();
         }
         appliedBytes += entry.wireBytes();
-        quarterBytes += entry.wireBytes();
-        if (quarterBytes >= logBytes / 4) {
-            quarterBytes = 0;
-            System.arraycopy(quarters, 0, quarters, 1, KEPT_IF_NEEDED);
-            quarters[0] = entry.index();
+        if (halfIndex == 0 && appliedBytes >= logBytes / 2) {
+            halfIndex = entry.index();
         }
-    }
-
-    private long dueBytes() {
-        return Math.max(logBytes / 4, Math.min(logBytes, newest.file().bytes()));
     }
 
     /**
@@ -143,7 +123,7 @@ final class Snapshots {
 
     /** Begins to write a snapshot if one is due. */
     void takeIfDue(AppliedState<?, ?> state) {
-        boolean isLarge = appliedBytes >= dueBytes() || mustRelease;
+        boolean isLarge = appliedBytes >= logBytes || mustRelease;
         if (mustRelease && !writing && state.index() <= newest.snapshot().index()) {
             writing = true;
             log.release(newest);
@@ -157,11 +137,14 @@ final class Snapshots {
         writing = true;
         Snapshot point = new Snapshot(state.index(), state.term(), state.confState(), new byte[0]);
         SnapshotWriter writer = state.snapshot(point);
-        long unneeded = mustRelease ? point.index() : quarters[KEPT];
-        long old = mustRelease ? point.index() : quarters[KEPT_IF_NEEDED];
-        appliedBytes = 0;
+        // A snapshot for the members' sake need not release anything.
+        long youngerHalf = mustRelease ? point.index() : isLarge ? halfIndex : beginIndex;
+        long all = mustRelease ? point.index() : beginIndex;
+        if (isLarge) {
+            count(point.index());
+        }
         try {
-            background.execute(() -> write(point, writer, old, unneeded));
+            background.execute(() -> write(point, writer, all, youngerHalf));
         } catch (RejectedExecutionException e) {
             // The host is about to stop.
             writing = false;
@@ -184,7 +167,14 @@ final class Snapshots {
         pauseTicks = Math.max(0, pauseTicks - 1);
     }
 
-    private void write(Snapshot point, SnapshotWriter writer, long old, long unneeded) {
+    /** Starts to count again, after an index. */
+    private void count(long from) {
+        appliedBytes = 0;
+        halfIndex = 0;
+        beginIndex = from;
+    }
+
+    private void write(Snapshot point, SnapshotWriter writer, long all, long youngerHalf) {
         long begin = System.nanoTime();
         try {
             Stored stored = files.write(group, point, writer);
@@ -195,7 +185,7 @@ final class Snapshots {
                             + stored.file().bytes() + " bytes in "
                             + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin) + " ms");
             log.hostListener().snapshotWritten(group, stored.file().bytes(), System.nanoTime() - begin);
-            inbox.add(() -> written(stored, prepared, old, unneeded));
+            inbox.add(() -> written(stored, prepared, all, youngerHalf));
         } catch (ClosedByInterruptException e) {
             LOG.log(Level.DEBUG, "group " + group + ": the host stops before a snapshot is written");
             inbox.add(this::failed);
@@ -211,15 +201,15 @@ final class Snapshots {
     }
 
     /*
-     * The newest entries stay although no live member may need them: a member that restarts is silent for a moment, and every member may be
-     * the next leader.
+     * Not more than the older half is released, although no live member may need more: a member that restarts is silent for a moment,
+     * and every member may be the next leader.
      */
-    private void written(Stored stored, PreparedSnapshot prepared, long old, long unneeded) {
-        long safe = Math.max(safeCompactIndex.getAsLong(), old);
+    private void written(Stored stored, PreparedSnapshot prepared, long all, long youngerHalf) {
+        long safe = Math.max(safeCompactIndex.getAsLong(), all);
         log.saveSnapshot(
                 stored,
                 prepared,
-                Math.min(Math.min(safe, unneeded), stored.snapshot().index()));
+                Math.min(Math.min(safe, youngerHalf), stored.snapshot().index()));
     }
 
     /** Handles {@link GroupLog.Listener#saved}. */
@@ -243,7 +233,7 @@ final class Snapshots {
         writing = false;
         mustRelease = false;
         pauseTicks = PAUSE_TICKS;
-        appliedBytes = Math.max(appliedBytes, dueBytes() - dueBytes() / 4);
+        appliedBytes = Math.max(appliedBytes, logBytes - logBytes / 4);
     }
 
     /**
@@ -263,8 +253,6 @@ final class Snapshots {
     /** Notes that the log has taken a leader's snapshot in place of its entries. */
     void installed(Stored stored) {
         replaceBy(stored);
-        appliedBytes = 0;
-        quarterBytes = 0;
-        Arrays.fill(quarters, stored.snapshot().index());
+        count(stored.snapshot().index());
     }
 }

@@ -43,8 +43,8 @@ class SnapshotsTest {
     private static final ConfState MEMBERS = ConfState.of(List.of(SingleMember.ID));
     private static final long ENTRY_BYTES = new Entry(1, 1, EntryType.NORMAL, new byte[200]).wireBytes();
 
-    /** Four entries make a snapshot due as long as the state is small. */
-    private static final long LOG_BYTES = 4 * 4 * ENTRY_BYTES;
+    /** Four entries make a snapshot due, and two are a half. */
+    private static final long LOG_BYTES = 4 * ENTRY_BYTES;
 
     @TempDir
     private Path directory = Path.of("");
@@ -214,46 +214,14 @@ class SnapshotsTest {
         assertThat(parts.wal.storage().snapshot().index()).isEqualTo(13);
     }
 
-    /** Otherwise the snapshots of a large state would be most of what a member writes. */
     @Test
-    void a_snapshot_is_due_later_if_the_last_one_was_larger() throws IOException {
-        assertThat(dueAfterSnapshotOf(6 * ENTRY_BYTES)).isEqualTo(6);
-    }
-
-    @Test
-    void a_snapshot_is_due_at_the_limit_however_large_the_last_one_was() throws IOException {
-        assertThat(dueAfterSnapshotOf(2 * LOG_BYTES)).isEqualTo(16);
-    }
-
-    /** Returns after how many entries the next snapshot is due. */
-    private int dueAfterSnapshotOf(long bytes) throws IOException {
+    void the_younger_half_of_the_log_stays() throws IOException {
         Parts parts = start();
-        Snapshot point = new Snapshot(1, 1, MEMBERS, new byte[0]);
-        parts.snapshots.installed(parts.files.write(GROUP, point, stream -> stream.write(new byte[(int) bytes])));
-        int entries = 0;
-        while (background.isEmpty()) {
-            apply(parts, 1);
-            entries++;
-        }
-        return entries;
-    }
-
-    /** Applies entries, and writes a snapshot whenever four of them make one due. */
-    private void snapshots(Parts parts, int count) {
-        for (int i = 0; i < count; i++) {
-            apply(parts, 4);
-            writeOne(parts);
-        }
-    }
-
-    @Test
-    void three_quarters_of_the_limit_stay_in_the_log() throws IOException {
-        Parts parts = start();
-        snapshots(parts, 3);
+        apply(parts, 4);
         assertThat(parts.wal.storage().firstIndex()).isEqualTo(1);
-        snapshots(parts, 1);
-        assertThat(parts.wal.storage().firstIndex()).isEqualTo(5);
-        assertThat(parts.wal.storage().snapshot().index()).isEqualTo(16);
+        writeOne(parts);
+        assertThat(parts.wal.storage().firstIndex()).isEqualTo(3);
+        assertThat(parts.wal.storage().snapshot().index()).isEqualTo(4);
         try (var channel = parts.snapshots.open(parts.wal.storage().snapshot())) {
             assertThat(channel.size()).isPositive();
         }
@@ -266,34 +234,40 @@ class SnapshotsTest {
             apply(parts, 4);
             writeOne(parts);
             assertThat(parts.wal.storage().firstIndex())
-                    .as("what was written since the start stays")
-                    .isEqualTo(4 * (snapshot - 1) + 1);
+                    .as("the younger half stays")
+                    .isEqualTo(4 * (snapshot - 1) + 3);
             parts.wal.close();
         }
     }
 
     /** A live follower, or a snapshot that is on its way to one, has the entries up to this index and needs the next. */
     @Test
-    void entries_that_a_live_member_needs_stay_but_no_more_than_twice_as_many() {
+    void entries_that_a_live_member_needs_stay_but_no_more_than_make_a_snapshot_due() {
         Parts parts = start();
         safe = 1;
-        snapshots(parts, 6);
+        apply(parts, 4);
+        writeOne(parts);
         assertThat(parts.wal.storage().firstIndex()).as("the member needs 2").isEqualTo(2);
 
-        snapshots(parts, 1);
+        apply(parts, 4);
+        writeOne(parts);
         assertThat(parts.wal.storage().firstIndex())
                 .as("the member still needs 2, and now needs a snapshot")
                 .isEqualTo(5);
 
-        safe = 14;
-        snapshots(parts, 1);
-        assertThat(parts.wal.storage().firstIndex()).as("all have 14").isEqualTo(15);
-
-        safe = 36;
-        snapshots(parts, 1);
+        safe = 8;
+        apply(parts, 4);
+        writeOne(parts);
         assertThat(parts.wal.storage().firstIndex())
-                .as("all have everything, and 12 entries stay for members that restart")
-                .isEqualTo(25);
+                .as("all have 8, and the younger half begins after 10")
+                .isEqualTo(9);
+
+        safe = 16;
+        apply(parts, 4);
+        writeOne(parts);
+        assertThat(parts.wal.storage().firstIndex())
+                .as("all have everything, and the younger half stays for members that restart")
+                .isEqualTo(15);
     }
 
     @Test
@@ -314,6 +288,7 @@ class SnapshotsTest {
         assertThat(background).hasSize(1);
         writeOne(parts);
         assertThat(parts.wal.storage().snapshot().index()).isEqualTo(5);
+        assertThat(parts.wal.storage().firstIndex()).isGreaterThan(1);
     }
 
     /** An operator would look for a fault of the disk. */

@@ -164,7 +164,8 @@ public final class ServerCommand implements Callable<Integer> {
             names = "--snapshot-log-bytes",
             paramLabel = "BYTES",
             defaultValue = "67108864",
-            description = "Most bytes that the log grows between two snapshots (default: ${DEFAULT-VALUE}).")
+            description =
+                    "Bytes that the log grows between two snapshots; fewer make a restart faster (default: ${DEFAULT-VALUE}).")
     private long snapshotLogBytes;
 
     @Mixin

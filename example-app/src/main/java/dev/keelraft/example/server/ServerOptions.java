@@ -25,7 +25,7 @@ import java.util.Map;
  * @param initialClusterToken distinguishes this cluster from other clusters with the same URLs
  * @param heartbeatInterval the length of the kernel's tick
  * @param electionTimeout the election time-out, which is rounded up to a multiple of the tick
- * @param snapshotLogBytes the most bytes that the log grows between two snapshots
+ * @param snapshotLogBytes the bytes that the log grows between two snapshots
  * @param quotaBytes the maximum size of the data; 0 for the share of the heap that the data may have
  * @param retention how much of the past the leader keeps
  * @param watchProgressInterval the time after which a quiet watch gets a notice of its progress, if its client wants that
