@@ -33,7 +33,7 @@ func measureBytes(keel, other *cluster, rounds int) {
 			c.start()
 			for i, r := range counted {
 				wireBefore, diskBefore := c.wireBytes(), c.logBytes()
-				c.putEvenly(r.clients, r.puts)
+				c.putEvenly(r.clients, 0, r.puts)
 				sent := (c.wireBytes() - wireBefore) / float64(r.puts)
 				if sent < leastWireBytes {
 					fail(fmt.Sprintf("ss counts only %.0f bytes for a put: a connection was replaced, or ss is too old", sent))
@@ -56,7 +56,7 @@ func spread(all []float64) string {
 }
 
 // putEvenly sends puts to the members in turn.
-func (c *cluster) putEvenly(clients, puts int) {
+func (c *cluster) putEvenly(clients, firstKey, puts int) {
 	connections, closeAll := c.connect(len(c.members))
 	defer closeAll()
 	value := strings.Repeat("v", valueBytes)
@@ -65,7 +65,7 @@ func (c *cluster) putEvenly(clients, puts int) {
 	for range clients {
 		running.Go(func() {
 			for n := int(sent.Add(1)); n <= puts; n = int(sent.Add(1)) {
-				check(send(connections[n%len(connections)], put, fmt.Sprintf("key%06d", n%keys), value))
+				check(send(connections[n%len(connections)], put, fmt.Sprintf("key%06d", (firstKey+n)%keys), value))
 			}
 		})
 	}

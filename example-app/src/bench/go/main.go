@@ -38,9 +38,10 @@ func main() {
 	cold := flag.Bool("cold", false, "measure each row in the first ten seconds of new clusters")
 	other := flag.String("other", "", "a launcher of another version of keel-kv, which takes the place of etcd")
 	countBytes := flag.Bool("bytes", false, "count the bytes of a put between the members and in their logs; needs -other, and the program ss")
+	countSnapshots := flag.Bool("snapshots", false, "count the bytes of snapshots, and measure restarts, after equal puts; needs -other")
 	flag.Parse()
-	if *countBytes && *other == "" {
-		fail("-bytes compares two versions of keel-kv: name the launcher of the second one with -other")
+	if (*countBytes || *countSnapshots) && *other == "" {
+		fail("-bytes and -snapshots compare two versions of keel-kv: name the launcher of the second one with -other")
 	}
 
 	directory, err := os.MkdirTemp("", "beside-")
@@ -63,6 +64,10 @@ func main() {
 
 	if *countBytes {
 		measureBytes(keel, peer, *rounds)
+		return
+	}
+	if *countSnapshots {
+		measureSnapshots(both)
 		return
 	}
 	if *cold {
