@@ -9,6 +9,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -19,11 +20,12 @@ import java.util.function.LongSupplier;
  * Decides when this member takes a snapshot of a group, and how much of the log may be released then. Belongs to the host's thread. The
  * file is written, read once more and synced on another thread, and only the reference to it is written on the thread of the log.
  *
- * <p>A snapshot is due when the log has grown by a number of bytes since the last one. The younger half of these bytes stays in the log,
- * so that a follower that is a little late, or was away for a moment, needs no snapshot: a snapshot sends the whole state, and an
- * entry only itself. Up to all of these bytes stay if a live follower needs them, or while a snapshot is on its way to one. The entries
- * after that snapshot must still be there when it arrives, or the follower would need the next snapshot, and so on ({@link
- * dev.keelraft.RawNode#safeCompactIndex}).
+ * <p>A snapshot is due when the log has grown by a number of bytes since the last one, the limit.
+ *
+ * <p>Half of the limit stays in the log, so that a follower that is a little late, or was away for a moment, needs no snapshot: a
+ * snapshot sends the whole state, and an entry only itself. Twice as much stays if a live follower needs it, or while a snapshot is on its
+ * way to one. The entries after that snapshot must still be there when it arrives, or the follower would need the next snapshot, and so on
+ * ({@link dev.keelraft.RawNode#safeCompactIndex}).
  *
  * <p>A snapshot is also due when the members have changed since the last one, because a new member accepts no snapshot that does not
  * name it. If its vote is needed to commit anything more, as that of the second member is, the log would not grow, and so no
@@ -34,6 +36,12 @@ final class Snapshots {
 
     /** The pause after a failure. With the usual tick this is ten seconds, as each attempt writes the whole state. */
     private static final int PAUSE_TICKS = 100;
+
+    /** How many quarters of the limit stay in the log. */
+    private static final int KEPT = 2;
+
+    /** How many stay if a live follower needs them. */
+    private static final int KEPT_IF_NEEDED = 4;
 
     private final long group;
     private final GroupLog log;
@@ -51,11 +59,14 @@ final class Snapshots {
     /** The bytes of the entries that were applied since the last snapshot was begun. */
     private long appliedBytes;
 
-    /** The index at which these were half of what makes a snapshot due. */
-    private long halfIndex;
+    /**
+     * The indexes at which another quarter of the limit was applied, the newest first. The log before a start was not counted and has the
+     * index of the snapshot there, so it can be released soon: otherwise the log of a member that restarts often would only grow.
+     */
+    private final long[] quarters = new long[KEPT_IF_NEEDED + 1];
 
-    /** The index after which these entries begin. */
-    private long beginIndex;
+    /** The bytes that were applied since the newest of them. */
+    private long quarterBytes;
 
     /** The index of the newest applied change of the members, if there was one. */
     private long changeIndex;
@@ -90,7 +101,7 @@ final class Snapshots {
         this.files = files;
         this.newest = newest;
         this.previous = newest;
-        this.beginIndex = newest.snapshot().index();
+        Arrays.fill(quarters, newest.snapshot().index());
         this.logBytes = logBytes;
         this.safeCompactIndex = safeCompactIndex;
         this.background = background;
@@ -103,8 +114,12 @@ final class Snapshots {
             changeIndex = entry.index();
         }
         appliedBytes += entry.wireBytes();
-        if (halfIndex == 0 && appliedBytes >= logBytes / 2) {
-            halfIndex = entry.index();
+        quarterBytes += entry.wireBytes();
+        long quarter = Math.max(1, logBytes / 4);
+        if (quarterBytes >= quarter) {
+            quarterBytes %= quarter;
+            System.arraycopy(quarters, 0, quarters, 1, KEPT_IF_NEEDED);
+            quarters[0] = entry.index();
         }
     }
 
@@ -137,14 +152,15 @@ final class Snapshots {
         writing = true;
         Snapshot point = new Snapshot(state.index(), state.term(), state.confState(), new byte[0]);
         SnapshotWriter writer = state.snapshot(point);
-        // A snapshot for the members' sake need not release anything.
-        long youngerHalf = mustRelease ? point.index() : isLarge ? halfIndex : beginIndex;
-        long all = mustRelease ? point.index() : beginIndex;
+        long unneeded = mustRelease ? point.index() : quarters[KEPT];
+        long old = mustRelease ? point.index() : quarters[KEPT_IF_NEEDED];
         if (isLarge) {
-            count(point.index());
+            // Then the next snapshot is due at the end of a quarter, and keeps no more than half of the limit.
+            quarterBytes = 0;
         }
+        appliedBytes = 0;
         try {
-            background.execute(() -> write(point, writer, all, youngerHalf));
+            background.execute(() -> write(point, writer, old, unneeded));
         } catch (RejectedExecutionException e) {
             // The host is about to stop.
             writing = false;
@@ -167,14 +183,7 @@ final class Snapshots {
         pauseTicks = Math.max(0, pauseTicks - 1);
     }
 
-    /** Starts to count again, after an index. */
-    private void count(long from) {
-        appliedBytes = 0;
-        halfIndex = 0;
-        beginIndex = from;
-    }
-
-    private void write(Snapshot point, SnapshotWriter writer, long all, long youngerHalf) {
+    private void write(Snapshot point, SnapshotWriter writer, long old, long unneeded) {
         long begin = System.nanoTime();
         try {
             Stored stored = files.write(group, point, writer);
@@ -185,7 +194,7 @@ final class Snapshots {
                             + stored.file().bytes() + " bytes in "
                             + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin) + " ms");
             log.hostListener().snapshotWritten(group, stored.file().bytes(), System.nanoTime() - begin);
-            inbox.add(() -> written(stored, prepared, all, youngerHalf));
+            inbox.add(() -> written(stored, prepared, old, unneeded));
         } catch (ClosedByInterruptException e) {
             LOG.log(Level.DEBUG, "group " + group + ": the host stops before a snapshot is written");
             inbox.add(this::failed);
@@ -201,15 +210,15 @@ final class Snapshots {
     }
 
     /*
-     * Not more than the older half is released, although no live member may need more: a member that restarts is silent for a moment,
-     * and every member may be the next leader.
+     * The newest entries stay although no live member may need them: a member that restarts is silent for a moment, and every member may be
+     * the next leader.
      */
-    private void written(Stored stored, PreparedSnapshot prepared, long all, long youngerHalf) {
-        long safe = Math.max(safeCompactIndex.getAsLong(), all);
+    private void written(Stored stored, PreparedSnapshot prepared, long old, long unneeded) {
+        long safe = Math.max(safeCompactIndex.getAsLong(), old);
         log.saveSnapshot(
                 stored,
                 prepared,
-                Math.min(Math.min(safe, youngerHalf), stored.snapshot().index()));
+                Math.min(Math.min(safe, unneeded), stored.snapshot().index()));
     }
 
     /** Handles {@link GroupLog.Listener#saved}. */
@@ -253,6 +262,8 @@ final class Snapshots {
     /** Notes that the log has taken a leader's snapshot in place of its entries. */
     void installed(Stored stored) {
         replaceBy(stored);
-        count(stored.snapshot().index());
+        appliedBytes = 0;
+        quarterBytes = 0;
+        Arrays.fill(quarters, stored.snapshot().index());
     }
 }

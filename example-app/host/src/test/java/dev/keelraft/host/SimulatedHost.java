@@ -194,7 +194,7 @@ public final class SimulatedHost<S, C, R> implements Host {
         host = new HostLoop(
                 inbox, log, new AddressBook(addresses -> {}, 0, 100), timing, resting(), 2, SimulatedHost::fail);
         entrance = new Entrance(List.of(host), files, wal::prepare, Entrance.PATIENCE, () -> nanos, newGroups::heard);
-        transport = new SimulatedTransport(site, entrance, this::receive, clients, this::firstGroupRests);
+        transport = new SimulatedTransport(site, entrance, this::receive, clients);
         for (long id = 0; id < clients.groups(); id++) {
             add(id);
         }
@@ -216,10 +216,6 @@ public final class SimulatedHost<S, C, R> implements Host {
                 clients.groupsRest() && site.config().heartbeatTicks() == 1
                         ? new RestingGroups.Limits(1, 4, 4, 2, 3)
                         : RestingGroups.Limits.NO_REST);
-    }
-
-    private boolean firstGroupRests() {
-        return member(SimulatedTransport.FIRST_GROUP).loop.rest.isResting;
     }
 
     private SimulatedTransport transport() {

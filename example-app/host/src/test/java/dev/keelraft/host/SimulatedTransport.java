@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
-import java.util.function.BooleanSupplier;
 
 /**
  * The network of the simulator, as a host sees it. What a transport sends beside messages goes as messages here, and so it is lost,
@@ -51,24 +50,17 @@ final class SimulatedTransport implements NoTransport {
     private final Entrance entrance;
     private final SnapshotHandler snapshots;
     private final SimulatedClients<?, ?, ?> clients;
-    private final BooleanSupplier firstGroupRests;
 
     /** The proposals that the leader has not answered yet, by a number that no other start uses. */
     private final Map<Long, CompletableFuture<ProposalResult>> asked = new HashMap<>();
 
     private long lastCall;
 
-    SimulatedTransport(
-            Site site,
-            Entrance entrance,
-            SnapshotHandler snapshots,
-            SimulatedClients<?, ?, ?> clients,
-            BooleanSupplier firstGroupRests) {
+    SimulatedTransport(Site site, Entrance entrance, SnapshotHandler snapshots, SimulatedClients<?, ?, ?> clients) {
         this.site = site;
         this.entrance = entrance;
         this.snapshots = snapshots;
         this.clients = clients;
-        this.firstGroupRests = firstGroupRests;
         this.lastCall = clients.random().nextLong();
     }
 
@@ -150,9 +142,6 @@ final class SimulatedTransport implements NoTransport {
     }
 
     private void receive(long group, Message message) {
-        if (group == Neighbours.GROUP && firstGroupRests.getAsBoolean()) {
-            site.heardWhileResting(message.from());
-        }
         if (message.type() == MessageType.INSTALL_SNAPSHOT) {
             snapshots.received(group, unpacked(message), file(message));
         } else {

@@ -44,7 +44,7 @@ class SnapshotsTest {
     private static final long ENTRY_BYTES = new Entry(1, 1, EntryType.NORMAL, new byte[200]).wireBytes();
 
     /** Four entries make a snapshot due, and two are a half. */
-    private static final long LOG_BYTES = 4 * ENTRY_BYTES;
+    private long logBytes = 4 * ENTRY_BYTES;
 
     @TempDir
     private Path directory = Path.of("");
@@ -73,7 +73,7 @@ class SnapshotsTest {
         final SnapshotFiles files;
         final Snapshots snapshots;
 
-        Parts(Wal wal, Path directory, Inbox inbox, LongSupplier safe, Executor background) {
+        Parts(Wal wal, Path directory, Inbox inbox, long logBytes, LongSupplier safe, Executor background) {
             this.wal = wal;
             files = new SnapshotFiles(directory, wal.recovered().bootCount());
             files.begin(Map.of(GROUP, wal.referencedSnapshots()));
@@ -81,7 +81,7 @@ class SnapshotsTest {
             Stored newest =
                     new Stored(wal.recovered().snapshot(), wal.recovered().snapshotFile());
             log = new GroupLog(thread, inbox, GROUP, newest.snapshot().index(), this, Observer.NONE);
-            snapshots = new Snapshots(GROUP, log, files, newest, LOG_BYTES, safe, background, inbox);
+            snapshots = new Snapshots(GROUP, log, files, newest, logBytes, safe, background, inbox);
         }
 
         @Override
@@ -103,7 +103,7 @@ class SnapshotsTest {
 
     private Parts start(Wal wal, Path snapshotDirectory) {
         open.push(wal);
-        return new Parts(wal, snapshotDirectory, inbox, () -> safe, background::add);
+        return new Parts(wal, snapshotDirectory, inbox, logBytes, () -> safe, background::add);
     }
 
     @AfterEach
@@ -215,7 +215,7 @@ class SnapshotsTest {
     }
 
     @Test
-    void the_younger_half_of_the_log_stays() throws IOException {
+    void the_newer_half_of_the_log_stays() throws IOException {
         Parts parts = start();
         apply(parts, 4);
         assertThat(parts.wal.storage().firstIndex()).isEqualTo(1);
@@ -234,7 +234,7 @@ class SnapshotsTest {
             apply(parts, 4);
             writeOne(parts);
             assertThat(parts.wal.storage().firstIndex())
-                    .as("the younger half stays")
+                    .as("the newer half stays")
                     .isEqualTo(4 * (snapshot - 1) + 3);
             parts.wal.close();
         }
@@ -259,14 +259,14 @@ class SnapshotsTest {
         apply(parts, 4);
         writeOne(parts);
         assertThat(parts.wal.storage().firstIndex())
-                .as("all have 8, and the younger half begins after 10")
+                .as("all have 8, and the newer half begins after 10")
                 .isEqualTo(9);
 
         safe = 16;
         apply(parts, 4);
         writeOne(parts);
         assertThat(parts.wal.storage().firstIndex())
-                .as("all have everything, and the younger half stays for members that restart")
+                .as("all have everything, and the newer half stays for members that restart")
                 .isEqualTo(15);
     }
 
@@ -288,7 +288,32 @@ class SnapshotsTest {
         assertThat(background).hasSize(1);
         writeOne(parts);
         assertThat(parts.wal.storage().snapshot().index()).isEqualTo(5);
-        assertThat(parts.wal.storage().firstIndex()).isGreaterThan(1);
+        assertThat(parts.wal.storage().firstIndex())
+                .as("half of the limit stays")
+                .isEqualTo(4);
+    }
+
+    @Test
+    void a_snapshot_after_a_change_of_the_members_keeps_what_a_live_member_needs() {
+        Parts parts = start();
+        safe = 2;
+        apply(parts, 4);
+        writeOne(parts);
+        change(parts);
+        writeOne(parts);
+        assertThat(parts.wal.storage().snapshot().index()).isEqualTo(5);
+        assertThat(parts.wal.storage().firstIndex()).isEqualTo(3);
+    }
+
+    @Test
+    void half_of_the_limit_stays_also_if_the_entries_do_not_fill_it_exactly() {
+        logBytes = 17 * ENTRY_BYTES + ENTRY_BYTES / 2;
+        Parts parts = start();
+        for (int snapshot = 1; snapshot <= 6; snapshot++) {
+            apply(parts, 18);
+            writeOne(parts);
+            assertThat(parts.wal.storage().firstIndex()).isEqualTo(last - 8);
+        }
     }
 
     /** An operator would look for a fault of the disk. */

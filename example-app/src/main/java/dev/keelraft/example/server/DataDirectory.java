@@ -205,7 +205,7 @@ record DataDirectory(Cluster cluster, boolean isJoined, Wal wal) {
         return text.toString();
     }
 
-    /* A segment is a quarter of what the log grows at most between two snapshots. So the space that a snapshot frees is
+    /* A segment is a quarter of what the log grows between two snapshots. So the space that a snapshot frees is
      * freed at most a quarter late. */
     private static int segmentBytes(long snapshotLogBytes) {
         long quarter = snapshotLogBytes / 4 / BLOCK_BYTES * BLOCK_BYTES;

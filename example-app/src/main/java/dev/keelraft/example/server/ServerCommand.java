@@ -165,7 +165,7 @@ public final class ServerCommand implements Callable<Integer> {
             paramLabel = "BYTES",
             defaultValue = "67108864",
             description =
-                    "Bytes that the log grows between two snapshots; fewer make a restart faster (default: ${DEFAULT-VALUE}).")
+                    "Bytes that the log grows between two snapshots; a lower value makes a restart faster (default: ${DEFAULT-VALUE}).")
     private long snapshotLogBytes;
 
     @Mixin
