@@ -55,9 +55,8 @@ public interface Site {
     }
 
     /**
-     * Reports that the host has heard the process of another member while the node rests ({@link
-     * dev.keelraft.RawNode#rest}). A leader that rests gets no answers, so the simulator lets it lead as long as it
-     * hears a majority in this way.
+     * Reports that the host has heard the process of another member during a {@linkplain dev.keelraft.RawNode#rest rest}
+     * that the members have agreed on. A leader that rests gets no answers, so the simulator counts these reports instead.
      */
     default void heardWhileResting(long member) {}
 

@@ -292,6 +292,11 @@ final class RestingGroups implements Neighbours.Listener {
         return ticking.stream().filter(group -> !group.rest.isResting).toList();
     }
 
+    /** Returns whether a group rests, and does not wait for another member to agree. */
+    boolean restsAsAgreed(GroupLoop<?, ?, ?> group) {
+        return group.rest.isResting && !questions.containsKey(group.group());
+    }
+
     /** Returns the group with an id; null if there is none. */
     @Nullable
     GroupLoop<?, ?, ?> find(long group) {

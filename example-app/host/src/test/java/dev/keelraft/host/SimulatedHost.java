@@ -361,8 +361,13 @@ public final class SimulatedHost<S, C, R> implements Host {
 
     @Override
     public void step(Message message) {
+        GroupLoop<S, C, R> first = member(SimulatedTransport.FIRST_GROUP).loop;
+        boolean rested = host.groups().restsAsAgreed(first);
         transport.receive(message);
         turn();
+        if ((rested || host.groups().restsAsAgreed(first)) && SimulatedTransport.isOfNeighbours(message)) {
+            site.heardWhileResting(message.from());
+        }
     }
 
     /* Not by the entrance, which would wait for the host's thread. */

@@ -107,6 +107,15 @@ final class SimulatedTransport implements NoTransport {
         return answer;
     }
 
+    /** Returns whether a message of the simulator carries a message of {@link Neighbours}. */
+    static boolean isOfNeighbours(Message message) {
+        if (!(message.body() instanceof Body.Propose envelope)) {
+            return false;
+        }
+        ByteBuffer in = ByteBuffer.wrap(envelope.entries().get(0).data());
+        return in.get() == MESSAGE && in.getLong() == Neighbours.GROUP;
+    }
+
     /** Receives what another member has sent. */
     void receive(Message message) {
         if (message.type() != MessageType.PROPOSE) {

@@ -105,7 +105,8 @@ class SimulationTest {
 
     /** Returns the settings for hosts with 2 to 17 groups. */
     static SimulationOptions manyGroups(long seed) {
-        int groups = 2 + Math.floorMod(seed, 16);
+        // The lowest bits of the seed also select faults and rests, which each number of groups is to have.
+        int groups = 2 + Math.floorMod(seed + seed / 16, 16);
         return SimulatedHost.simulationOfGroups(seed, groups, Cells::new, new CellsAsRegisters());
     }
 
@@ -118,6 +119,7 @@ class SimulationTest {
     /** Returns settings with so few requests that most faults find the groups at rest, also the group that all checks watch. */
     static SimulationOptions restingGroups(long seed) {
         return manyGroups(seed | SimulatedClients.REST_BIT)
+                .withConfig(config -> config.asyncStorageWrites(true).heartbeatTicks(1))
                 .withClients(2)
                 .withThinkMillis(12_000)
                 .withFaultsPerMinute(30)
