@@ -232,7 +232,9 @@ class HandshakeTest {
         try (Socket restarted = new Socket();
                 Socket late = new Socket()) {
             assertThat(connect(restarted, 124, 1)).isEqualTo(FrameType.HELLO);
+            TestHost.await("connected", () -> transport.isReachable(2));
             assertThat(connect(late, 123, 4)).isEqualTo(FrameType.REFUSED);
+            assertThat(transport.isReachable(2)).isTrue();
         }
     }
 
@@ -242,7 +244,7 @@ class HandshakeTest {
         connectAndLeave(123, 5);
         try (Socket first = new Socket();
                 Socket second = new Socket()) {
-            connect(first, 123, 1);
+            assertThat(connect(first, 123, 1)).isEqualTo(FrameType.REFUSED);
             assertThat(connect(second, 123, 2)).isEqualTo(FrameType.HELLO);
         }
     }
@@ -289,8 +291,8 @@ class HandshakeTest {
                     TestHost.await("one connection", () -> toFirst.connections() + toSecond.connections() == 1);
                     host.unreachable.clear();
                     other.unreachable.clear();
-                    toFirst.cut();
-                    toSecond.cut();
+                    // A second cut could hit the next connection.
+                    (toFirst.connections() == 1 ? toFirst : toSecond).cut();
                     TestHost.await(
                             "both notice the cut " + reports,
                             () -> !host.unreachable.isEmpty() && !other.unreachable.isEmpty());
