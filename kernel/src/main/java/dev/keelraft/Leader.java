@@ -199,9 +199,9 @@ final class Leader extends Role implements LongFunction<VoteAnswer> {
      * {@inheritDoc}
      *
      * <p>While the leader rests, it does not notice that time passes. So its lease ends now. The rest does not
-     * count as silence of the members, because the leader asks them nothing. Their silence before the rest goes on to
-     * count, or repeated rests would keep a leader without a majority from stepping down. A member that has missed two
-     * heartbeats keeps the leader awake until an election time-out has passed: the member may have stopped.
+     * count as silence of the members, because the leader asks them nothing. The members' silence before the rest
+     * still counts. Otherwise a leader without a majority could rest again and again, and never step down. A member that
+     * has missed two heartbeats keeps the leader awake until an election time-out has passed: it may have stopped.
      */
     @Override
     boolean rest() {

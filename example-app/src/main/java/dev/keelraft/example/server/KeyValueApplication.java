@@ -82,9 +82,9 @@ final class KeyValueApplication implements Application<KeyValueState, Command.Bu
     }
 
     /*
-     * A command does not repeat the acknowledgment of the command before it, which saves about 4 bytes. If that command is lost, the
-     * state only keeps some results for longer. A full session needs the acknowledgment in the oldest pending command. That command
-     * always carries it, because the command before it has acknowledged less.
+     * A command does not repeat the acknowledgment of its predecessor, which saves about 4 bytes. If the predecessor is lost, the
+     * acknowledgment arrives with a later command. Until then the state keeps some results, and a command that has timed out can still be
+     * executed, once. A full session needs the acknowledgment in the oldest pending command, whose predecessor always has a lower one.
      */
     @Override
     public byte[] encode(Command.Builder command, CommandName name) {

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * If the smaller id has a connection and gets another HELLO, there are two possible reasons: the larger id has lost that
  * connection, or it has sent the HELLO before it knew of the connection. The numbers in the HELLOs of the larger id tell
  * which: in the first case the number is higher than the number on the existing connection. The larger id makes this true: it
- * does not connect while it waits for a START. Such a HELLO can also arrive after that connection has ended, or after its
- * process has ended.
+ * does not connect while it waits for a START. An old HELLO can also arrive after the newer connection, or the sender's
+ * process, has ended.
  *
  * A link is CONNECTING at first: messages wait, because the first requests for votes of a new cluster should not be lost. It
  * is DOWN after a failure: messages are dropped, because a leader sends later what the member needs.
