@@ -324,6 +324,11 @@ final class GroupLoop<S, C, R>
         return !writes.isIdle() || !reads.isIdle();
     }
 
+    /** Returns how many commands and reads of this member's clients wait for the group. */
+    int waitingRequests() {
+        return (writes.isIdle() ? 0 : writes.size()) + reads.size();
+    }
+
     private boolean isIdle() {
         return !isAwaited()
                 && handOvers.isIdle()

@@ -264,6 +264,7 @@ final class HostLoop {
     void serve(GroupLoop<?, ?, ?> group, Runnable request) {
         add(group);
         served(group);
+        groups.prepareForClient(group);
         run(group, request);
     }
 

@@ -71,7 +71,7 @@ final class Reads<S> {
 
     /** Adds a read. */
     void add(long deadlineNanos, CompletableFuture<S> future) {
-        if (waiting.size() + asked.size() + confirmedReads() >= MAX_WAITING) {
+        if (size() >= MAX_WAITING) {
             future.completeExceptionally(new RequestFailedException(RequestFailure.TOO_MANY_REQUESTS));
             return;
         }
@@ -81,6 +81,11 @@ final class Reads<S> {
     /** Returns whether no read waits. */
     boolean isIdle() {
         return waiting.isEmpty() && asked.isEmpty() && confirmed.isEmpty();
+    }
+
+    /** Returns how many reads wait. */
+    int size() {
+        return waiting.size() + asked.size() + confirmedReads();
     }
 
     /* There are few batches, because each has taken a question and its answer. */

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Without clients, the next group wakes as soon as another one has finished. So the groups recover as fast as the slowest of the processors,
  * disks and networks allows. While clients use other groups, the groups wake in small batches with pauses, and most requests meet no batch.
+ * While many requests wait, each election takes its time from them. Then only one batch of elections begins in a tick.
  */
 final class Recoveries {
     /** After so many election time-outs, a group that has not finished leaves its place to another one. */
@@ -26,6 +27,9 @@ final class Recoveries {
 
     /** How many turns between two pauses may search for the groups that must recover. With 100,000 groups, the search takes half a second. */
     static final int SEARCHES = 8;
+
+    /** A thread is busy if so many requests wait at a tick, in groups that have a leader. */
+    static final int BUSY_REQUESTS = 32;
 
     private final int most;
     private final int batch;
@@ -54,6 +58,9 @@ final class Recoveries {
     /** How many turns have searched since the last pause. */
     private int searches;
 
+    /** How many more elections may begin before the next tick. */
+    private int electionsLeft = Integer.MAX_VALUE;
+
     Recoveries(int most, int batch, int electionTicks) {
         this(most, batch, electionTicks, new AtomicLong());
     }
@@ -72,6 +79,11 @@ final class Recoveries {
 
     boolean hasRoom() {
         return running.size() < most && (servingTicks == 0 || inBatch < batch);
+    }
+
+    /** Returns whether an election that no client waits for may begin. Members that lack entries do not wait: their copies protect the data. */
+    boolean mayElect() {
+        return electionsLeft > 0;
     }
 
     /** Returns whether this turn may search for groups that must recover. A search without pauses would take a whole processor. */
@@ -112,6 +124,9 @@ final class Recoveries {
      */
     void begin(GroupLoop<?, ?, ?> group, long now, boolean canLead) {
         inBatch++;
+        if (!group.leads()) {
+            electionsLeft--;
+        }
         running.put(group, now + (canLead ? (long) PATIENCE * electionTicks : electionTicks / 2));
     }
 
@@ -123,8 +138,17 @@ final class Recoveries {
         running.remove(group);
     }
 
-    /** Lets a tick pass, and frees the places of the groups that have rested or ended by themselves, or take too long. */
-    void tick(long now) {
+    /**
+     * Lets a tick pass, and frees the places of the groups that have rested or ended by themselves, or take too long.
+     *
+     * @param awake the groups that get ticks
+     */
+    void tick(long now, List<GroupLoop<?, ?, ?>> awake) {
+        long requests = 0;
+        for (GroupLoop<?, ?, ?> group : awake) {
+            requests += group.hasLeader() ? group.waitingRequests() : 0;
+        }
+        electionsLeft = requests >= BUSY_REQUESTS ? batch : Integer.MAX_VALUE;
         long served = hasServed ? servedTicks.incrementAndGet() : servedTicks.get();
         servingTicks = served == seenServedTicks ? Math.max(0, servingTicks - 1) : electionTicks;
         seenServedTicks = served;

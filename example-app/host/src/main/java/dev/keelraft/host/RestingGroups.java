@@ -213,7 +213,7 @@ final class RestingGroups implements Neighbours.Listener {
     }
 
     private boolean canWake() {
-        return recoveries.hasRoom() && (orphans.hasNext() || recoveries.hasLeaders());
+        return recoveries.hasRoom() && ((orphans.hasNext() && recoveries.mayElect()) || recoveries.hasLeaders());
     }
 
     /** Finds the next groups that must recover, and wakes as many as {@link Recoveries} allows. */
@@ -380,6 +380,19 @@ final class RestingGroups implements Neighbours.Listener {
         }
     }
 
+    /**
+     * Prepares a group for a request. A group that has long had no leader makes up only half of an election time-out, so that the chosen
+     * member can campaign first. Otherwise this member could campaign with the same tick, and the two would split the votes.
+     */
+    void prepareForClient(GroupLoop<?, ?, ?> group) {
+        noticeLoss(group);
+        if (group.isOrphan() && now - group.rest.orphanedAt >= electionTicks) {
+            group.forgetLeader();
+            wake(group);
+            group.passTicks(orphans.ticksToPass(group, now) / 2);
+        }
+    }
+
     /** Returns for how many ticks a majority of the voters has not been heard. */
     private int silenceOfQuorum(ConfState members) {
         return Math.max(silenceOfMajority(members.voters()), silenceOfMajority(members.votersOutgoing()));
@@ -408,7 +421,7 @@ final class RestingGroups implements Neighbours.Listener {
         if (areMany() || isWatched) {
             neighbours.tick(members);
         }
-        recoveries.tick(now);
+        recoveries.tick(now, ticking);
         for (int left = Math.min(seeking.size(), MOST_SEEKING); left > 0; left--) {
             GroupLoop<?, ?, ?> next = seeking.remove();
             if (!hasAsked(next)) {

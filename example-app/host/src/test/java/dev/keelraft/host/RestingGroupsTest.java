@@ -472,6 +472,23 @@ class RestingGroupsTest {
         }
     }
 
+    /** Two candidates would split the votes of the two members, and the clients would wait for another time-out. */
+    @Test
+    void a_member_that_a_client_wakes_long_after_a_loss_lets_the_chosen_member_campaign_first() {
+        loseProcessDuringWrites();
+        List<CompletableFuture<byte[]>> answers = new ArrayList<>();
+        for (int group : ledBy(0, 2)) {
+            for (long member = 2; member <= 3; member++) {
+                answers.add(client(member, group).propose(Proposal.of(Store.put("k", 1)), Duration.ofHours(1)));
+            }
+        }
+        tick(3);
+        assertThat(answers)
+                .hasSizeGreaterThan(300)
+                .filteredOn(answer -> !answer.isDone() || answer.isCompletedExceptionally())
+                .isEmpty();
+    }
+
     @Test
     void a_client_does_not_wait_until_the_search_after_a_loss_reaches_its_group() {
         examined = 0;
@@ -585,6 +602,34 @@ class RestingGroupsTest {
         long slept = Objects.requireNonNull(members.get(2L)).sleepAndTurn();
         assertThat(slept).isEqualTo(TIMING.tickNanos() / 10);
         assertThat(sent).hasSize(batch * loops());
+    }
+
+    /** Gives each of these groups on member 2 enough commands to make its thread busy at the next tick. */
+    private void tickUnderFullLoad(List<Integer> used) {
+        for (int group : used) {
+            for (int i = 0; i < Recoveries.BUSY_REQUESTS; i++) {
+                var unused = client(2, group).propose(Proposal.of(Store.put("k", i)), Duration.ofHours(1));
+            }
+        }
+        tick(1);
+    }
+
+    @Test
+    void while_many_requests_wait_only_one_batch_of_elections_begins_in_a_tick() {
+        loseProcessDuringWrites();
+        List<Integer> led = ledBy(2, 2);
+        tickUnderFullLoad(led);
+        assertThat(ledBy(2, 2)).hasSize(led.size() + batch * loops());
+
+        SingleMember member = Objects.requireNonNull(members.get(2L));
+        sent.clear();
+        member.sleepAndTurn();
+        assertThat(sent).as("after the pause").isEmpty();
+
+        tick(1);
+        sent.clear();
+        member.sleepAndTurn();
+        assertThat(sent).as("without the load").hasSize(batch * loops());
     }
 
     @Test

@@ -393,7 +393,7 @@ public final class SimulatedHost<S, C, R> implements Host {
     }
 
     private void handOver(GroupLoop<S, C, R> group, Arrived<S> arrived) {
-        inbox.add(() -> host.run(group, () -> group.step(arrived)));
+        inbox.add(() -> host.serve(group, () -> group.step(arrived)));
     }
 
     @Override
@@ -410,7 +410,7 @@ public final class SimulatedHost<S, C, R> implements Host {
 
     private void write(GroupLoop<S, C, R> group, C command, CompletableFuture<R> future) {
         long bytes = application.sizeOf(command);
-        inbox.add(() -> host.run(group, () -> group.writes().add(command, bytes, nanos + PATIENCE_NANOS, future)));
+        inbox.add(() -> host.serve(group, () -> group.writes().add(command, bytes, nanos + PATIENCE_NANOS, future)));
     }
 
     @Override
@@ -420,7 +420,7 @@ public final class SimulatedHost<S, C, R> implements Host {
                 question,
                 reply,
                 group.status().leader(),
-                future -> inbox.add(() -> host.run(group, () -> group.reads().add(nanos + PATIENCE_NANOS, future))));
+                future -> inbox.add(() -> host.serve(group, () -> group.reads().add(nanos + PATIENCE_NANOS, future))));
         turn();
     }
 
