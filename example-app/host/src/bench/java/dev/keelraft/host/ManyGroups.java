@@ -67,10 +67,12 @@ public final class ManyGroups {
         WRITE_FIRST,
         WRITE_TO_SOME,
         WRITE_TO_ALL,
-        /** Measures how long single writes take, for a comparison with {@link #SURVIVE}. */
+        /** Measures how long single writes take with the clients of {@link #SURVIVE}, but without elections. */
         WRITE_SINGLY,
         /** Waits until the groups of member 1, which has just failed, have other leaders. */
-        SURVIVE
+        SURVIVE,
+        /** Waits as {@link #SURVIVE} does, with the load of {@link #WRITE_TO_SOME}. */
+        SURVIVE_BUSY
     }
 
     private ManyGroups() {}
@@ -128,17 +130,18 @@ public final class ManyGroups {
             BufferedReader steps = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
             for (String step = steps.readLine(); step != null; step = steps.readLine()) {
                 List<RaftGroup<Counter>> led = ledBy(id, groups);
+                List<RaftGroup<Counter>> written = led.subList(0, Math.min(led.size(), WRITTEN / members.size()));
                 long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
                 IntPredicate inTime = count -> System.nanoTime() - end < 0;
                 String result = switch (Step.valueOf(step)) {
                     case START -> start(host, Map.copyOf(members), groupCount, groups);
                     case IDLE -> idle(groups, seconds);
                     case WRITE_FIRST -> write(led, count -> count < led.size(), syncs);
-                    case WRITE_TO_SOME ->
-                        write(led.subList(0, Math.min(led.size(), WRITTEN / members.size())), inTime, syncs);
+                    case WRITE_TO_SOME -> write(written, inTime, syncs);
                     case WRITE_TO_ALL -> write(led, inTime, syncs);
-                    case WRITE_SINGLY -> writeSingly(led, count -> count < SINGLE_WRITES);
+                    case WRITE_SINGLY -> writeWithoutElections(id, led, groups);
                     case SURVIVE -> survive(led, ledBy(1, groups));
+                    case SURVIVE_BUSY -> surviveBusy(written, ledBy(1, groups), syncs);
                 };
                 System.out.println("member " + id + ": " + result);
             }
@@ -198,15 +201,43 @@ public final class ManyGroups {
     private static String survive(List<RaftGroup<Counter>> led, List<RaftGroup<Counter>> unled)
             throws InterruptedException {
         var answers = use(some(unled));
+        String others = writeSingly(led, untilLed(unled));
+        return String.format(
+                "%d groups have a new leader; %s; in other groups %s", unled.size(), answers.join(), others);
+    }
+
+    /** Writes with full load until all groups have a leader. After five seconds, clients also use some groups of member 1. */
+    private static String surviveBusy(
+            List<RaftGroup<Counter>> written, List<RaftGroup<Counter>> unled, AtomicLong syncs)
+            throws InterruptedException {
+        var answers = useAfter(5, some(unled));
+        return write(written, untilLed(unled), syncs) + "; " + answers.join();
+    }
+
+    private static CompletableFuture<String> useAfter(int seconds, List<RaftGroup<Counter>> groups) {
+        return CompletableFuture.completedFuture(groups)
+                .thenComposeAsync(ManyGroups::use, CompletableFuture.delayedExecutor(seconds, TimeUnit.SECONDS));
+    }
+
+    /** Returns a condition that holds until all of these groups of member 1 have another leader. */
+    private static IntPredicate untilLed(List<RaftGroup<Counter>> unled) {
         ArrayDeque<RaftGroup<Counter>> left = new ArrayDeque<>(unled);
-        String others = writeSingly(led, count -> {
+        return count -> {
             while (!left.isEmpty() && left.element().status().leader() > 1) {
                 left.remove();
             }
             return !left.isEmpty();
-        });
-        return String.format(
-                "%d groups have a new leader; %s; in other groups %s", unled.size(), answers.join(), others);
+        };
+    }
+
+    /** Writes as {@link #survive} does. The other clients come after a second, when the waiting clients are served there. */
+    private static String writeWithoutElections(long id, List<RaftGroup<Counter>> led, List<RaftGroup<Counter>> all)
+            throws InterruptedException {
+        List<RaftGroup<Counter>> others = new ArrayList<>(all);
+        others.removeIf(group -> group.status().leader() == id);
+        var answers = useAfter(1, some(others));
+        String writes = writeSingly(led, count -> count < SINGLE_WRITES);
+        return answers.join() + "; in other groups " + writes;
     }
 
     private static String writeSingly(List<RaftGroup<Counter>> groups, IntPredicate goesOn)

@@ -17,11 +17,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Measures three processes with many groups: {@code ManyGroupsCluster GROUPS SECONDS [TICK | kill]}. After the measurements of {@link ManyGroups}
+ * Measures three processes with many groups: {@code ManyGroupsCluster GROUPS SECONDS [TICK | kill | busy]}. After the measurements of {@link ManyGroups}
  * a member fails, and starts again. With TICK, in milliseconds, the benchmark only measures groups that have no work and do not rest.
  *
  * <p>The member first freezes, and is killed after the elections. With {@code kill}, it is killed at once. Then
- * the machine frees the member's memory during the elections, which can stall the disk of a virtual machine.
+ * the machine frees the member's memory during the elections, which can stall the disk of a virtual machine. With {@code busy}, the other
+ * groups have full load during the elections, instead of single writes.
+ *
+ * <p>The environment variable {@code KEEL_JAVA_OPTS} has more options for the JVMs of the members.
  */
 public final class ManyGroupsCluster {
     private static final int MEMBERS = 3;
@@ -43,8 +46,8 @@ public final class ManyGroupsCluster {
                 .map(port -> Integer.toString(port))
                 .collect(Collectors.joining(","));
         Path directory = Files.createTempDirectory("keel-many-groups-");
-        boolean killsAtOnce = arguments.length > 2 && arguments[2].equals("kill");
-        long awakeTick = arguments.length > 2 && !killsAtOnce ? Long.parseLong(arguments[2]) : 0;
+        String mode = arguments.length > 2 ? arguments[2] : "0";
+        long awakeTick = mode.equals("kill") || mode.equals("busy") ? 0 : Long.parseLong(mode);
         ManyGroupsCluster cluster =
                 new ManyGroupsCluster(List.of(arguments[0], arguments[1], ports), directory, awakeTick);
         List<Member> members = new ArrayList<>();
@@ -58,7 +61,7 @@ public final class ManyGroupsCluster {
                 // By now the JVMs have compiled the code.
                 take(Step.IDLE, members);
             } else {
-                cluster.work(members, killsAtOnce);
+                cluster.work(members, mode.equals("kill"), mode.equals("busy"));
             }
         } finally {
             for (Member member : members) {
@@ -68,16 +71,18 @@ public final class ManyGroupsCluster {
         }
     }
 
-    private void work(List<Member> members, boolean killsAtOnce)
+    private void work(List<Member> members, boolean killsAtOnce, boolean isBusy)
             throws IOException, InterruptedException, TimeoutException {
         for (Step step :
                 List.of(Step.WRITE_FIRST, Step.WRITE_TO_ALL, Step.WRITE_TO_ALL, Step.WRITE_TO_SOME, Step.IDLE)) {
             take(step, members);
         }
         List<Member> survivors = members.subList(1, MEMBERS);
-        take(Step.WRITE_SINGLY, survivors);
+        Step comparison = isBusy ? Step.WRITE_TO_SOME : Step.WRITE_SINGLY;
+        take(comparison, survivors);
         members.get(0).signal(killsAtOnce ? "KILL" : "STOP");
-        take(Step.SURVIVE, survivors);
+        take(isBusy ? Step.SURVIVE_BUSY : Step.SURVIVE, survivors);
+        take(comparison, survivors);
         members.get(0).process.destroyForcibly().waitFor();
         members.set(0, start(1));
         take(Step.START, members.subList(0, 1));
@@ -120,8 +125,13 @@ public final class ManyGroupsCluster {
                 Integer.toString(id),
                 directory.resolve("member" + id).toString()));
         command.addAll(arguments);
-        return new Member(new ProcessBuilder(command)
-                .redirectError(ProcessBuilder.Redirect.DISCARD) // the log
+        ProcessBuilder builder = new ProcessBuilder(command);
+        builder.environment()
+                .merge(
+                        "JDK_JAVA_OPTIONS",
+                        System.getenv().getOrDefault("KEEL_JAVA_OPTS", ""),
+                        (all, own) -> all + " " + own);
+        return new Member(builder.redirectError(ProcessBuilder.Redirect.DISCARD) // the log
                 .start());
     }
 
