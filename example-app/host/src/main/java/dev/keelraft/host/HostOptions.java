@@ -164,7 +164,7 @@ public final class HostOptions {
 
         /**
          * Sets by how many bytes the log of a group grows between two snapshots: 64 MiB if this is not called. A restart executes the
-         * entries after the last snapshot again, so a lower value makes restarts faster, and writes more snapshots.
+         * entries after the last snapshot again, so a lower value makes restarts faster, and the host writes more snapshots.
          */
         public Builder snapshotLogBytes(long bytes) {
             snapshotLogBytes = bytes;

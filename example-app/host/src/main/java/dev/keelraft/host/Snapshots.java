@@ -153,9 +153,11 @@ final class Snapshots {
         Snapshot point = new Snapshot(state.index(), state.term(), state.confState(), new byte[0]);
         SnapshotWriter writer = state.snapshot(point);
         long unneeded = mustRelease ? point.index() : quarters[KEPT];
-        long old = mustRelease ? point.index() : quarters[KEPT_IF_NEEDED];
+        long old = mustRelease
+                ? point.index()
+                : Math.min(quarters[KEPT_IF_NEEDED], newest.snapshot().index());
         if (isLarge) {
-            // Then the next snapshot is due at the end of a quarter, and keeps no more than half of the limit.
+            // A new quarter begins, so that the next snapshot keeps about half of the limit.
             quarterBytes = 0;
         }
         appliedBytes = 0;

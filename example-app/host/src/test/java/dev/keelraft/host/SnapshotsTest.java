@@ -316,6 +316,17 @@ class SnapshotsTest {
         }
     }
 
+    @Test
+    void a_late_snapshot_keeps_the_entries_after_the_snapshot_that_a_member_receives() {
+        Parts parts = start();
+        apply(parts, 4);
+        writeOne(parts);
+        safe = 4;
+        apply(parts, 6);
+        writeOne(parts);
+        assertThat(parts.wal.storage().firstIndex()).isEqualTo(5);
+    }
+
     /** An operator would look for a fault of the disk. */
     @Test
     void the_end_of_the_host_during_a_snapshot_is_no_error() {
