@@ -324,9 +324,11 @@ final class GroupLoop<S, C, R>
         return !writes.isIdle() || !reads.isIdle();
     }
 
-    /** Returns how many commands and reads of this member's clients wait for the group. */
-    int waitingRequests() {
-        return (writes.isIdle() ? 0 : writes.size()) + reads.size();
+    /** Returns about how many requests wait for the group. This member knows the commands of other members only from its log. */
+    long waitingRequests() {
+        // The first entry of a new leader is no request.
+        long inLog = applied.term() == leaderTerm ? storage.lastIndex() - applied.index() : 0;
+        return Math.max(inLog, writes.isIdle() ? 0 : writes.size()) + reads.size();
     }
 
     private boolean isIdle() {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Without clients, the next group wakes as soon as another one has finished. So the groups recover as fast as the slowest of the processors,
  * disks and networks allows. While clients use other groups, the groups wake in small batches with pauses, and most requests meet no batch.
- * While many requests wait, each election takes its time from them. Then only one batch of elections begins in a tick.
+ * Under full load each election slows down requests, so a busy thread begins only one batch of elections in a tick.
  */
 final class Recoveries {
     /** After so many election time-outs, a group that has not finished leaves its place to another one. */
@@ -28,7 +28,7 @@ final class Recoveries {
     /** How many turns between two pauses may search for the groups that must recover. With 100,000 groups, the search takes half a second. */
     static final int SEARCHES = 8;
 
-    /** A thread is busy if so many requests wait at a tick, in groups that have a leader. */
+    /** A thread is busy if at least this many requests wait at a tick, in groups that have a leader. */
     static final int BUSY_REQUESTS = 32;
 
     private final int most;
@@ -81,7 +81,7 @@ final class Recoveries {
         return running.size() < most && (servingTicks == 0 || inBatch < batch);
     }
 
-    /** Returns whether an election that no client waits for may begin. Members that lack entries do not wait: their copies protect the data. */
+    /** Returns whether an election that no client waits for may begin. Leaders that send missing entries have no such limit. */
     boolean mayElect() {
         return electionsLeft > 0;
     }
@@ -146,7 +146,7 @@ final class Recoveries {
     void tick(long now, List<GroupLoop<?, ?, ?>> awake) {
         long requests = 0;
         for (GroupLoop<?, ?, ?> group : awake) {
-            requests += group.hasLeader() ? group.waitingRequests() : 0;
+            requests += group.hasLeader() && !group.hasEnded() ? group.waitingRequests() : 0;
         }
         electionsLeft = requests >= BUSY_REQUESTS ? batch : Integer.MAX_VALUE;
         long served = hasServed ? servedTicks.incrementAndGet() : servedTicks.get();

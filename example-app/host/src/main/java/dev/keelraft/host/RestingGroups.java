@@ -381,8 +381,8 @@ final class RestingGroups implements Neighbours.Listener {
     }
 
     /**
-     * Prepares a group for a request. A group that has long had no leader makes up only half of an election time-out, so that the chosen
-     * member can campaign first. Otherwise this member could campaign with the same tick, and the two would split the votes.
+     * Prepares a group for a request. If the group has had no leader for an election time-out, this member passes only half of the missed
+     * ticks. Otherwise it could campaign at the same time as the chosen member, and the two would split the votes.
      */
     void prepareForClient(GroupLoop<?, ?, ?> group) {
         noticeLoss(group);
@@ -390,6 +390,7 @@ final class RestingGroups implements Neighbours.Listener {
             group.forgetLeader();
             wake(group);
             group.passTicks(orphans.ticksToPass(group, now) / 2);
+            demandLeader(group);
         }
     }
 

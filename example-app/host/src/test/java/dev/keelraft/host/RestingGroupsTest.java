@@ -633,6 +633,30 @@ class RestingGroupsTest {
     }
 
     @Test
+    void a_member_without_clients_is_busy_too_if_many_entries_wait_in_its_log() {
+        loseProcessDuringWrites();
+        List<Integer> led = ledBy(2, 2);
+        tickUnderFullLoad(led);
+        lost = packet -> packet.message().type() == MessageType.APPEND_RESPONSE
+                && led.contains((int) (packet.group() - SingleMember.GROUP));
+        tickUnderFullLoad(led);
+        tick(1);
+        sent.clear();
+        Objects.requireNonNull(members.get(3L)).sleepAndTurn();
+        assertThat(sent).isEmpty();
+    }
+
+    @Test
+    void a_request_that_is_no_command_and_no_read_also_lets_the_chosen_member_campaign() {
+        loseProcessDuringWrites();
+        for (int group : ledBy(0, 2)) {
+            var unused = client(2, group).kernelStatus();
+        }
+        tick(3);
+        assertThat(ledBy(0, 2)).isEmpty();
+    }
+
+    @Test
     void while_there_are_clients_the_search_for_the_groups_of_a_lost_process_makes_pauses() {
         groupCount = 300;
         examined = 1;

@@ -393,7 +393,7 @@ public final class SimulatedHost<S, C, R> implements Host {
     }
 
     private void handOver(GroupLoop<S, C, R> group, Arrived<S> arrived) {
-        inbox.add(() -> host.serve(group, () -> group.step(arrived)));
+        inbox.add(() -> host.run(group, () -> group.step(arrived)));
     }
 
     @Override
