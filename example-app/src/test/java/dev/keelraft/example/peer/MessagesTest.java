@@ -262,29 +262,28 @@ class MessagesTest {
             PeerTransport atA = net.start(a, List.of(b, c), hostA);
             Await.until("reached", () -> atA.isReachable(TestNet.B) && atA.isReachable(TestNet.C));
             int sent = 0;
-            while (hostA.unreachable.isEmpty()) {
+            while (atA.counters().dropped(Drop.QUEUE_FULL) == 0) {
                 assertThat(sent)
                         .as("messages of 64 KiB that the transport has accepted")
                         .isLessThan(2000);
                 atA.send(PeerTransport.GROUP, TestNet.append(TestNet.A, TestNet.B, 64 << 10));
                 sent++;
             }
-            // The network and gRPC have taken a window and a little more; the queue has the other 4 MiB.
-            long before = atA.counters().sent();
-            assertThat(before).isLessThan(100);
+            Await.until("a report", () -> !hostA.unreachable.isEmpty());
             for (int i = 0; i < 500; i++) {
                 atA.send(PeerTransport.GROUP, TestNet.append(TestNet.A, TestNet.B, 64 << 10));
                 atA.send(PeerTransport.GROUP, TestNet.heartbeat(TestNet.A, TestNet.C, i));
                 int expected = i + 1;
                 Await.until("c gets everything", () -> hostC.received.size() == expected);
             }
-            int taken = (int) (atA.counters().sent() - 500 - before);
+            int halfOfQueue = 31; // of 63 messages in 4 MiB
+            int taken = (int) (atA.counters().sent() - 500);
             assertThat(hostA.unreachable)
-                    .as("one episode, and at most one more for each message that the network has taken since")
+                    .as("one report, and at most one more for each half of the queue that the network has taken")
                     .containsOnly(TestNet.B)
-                    .hasSizeLessThanOrEqualTo(1 + taken);
-            assertThat(atA.counters().sent() - 500)
-                    .as("all bytes that the network has taken")
+                    .hasSizeLessThanOrEqualTo(1 + taken / halfOfQueue);
+            assertThat(taken)
+                    .as("the network and gRPC take a window and a little more")
                     .isLessThan(100);
             assertThat(atA.counters().dropped(Drop.QUEUE_FULL)).isGreaterThan(400);
         }
