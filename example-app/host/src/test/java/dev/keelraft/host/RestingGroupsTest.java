@@ -503,6 +503,26 @@ class RestingGroupsTest {
         led.forEach(group -> assertQuickWrite(2, group));
     }
 
+    /** The search skips groups that are awake. */
+    @Test
+    void a_group_that_a_forwarded_proposal_wakes_before_the_search_notices_the_loss_of_its_leader() {
+        examined = 0;
+        moreTurns = 20;
+        startAll();
+        IntStream.range(0, groupCount).forEach(group -> assertQuickWrite(2, group));
+        tick(LONG);
+        int group = ledBy(1, 2).get(0);
+        members.remove(1L);
+        tick(ELECTION_TICKS / 2 + 2);
+        assertThat(leaderOf(group, 2)).isEqualTo(1);
+        byte[] command = new StateMachineApplication<>(Store::new, 3, new MemberInfo("", 0))
+                .encode(Proposal.of(Store.put("k", 1)), new CommandName(7, 2, 2));
+        SingleMember member = Objects.requireNonNull(members.get(2L));
+        var unused = member.entrance().propose(SingleMember.GROUP + group, command, Duration.ofHours(1));
+        member.turn();
+        assertThat(leaderOf(group, 2)).isZero();
+    }
+
     private void assertQuickWrite(long member, int group) {
         var answer = client(member, group).propose(Proposal.of(Store.put("k", 1)), Duration.ofHours(1));
         tick(4);
