@@ -491,11 +491,7 @@ class RestingGroupsTest {
 
     @Test
     void a_client_does_not_wait_until_the_search_after_a_loss_reaches_its_group() {
-        examined = 0;
-        moreTurns = 20;
-        startAll();
-        IntStream.range(0, groupCount).forEach(group -> assertQuickWrite(2, group));
-        tick(LONG);
+        startWithoutSearch();
         List<Integer> led = ledBy(1, 2);
         members.remove(1L);
         tick(ELECTION_TICKS + 1);
@@ -506,11 +502,7 @@ class RestingGroupsTest {
     /** The search skips groups that are awake. */
     @Test
     void a_group_that_a_forwarded_proposal_wakes_before_the_search_notices_the_loss_of_its_leader() {
-        examined = 0;
-        moreTurns = 20;
-        startAll();
-        IntStream.range(0, groupCount).forEach(group -> assertQuickWrite(2, group));
-        tick(LONG);
+        startWithoutSearch();
         int group = ledBy(1, 2).get(0);
         members.remove(1L);
         tick(ELECTION_TICKS / 2 + 2);
@@ -521,6 +513,15 @@ class RestingGroupsTest {
         var unused = member.entrance().propose(SingleMember.GROUP + group, command, Duration.ofHours(1));
         member.turn();
         assertThat(leaderOf(group, 2)).isZero();
+    }
+
+    /** Starts hosts that never search for the groups of a lost process. Gives each group a leader, and lets it rest. */
+    private void startWithoutSearch() {
+        examined = 0;
+        moreTurns = 20;
+        startAll();
+        IntStream.range(0, groupCount).forEach(group -> assertQuickWrite(2, group));
+        tick(LONG);
     }
 
     private void assertQuickWrite(long member, int group) {
