@@ -20,7 +20,7 @@ import java.util.function.LongSupplier;
  * Decides when this member takes a snapshot of a group, and how much of the log may be released then. Belongs to the host's thread. The
  * file is written, read once more and synced on another thread, and only the reference to it is written on the thread of the log.
  *
- * <p>A snapshot is due when the log has grown by a number of bytes since the last one, the limit.
+ * <p>A snapshot is due when the log has grown by a limit of bytes since the last snapshot.
  *
  * <p>Half of the limit stays in the log, so that a follower that is a little late, or was away for a moment, needs no snapshot: a
  * snapshot sends the whole state, and an entry only itself. Twice as much stays if a live follower needs it, or while a snapshot is on its

@@ -105,7 +105,7 @@ class SimulationTest {
 
     /** Returns the settings for hosts with 2 to 17 groups. */
     static SimulationOptions manyGroups(long seed) {
-        // The lowest bits of the seed also select faults and rests, which each number of groups is to have.
+        // The lowest bits select faults and rests. With seed / 16, each number of groups gets all combinations.
         int groups = 2 + Math.floorMod(seed + seed / 16, 16);
         return SimulatedHost.simulationOfGroups(seed, groups, Cells::new, new CellsAsRegisters());
     }
