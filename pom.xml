@@ -7,7 +7,7 @@
 
   <groupId>dev.keelraft</groupId>
   <artifactId>keel-parent</artifactId>
-  <version>0.1.0</version>
+  <version>${revision}</version>
   <packaging>pom</packaging>
 
   <name>Keel</name>
@@ -48,6 +48,8 @@
   </modules>
 
   <properties>
+    <!-- The version of all modules. DocumentationTest checks that the pages name the same one. -->
+    <revision>0.3.0</revision>
     <!-- Only where mutants live. -->
     <keel.mutants.skip>true</keel.mutants.skip>
     <maven.compiler.release>17</maven.compiler.release>
@@ -353,13 +355,13 @@
           <version>0.8.15</version>
         </plugin>
         <plugin>
-          <!-- What users of 0.1.0 have written must still compile, and run: src/compat has its public classes. -->
+          <!-- What users of a release have written must still compile, and run: src/compat has the jars of each release. -->
           <groupId>com.github.siom79.japicmp</groupId>
           <artifactId>japicmp-maven-plugin</artifactId>
           <version>0.26.1</version>
           <executions>
             <execution>
-              <id>compatible</id>
+              <id>keeps-0.1.0</id>
               <phase>verify</phase>
               <goals>
                 <goal>cmp</goal>
@@ -368,6 +370,25 @@
                 <oldVersion>
                   <file>
                     <path>${project.basedir}/src/compat/${project.artifactId}-0.1.0.jar</path>
+                  </file>
+                </oldVersion>
+                <newVersion>
+                  <file>
+                    <path>${project.build.directory}/${project.build.finalName}.jar</path>
+                  </file>
+                </newVersion>
+              </configuration>
+            </execution>
+            <execution>
+              <id>keeps-0.2.0</id>
+              <phase>verify</phase>
+              <goals>
+                <goal>cmp</goal>
+              </goals>
+              <configuration>
+                <oldVersion>
+                  <file>
+                    <path>${project.basedir}/src/compat/${project.artifactId}-0.2.0.jar</path>
                   </file>
                 </oldVersion>
                 <newVersion>

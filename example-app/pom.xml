@@ -6,7 +6,7 @@
   <parent>
     <groupId>dev.keelraft</groupId>
     <artifactId>keel-parent</artifactId>
-    <version>0.1.0</version>
+    <version>${revision}</version>
   </parent>
 
   <artifactId>keel-example-app</artifactId>

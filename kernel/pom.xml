@@ -6,7 +6,7 @@
   <parent>
     <groupId>dev.keelraft</groupId>
     <artifactId>keel-parent</artifactId>
-    <version>0.1.0</version>
+    <version>${revision}</version>
   </parent>
 
   <artifactId>keel-kernel</artifactId>
@@ -65,7 +65,7 @@
         <artifactId>japicmp-maven-plugin</artifactId>
         <executions>
           <execution>
-            <id>compatible-testkit</id>
+            <id>testkit-keeps-0.1.0</id>
             <phase>verify</phase>
             <goals>
               <goal>cmp</goal>
@@ -74,6 +74,25 @@
               <oldVersion>
                 <file>
                   <path>${project.basedir}/src/compat/keel-kernel-0.1.0-testkit.jar</path>
+                </file>
+              </oldVersion>
+              <newVersion>
+                <file>
+                  <path>${project.build.directory}/${project.build.finalName}-testkit.jar</path>
+                </file>
+              </newVersion>
+            </configuration>
+          </execution>
+          <execution>
+            <id>testkit-keeps-0.2.0</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>cmp</goal>
+            </goals>
+            <configuration>
+              <oldVersion>
+                <file>
+                  <path>${project.basedir}/src/compat/keel-kernel-0.2.0-testkit.jar</path>
                 </file>
               </oldVersion>
               <newVersion>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>dev.keelraft</groupId>
     <artifactId>keel-parent</artifactId>
-    <version>0.1.0</version>
+    <version>${revision}</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
@@ -77,6 +77,13 @@
       <plugin>
         <groupId>com.github.siom79.japicmp</groupId>
         <artifactId>japicmp-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- That release had no keel-host. -->
+            <id>keeps-0.1.0</id>
+            <phase>none</phase>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>

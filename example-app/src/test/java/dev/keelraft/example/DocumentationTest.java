@@ -49,19 +49,36 @@ class DocumentationTest {
     private static final Pattern CONSTANT = Pattern.compile("(?<![\\w-])[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+(?![\\w*])");
 
     private final List<Path> files = filesOf(ROOT);
+    private final List<Path> pages =
+            files.stream().filter(file -> file.toString().endsWith(".md")).toList();
     private final Map<Path, Set<String>> declared = new HashMap<>();
     private final Set<String> constants = new HashSet<>();
 
     @Test
     void pages_name_only_what_exists() throws IOException {
-        List<Path> pages =
-                files.stream().filter(file -> file.toString().endsWith(".md")).toList();
         assertThat(pages).contains(ROOT.resolve("README.md"), ROOT.resolve("kernel/docs/host.md"));
         List<String> problems = new ArrayList<>();
         for (Path page : pages) {
             problems.addAll(problems(page, Files.readString(page, UTF_8)));
         }
         assertThat(problems).isEmpty();
+    }
+
+    @Test
+    void dependencies_in_pages_have_the_version_of_the_build() throws IOException {
+        List<String> named = new ArrayList<>();
+        for (Path page : pages) {
+            named.addAll(elements("version", page));
+        }
+        assertThat(Set.copyOf(named)).containsExactlyElementsOf(elements("revision", ROOT.resolve("pom.xml")));
+    }
+
+    private static List<String> elements(String name, Path file) throws IOException {
+        return Pattern.compile("<" + name + ">(.*?)</")
+                .matcher(Files.readString(file, UTF_8))
+                .results()
+                .map(element -> element.group(1))
+                .toList();
     }
 
     @Test
@@ -211,7 +228,7 @@ class DocumentationTest {
                 @Override
                 public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
                     String name = String.valueOf(directory.getFileName());
-                    return name.equals("target") || name.startsWith(".")
+                    return name.equals("target") || (name.startsWith(".") && !name.equals(".github"))
                             ? FileVisitResult.SKIP_SUBTREE
                             : FileVisitResult.CONTINUE;
                 }
