@@ -226,12 +226,12 @@ final class SimulatedCluster {
         long decided = safetyChecker.decidedIndex();
         long timeout = (long) setup.electionTicks() * setup.tickMillis();
         long start = queue.now();
-        // Without pre-votes, a member that cannot win may campaign first, again and again. So may removed members that
-        // still run.
+        // Without pre-votes, a member that cannot win may campaign first, again and again. So may removed members.
+        // If only one of three members can win, it fails 25 times in a row in about one of 4,000 such cases.
         boolean disturbed = setup.preVotes() != Setup.ALL
                 || setup.priorities()
                 || members.size() > safetyChecker.newestConfiguration().voters().size();
-        long patience = disturbed ? 3 : 1;
+        long patience = disturbed ? 6 : 1;
         queue.runFor(
                 patience * RECOVERY_TIMEOUTS * timeout + options.thinkMillis(),
                 setup.tickMillis(),
