@@ -25,9 +25,6 @@ import java.util.stream.Stream;
 final class Demo {
     private static final int WRITERS_PER_MEMBER = 4;
 
-    /** The time limit for each thing that the group must do by itself, such as an election. */
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
-
     /**
      * The timeout of an attempt to write: much longer than a write takes, but shorter than an election. An attempt
      * during an election may never be answered. If it waited longer than the election, the reported stall would be too
@@ -39,7 +36,7 @@ final class Demo {
     private static final double RATE_SECONDS_MIN = 0.1;
 
     private static final Duration POLL = Duration.ofMillis(10);
-    private static final Duration READ_TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
 
     private final List<String> serverCommand;
     private final Text text;
@@ -174,8 +171,7 @@ final class Demo {
             ServerProcess process = group.processes().get(i);
             narration.event("%s starts: pid %d, clients %s", process.name(), process.pid(), group.clientUrl(i));
         }
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
-        while (System.nanoTime() - deadline < 0) {
+        for (Patience patience = new Patience(group::workOfStart); patience.lasts(); ) {
             if (group.processes().stream().anyMatch(ServerProcess::portWasTaken)) {
                 return Optional.empty();
             }
@@ -189,7 +185,7 @@ final class Demo {
             }
             pause(POLL);
         }
-        throw new DemoFailedException("the servers have not agreed on a leader within " + PATIENCE.toSeconds() + " s");
+        throw new DemoFailedException(Patience.failed("the servers have not agreed on a leader"));
     }
 
     private static boolean allAgree(Servers group) {
@@ -203,12 +199,13 @@ final class Demo {
     private Report course(Servers group, Servers.Leader first)
             throws IOException, DemoFailedException, InterruptedException {
         Writers writers = new Writers(workload, ledger, pace, group.clients(), ATTEMPT_TIMEOUT);
-        long start = System.nanoTime();
         narration.event("writers start, each write: if create_revision(key) = 0 then put, else get");
         writers.start();
         FailOver failOver;
         double catchUpSeconds;
         try {
+            awaitFirstWrite(group, writers);
+            long start = System.nanoTime();
             proceed(group, writers, start, 0.2);
             proceed(group, writers, start, 0.4);
             await(group, writers, start, 0.5);
@@ -219,14 +216,14 @@ final class Demo {
             proceed(group, writers, start, 0.9);
             await(group, writers, start, 1);
         } finally {
-            writers.stop(PATIENCE);
+            writers.stop(Patience.LIMIT);
             pace.finish(System.nanoTime());
         }
         requireHealth(group, writers);
         narration.event("writers stop: %,d writes acknowledged", ledger.acknowledgedCount());
         List<ReadBack.Result> results = new ArrayList<>();
         for (EtcdClient client : group.clients()) {
-            results.add(new ReadBack(workload, ledger, client, PATIENCE).read());
+            results.add(new ReadBack(workload, ledger, client, Patience.LIMIT).read());
         }
         narration.event("all keys are read back from each member, linearizably");
         return new Report(
@@ -241,6 +238,17 @@ final class Demo {
                 ledger.violations(),
                 ledger.violationCount(),
                 results);
+    }
+
+    private void awaitFirstWrite(Servers group, Writers writers) throws DemoFailedException, InterruptedException {
+        Patience patience = new Patience(group::workOfStart);
+        while (pace.count() == 0) {
+            requireHealth(group, writers);
+            if (!patience.lasts()) {
+                throw new DemoFailedException(Patience.failed("no write was acknowledged"));
+            }
+            pause(POLL);
+        }
     }
 
     /** Waits until this part of the duration is over, and reports the rate of writes since the call. */
@@ -289,8 +297,7 @@ final class Demo {
         long killNanos = System.nanoTime();
         process.kill();
         narration.event("kill -9 %d: %s, the leader, is gone", process.pid(), process.name());
-        long deadline = killNanos + PATIENCE.toNanos();
-        while (System.nanoTime() - deadline < 0) {
+        for (Patience patience = new Patience(group::workOfStart); patience.lasts(); ) {
             group.requireRunning();
             Optional<Servers.Leader> leader = group.leader();
             if (leader.isPresent() && leader.get().term() > killed.term()) {
@@ -302,7 +309,7 @@ final class Demo {
             }
             pause(POLL);
         }
-        throw new DemoFailedException("no new leader within " + PATIENCE.toSeconds() + " s after the kill");
+        throw new DemoFailedException(Patience.failed("there is no new leader after the kill"));
     }
 
     /** Starts the killed member again, and returns the seconds until it has caught up with the leader. */
@@ -312,16 +319,18 @@ final class Demo {
         long start = System.nanoTime();
         group.restart(member);
         narration.event("%s starts again on its data: pid %d", process.name(), process.pid());
-        long deadline = start + PATIENCE.toNanos();
-        while (System.nanoTime() - deadline < 0) {
+        Patience patience = new Patience(() -> process.workOfStart() + group.applied(member));
+        while (patience.lasts()) {
             requireHealth(group, writers);
+            // A member with too little processor time may stay behind for as long as the writers go on.
+            if (System.nanoTime() - start > duration.plus(Patience.LIMIT).toNanos() && writers.finish()) {
+                narration.event("%s is still behind, so the writers stop early", process.name());
+            }
             long target = group.leader()
                     .flatMap(leader -> group.status(leader.member()))
                     .map(StatusResponse::getRaftAppliedIndex)
                     .orElse(Long.MAX_VALUE);
-            long applied = group.status(member)
-                    .map(StatusResponse::getRaftAppliedIndex)
-                    .orElse(0L);
+            long applied = group.applied(member);
             if (applied >= target && reads(group.clients().get(member))) {
                 double seconds = (System.nanoTime() - start) / 1e9;
                 narration.event("%s has caught up, at index %,d", process.name(), applied);
@@ -330,8 +339,7 @@ final class Demo {
             }
             pause(POLL);
         }
-        throw new DemoFailedException(
-                process.name() + " has not caught up within " + PATIENCE.toSeconds() + " s after its restart");
+        throw new DemoFailedException(Patience.failed(process.name() + " has not caught up after its restart"));
     }
 
     private boolean reads(EtcdClient client) {

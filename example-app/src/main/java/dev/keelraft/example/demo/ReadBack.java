@@ -20,18 +20,18 @@ final class ReadBack {
     private final Workload workload;
     private final Ledger ledger;
     private final EtcdClient client;
-    private final long deadline;
+    private final Duration patience;
 
     /**
      * Creates a reader, without starting it.
      *
-     * @param patience time limit for reading everything
+     * @param patience time limit for reading one page
      */
     ReadBack(Workload workload, Ledger ledger, EtcdClient client, Duration patience) {
         this.workload = workload;
         this.ledger = ledger;
         this.client = client;
-        deadline = System.nanoTime() + patience.toNanos();
+        this.patience = patience;
     }
 
     /**
@@ -83,6 +83,7 @@ final class ReadBack {
 
     private RangeResponse page(ByteString after) throws DemoFailedException, InterruptedException {
         RangeRequest request = workload.pageAfter(after);
+        long deadline = System.nanoTime() + patience.toNanos();
         while (true) {
             try {
                 return client.range(request, PAGE_TIMEOUT);

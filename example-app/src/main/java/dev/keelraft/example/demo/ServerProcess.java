@@ -12,6 +12,12 @@ import org.jspecify.annotations.Nullable;
 
 /** A server process, which can be started again after it was killed. This class is thread-safe. */
 public final class ServerProcess {
+    /** Several times the processor time that a server needs until it is in full service. */
+    private static final Duration START_WORK_MAX = Duration.ofSeconds(20);
+
+    /** Less processor time than this, in the time that a demo waits, is what an idle server uses. */
+    private static final Duration START_WORK_STEP = Duration.ofSeconds(1);
+
     private final String name;
     private final List<String> command;
     private final Path log;
@@ -61,6 +67,17 @@ public final class ServerProcess {
     /** Returns whether the server has ended, although the demo has not stopped it. */
     public synchronized boolean hasEndedByItself() {
         return process != null && !ended && !process.isAlive();
+    }
+
+    /**
+     * Returns a number that grows while the server works on its start: a JVM shows no other sign of progress before it opens its ports. The
+     * number has a bound, so a server that spins does not seem to get further. It stays 0 if the system does not tell the processor time.
+     */
+    public synchronized long workOfStart() {
+        Duration used = process == null
+                ? Duration.ZERO
+                : process.info().totalCpuDuration().orElse(Duration.ZERO);
+        return Math.min(used.dividedBy(START_WORK_STEP), START_WORK_MAX.dividedBy(START_WORK_STEP));
     }
 
     /** Kills the server with SIGKILL, so that it cannot write or close anything. Returns when the process has ended. */

@@ -18,7 +18,7 @@ final class Servers {
     /** The number of servers: the smallest group that survives the failure of one member. */
     static final int COUNT = 3;
 
-    private static final Duration STATUS_TIMEOUT = Duration.ofMillis(500);
+    private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration END_PATIENCE = Duration.ofSeconds(5);
 
     private final List<Integer> ports;
@@ -145,6 +145,16 @@ final class Servers {
         } catch (StatusRuntimeException e) {
             return Optional.empty();
         }
+    }
+
+    /** Returns the index that the member has applied, or 0 if it does not answer. */
+    long applied(int member) {
+        return status(member).map(StatusResponse::getRaftAppliedIndex).orElse(0L);
+    }
+
+    /** Returns a number that grows while servers work on their start. */
+    long workOfStart() {
+        return processes.stream().mapToLong(ServerProcess::workOfStart).sum();
     }
 
     /**

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -33,6 +34,8 @@ final class Writers {
     /** The pause between two attempts, because a refused connection fails at once. */
     private static final Duration PAUSE = Duration.ofMillis(20);
 
+    private static final int DOUBLINGS_MAX = 4;
+
     private final Workload workload;
     private final Ledger ledger;
     private final Pace pace;
@@ -43,14 +46,14 @@ final class Writers {
     private final AtomicLong foundDone = new AtomicLong();
     private final AtomicInteger returns = new AtomicInteger();
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-    private volatile boolean stopping;
+    private final AtomicBoolean stopping = new AtomicBoolean();
     private volatile boolean abandoning;
 
     /**
      * Creates the writers, without starting them.
      *
      * @param clients one for each member; writer {@code w} starts with client {@code w mod clients}
-     * @param attemptTimeout time limit for each attempt
+     * @param attemptTimeout time limit for the first attempts of a write
      */
     Writers(Workload workload, Ledger ledger, Pace pace, List<EtcdClient> clients, Duration attemptTimeout) {
         this.workload = workload;
@@ -76,13 +79,18 @@ final class Writers {
         returns.incrementAndGet();
     }
 
+    /** Lets each writer end after its current write, and returns whether this is the first such call. */
+    boolean finish() {
+        return !stopping.getAndSet(true);
+    }
+
     /**
      * Lets each writer finish its current write, and waits for that.
      *
      * @param patience how long to wait; the outcome of an unfinished write then stays unknown
      */
     void stop(Duration patience) throws InterruptedException {
-        stopping = true;
+        finish();
         long deadline = System.nanoTime() + patience.toNanos();
         for (Thread thread : threads) {
             TimeUnit.NANOSECONDS.timedJoin(thread, deadline - System.nanoTime());
@@ -115,7 +123,7 @@ final class Writers {
             int firstMember = writer % clients.size();
             int member = firstMember;
             int returned = returns.get();
-            for (int sequence = 0; !stopping; sequence++) {
+            for (int sequence = 0; !stopping.get(); sequence++) {
                 if (returns.get() != returned) {
                     returned = returns.get();
                     member = firstMember;
@@ -137,7 +145,7 @@ final class Writers {
         for (int attempt = 0; ; attempt++) {
             int member = (firstMember + attempt) % clients.size();
             try {
-                TxnResponse response = clients.get(member).txn(workload.transaction(number), attemptTimeout);
+                TxnResponse response = clients.get(member).txn(workload.transaction(number), timeoutOf(attempt));
                 outcome(number, attempt, response, sentNanos);
                 return member;
             } catch (StatusRuntimeException e) {
@@ -151,6 +159,11 @@ final class Writers {
                 TimeUnit.NANOSECONDS.sleep(PAUSE.toNanos());
             }
         }
+    }
+
+    /** Doubles the time limit after every second round over the members, because on a busy machine each write may need longer. */
+    private Duration timeoutOf(int attempt) {
+        return attemptTimeout.multipliedBy(1L << Math.min(DOUBLINGS_MAX, attempt / (2 * clients.size())));
     }
 
     private void outcome(int number, int attempt, TxnResponse response, long sentNanos) {

@@ -3,12 +3,14 @@ package dev.keelraft.example.shards;
 import dev.keelraft.example.demo.DemoCommand;
 import dev.keelraft.example.demo.Directories;
 import dev.keelraft.example.demo.Narration;
+import dev.keelraft.example.demo.Patience;
 import dev.keelraft.example.demo.ServerProcess;
 import dev.keelraft.example.shards.wire.ControllerCommand;
 import dev.keelraft.example.shards.wire.Group;
 import dev.keelraft.host.tcp.FreePorts;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,6 +30,7 @@ final class ShardsDemo {
     private static final int EVENTS = 7;
     private static final int KEYS_OF_A_WRITER = 20;
     private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration POLL = Duration.ofMillis(100);
 
     /** Four JVMs start at the same time, and run for seconds only. */
     private static final List<String> JVM_OPTIONS = List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m");
@@ -59,6 +62,7 @@ final class ShardsDemo {
         boolean good = false;
         try {
             start(directory);
+            awaitPorts();
             try (ShardClient client = new ShardClient(nodes, PATIENCE)) {
                 join(client, 2, 1, 2, 3);
                 for (int i = 0; i < WRITERS; i++) {
@@ -135,6 +139,23 @@ final class ShardsDemo {
             processes.add(process);
             process.start();
             narration.event("node %d starts: pid %d", id, process.pid());
+        }
+    }
+
+    /** Waits while the nodes work on their start. If a node has failed, the first request reports that. */
+    private void awaitPorts() {
+        Patience patience = new Patience(
+                () -> processes.stream().mapToLong(ServerProcess::workOfStart).sum());
+        while (patience.lasts() && !nodes.values().stream().allMatch(ShardsDemo::listens)) {
+            LockSupport.parkNanos(POLL.toNanos());
+        }
+    }
+
+    private static boolean listens(Node node) {
+        try (Socket socket = new Socket(node.clientHost(), node.clientPort())) {
+            return socket.isConnected();
+        } catch (IOException e) {
+            return false;
         }
     }
 
