@@ -58,10 +58,19 @@
     <project.build.outputTimestamp>2026-11-21T00:00:00Z</project.build.outputTimestamp>
     <!-- Surefire's @{argLine} must resolve also where the coverage agent, which sets it, is off. -->
     <argLine/>
-    <!-- Two JVMs at a time where no test of a module uses a port. -->
+    <!-- How many JVMs run the tests of a module at a time. -->
     <keel.test.forks>1</keel.test.forks>
+    <!-- Which tests run, by their tags, and with how many cases. The profile "long" changes these. -->
+    <keel.tests.only/>
+    <keel.tests.excluded>long | faults</keel.tests.excluded>
+    <keel.long>false</keel.long>
+    <keel.short>true</keel.short>
+    <!-- In a JVM that runs for seconds, the optimizing compiler takes more time than it saves. -->
+    <keel.test.jvm>-XX:TieredStopAtLevel=1 -XX:+UseParallelGC</keel.test.jvm>
     <!-- More options for Error Prone, for example -XepDisableAllChecks where the same sources were checked before. -->
     <keel.errorprone/>
+    <!-- Error Prone needs a minute for the tests. So it checks them only with the profile "strict", which CI uses. -->
+    <keel.errorprone.excluded>.*/src/(test|testsupport|conformance|mutants|mixed)/java/.*</keel.errorprone.excluded>
 
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
@@ -260,6 +269,11 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>net.jqwik</groupId>
       <artifactId>jqwik</artifactId>
       <scope>test</scope>
@@ -318,6 +332,12 @@
                 <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
               </manifest>
             </archive>
+            <!-- A jar of tests must not change how the tests of its users run. -->
+            <excludes>
+              <exclude>junit-platform.properties</exclude>
+              <exclude>META-INF/services/org.junit.*</exclude>
+              <exclude>META-INF/services/net.jqwik.*</exclude>
+            </excludes>
           </configuration>
         </plugin>
         <plugin>
@@ -431,7 +451,7 @@
               <arg>-XDstringConcat=inline</arg>
               <arg>--should-stop=ifError=FLOW</arg>
               <!-- One line, or javac does not take it. ArrayRecordComponent: payloads are byte[] (see Entry). -->
-              <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/.*generated-.* -Xep:NullAway:ERROR -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:OnlyNullMarked=true ${keel.errorprone}</arg>
+              <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/.*generated-.*|${keel.errorprone.excluded} -Xep:NullAway:ERROR -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:OnlyNullMarked=true ${keel.errorprone}</arg>
             </compilerArgs>
             <annotationProcessorPaths>
               <path>
@@ -464,7 +484,17 @@
             <useModulePath>false</useModulePath>
             <trimStackTrace>false</trimStackTrace>
             <forkCount>${keel.test.forks}</forkCount>
-            <argLine>@{argLine} -ea</argLine>
+            <argLine>@{argLine} -ea ${keel.test.jvm}</argLine>
+            <groups>${keel.tests.only}</groups>
+            <excludedGroups>${keel.tests.excluded}</excludedGroups>
+            <!-- No lines for each class: the summary of a module names the tests that have failed. -->
+            <statelessTestsetInfoReporter>
+              <disable>true</disable>
+            </statelessTestsetInfoReporter>
+            <systemPropertyVariables>
+              <keel.long>${keel.long}</keel.long>
+              <keel.test.logs>${project.build.directory}/test-logs</keel.test.logs>
+            </systemPropertyVariables>
           </configuration>
         </plugin>
       </plugins>
@@ -504,6 +534,30 @@
                   <message>jqwik stays at 1.9.3: from 1.10 on it prints text into the output that is not about the tests.</message>
                 </bannedDependencies>
               </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>test-support</id>
+            <phase>generate-test-sources</phase>
+            <goals>
+              <goal>add-test-source</goal>
+              <goal>add-test-resource</goal>
+            </goals>
+            <configuration>
+              <sources>
+                <source>${maven.multiModuleProjectDirectory}/kernel/src/testsupport/java</source>
+              </sources>
+              <resources>
+                <resource>
+                  <directory>${maven.multiModuleProjectDirectory}/kernel/src/testsupport/resources</directory>
+                </resource>
+              </resources>
             </configuration>
           </execution>
         </executions>
@@ -557,6 +611,40 @@
   </build>
 
   <profiles>
+    <profile>
+      <!--
+        What the usual build leaves out: the tests that take seconds each, and all cases of the tests of which it runs a sample.
+        mvn -B -ntp verify -Plong
+      -->
+      <id>long</id>
+      <properties>
+        <keel.tests.only>long | sampled</keel.tests.only>
+        <keel.tests.excluded>faults</keel.tests.excluded>
+        <keel.long>true</keel.long>
+        <keel.short>false</keel.short>
+        <keel.test.jvm/>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Error Prone and NullAway check the tests too: mvn -B -ntp clean verify -Pstrict -->
+      <id>strict</id>
+      <properties>
+        <keel.errorprone.excluded>nothing</keel.errorprone.excluded>
+      </properties>
+    </profile>
+    <profile>
+      <!-- A test that -Dtest names runs, also if it takes long. -->
+      <id>named-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <keel.tests.only/>
+        <keel.tests.excluded>faults</keel.tests.excluded>
+      </properties>
+    </profile>
     <profile>
       <!--
         Who skips the tests wants the jars soon, and checking the sources takes two thirds of a first build.
@@ -648,7 +736,7 @@
       </build>
     </profile>
     <profile>
-      <!-- The same classes a second time on a newer JVM, where the environment names one. -->
+      <!-- With the profile "long", tests run a second time on a newer JVM, where the environment names one. -->
       <id>jdk25</id>
       <activation>
         <file>
@@ -674,6 +762,7 @@
                   <skip>${keel.test25.skip}</skip>
                   <jvm>${env.JAVA_25_HOME}/bin/java</jvm>
                   <reportsDirectory>${project.build.directory}/surefire-reports-25</reportsDirectory>
+                  <groups combine.self="override"/>
                   <includes>
                     <include>${keel.test25.classes}</include>
                   </includes>
@@ -701,7 +790,8 @@
                   <systemPropertyVariables>
                     <!-- What the first JVM has seen must be seen again. -->
                     <keel.sim.traces>${project.build.directory}/simulation-traces.txt</keel.sim.traces>
-                    <keel.sim.seconds>2</keel.sim.seconds>
+                    <keel.long>false</keel.long>
+                    <keel.test.logs>${project.build.directory}/test-logs-25</keel.test.logs>
                   </systemPropertyVariables>
                   <argLine>@{argLine} -ea --sun-misc-unsafe-memory-access=deny --enable-native-access=ALL-UNNAMED</argLine>
                 </configuration>
@@ -719,6 +809,7 @@
       <id>chaos</id>
       <properties>
         <test>ChaosTest</test>
+        <keel.tests.excluded/>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
         <keel.chaos.seconds>600</keel.chaos.seconds>
         <keel.chaos.seed>1</keel.chaos.seed>
@@ -746,6 +837,7 @@
       <id>mixed</id>
       <properties>
         <test>Mixed*Test</test>
+        <keel.tests.excluded/>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
         <keel.mixed.seeds>10</keel.mixed.seeds>
         <keel.mixed.seed>1</keel.mixed.seed>
@@ -776,13 +868,6 @@
         <keel.mutants.seconds>60</keel.mutants.seconds>
         <keel.mutants.simulationOnly>false</keel.mutants.simulationOnly>
       </properties>
-      <dependencies>
-        <dependency>
-          <groupId>org.junit.platform</groupId>
-          <artifactId>junit-platform-launcher</artifactId>
-          <scope>test</scope>
-        </dependency>
-      </dependencies>
       <build>
         <defaultGoal>process-test-classes</defaultGoal>
         <plugins>

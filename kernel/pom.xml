@@ -15,18 +15,9 @@
 
   <properties>
     <keel.mutants.skip>false</keel.mutants.skip>
-    <keel.test25.skip>false</keel.test25.skip>
+    <keel.test25.skip>${keel.short}</keel.test25.skip>
     <keel.test.forks>2</keel.test.forks>
   </properties>
-
-  <dependencies>
-    <dependency>
-      <!-- The tests of the conformance kit see its tests fail. -->
-      <groupId>org.junit.platform</groupId>
-      <artifactId>junit-platform-launcher</artifactId>
-      <scope>test</scope>
-    </dependency>
-  </dependencies>
 
   <build>
     <plugins>
@@ -246,6 +237,9 @@
       <properties>
         <!-- Of two JVMs at once, the last one would overwrite what the other one has reached. -->
         <keel.test.forks>1</keel.test.forks>
+        <keel.tests.excluded>faults</keel.tests.excluded>
+        <keel.long>true</keel.long>
+        <keel.test.jvm/>
       </properties>
       <build>
         <plugins>

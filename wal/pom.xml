@@ -15,11 +15,8 @@
 
   <properties>
     <keel.mutants.skip>false</keel.mutants.skip>
-    <keel.test25.skip>false</keel.test25.skip>
+    <keel.test25.skip>${keel.short}</keel.test25.skip>
     <keel.test.forks>2</keel.test.forks>
-    <!-- Tests with these tags run in a profile alone, and with that profile no others. -->
-    <keel.tests.excluded>faults</keel.tests.excluded>
-    <keel.tests.only/>
   </properties>
 
   <dependencies>
@@ -40,13 +37,6 @@
       <plugin>
         <groupId>com.github.siom79.japicmp</groupId>
         <artifactId>japicmp-maven-plugin</artifactId>
-      </plugin>
-      <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <groups>${keel.tests.only}</groups>
-          <excludedGroups>${keel.tests.excluded}</excludedGroups>
-        </configuration>
       </plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
@@ -153,6 +143,9 @@
       <properties>
         <!-- Of two JVMs at once, the last one would overwrite what the other one has reached. -->
         <keel.test.forks>1</keel.test.forks>
+        <keel.tests.excluded>faults</keel.tests.excluded>
+        <keel.long>true</keel.long>
+        <keel.test.jvm/>
       </properties>
       <build>
         <plugins>
@@ -244,7 +237,7 @@
                 <param>dev.keelraft.wal.MovesTest</param>
                 <param>dev.keelraft.wal.SpliceTest</param>
                 <param>dev.keelraft.wal.WalLogContractTest</param>
-                <!-- As long as it is told to, from other seeds each time: no two scores would be alike. -->
+                <!-- It takes long too. -->
                 <param>dev.keelraft.wal.SimulationTest</param>
               </excludedTestClasses>
               <excludedGroups>
@@ -302,13 +295,14 @@
     </profile>
     <profile>
       <!--
-        A million power losses, ten thousand segments, and all cases of the tests of which a build runs a sixth; about half an hour:
+        A million power losses, ten thousand segments, and all cases of the tests of which the profile "long" runs a sixth; about half an hour:
         mvn -B -ntp -Pcrashes -pl kernel,wal test
       -->
       <id>crashes</id>
       <properties>
         <keel.wal.losses>1000000</keel.wal.losses>
         <keel.wal.seed>0</keel.wal.seed>
+        <keel.test.jvm/>
         <keel.test25.skip>true</keel.test25.skip>
       </properties>
       <build>

@@ -15,7 +15,8 @@
   <description>Runs replicated state machines: threads, log, snapshots and network around the kernel.</description>
 
   <properties>
-    <keel.test.forks>2</keel.test.forks>
+    <!-- More JVMs than processors: many of these tests wait for time-outs. -->
+    <keel.test.forks>3</keel.test.forks>
     <keel.mutants.skip>false</keel.mutants.skip>
   </properties>
 

@@ -3,12 +3,13 @@ package dev.keelraft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import dev.keelraft.testsupport.LongRun;
+import dev.keelraft.testsupport.Runs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -20,11 +21,11 @@ import org.junit.jupiter.api.io.TempDir;
  * {@code src/conformance/go}, which runs the scripts with that library.
  *
  * <p>Skipped, with the reason, if Go is missing or too old, or if its module cache lacks the library ({@code go mod
- * download} in that folder fetches it; the test itself does not use the network). {@code -Dkeel.conformance.seed=N}
- * repeats a batch, {@code -Dkeel.conformance.scripts=N} sets its size.
+ * download} in that folder fetches it; the test itself does not use the network). {@code -Dkeel.seed=N}
+ * selects another batch, {@code -Dkeel.conformance.scripts=N} sets its size.
  */
+@LongRun
 class RecordedAfreshTest {
-    private static final String SEED = "keel.conformance.seed";
     private static final int SCRIPTS = Integer.getInteger("keel.conformance.scripts", 200);
     private static final Path BASE = Path.of(System.getProperty("basedir", "")).toAbsolutePath();
     private static final Path SOURCES = BASE.resolve("src/conformance/go");
@@ -55,8 +56,8 @@ class RecordedAfreshTest {
 
     @Test
     void random_scripts_recorded_afresh_print_what_etcds_library_prints() throws IOException, InterruptedException {
-        long seed = Long.getLong(SEED, new Random().nextInt(Integer.MAX_VALUE));
-        System.out.printf("conformance: recording %d scripts; repeat with -D%s=%d%n", SCRIPTS, SEED, seed);
+        long seed = Runs.firstSeed();
+        System.out.printf("conformance: recording %d scripts; repeat with -Dkeel.seed=%d%n", SCRIPTS, seed);
 
         succeed(RECORDER, "fuzz", "-seed", "" + seed, "-scripts", "" + SCRIPTS, "-out", directory + "/afresh");
 

@@ -2,6 +2,7 @@ package dev.keelraft;
 
 import com.sun.management.ThreadMXBean;
 import dev.keelraft.model.Message;
+import dev.keelraft.testsupport.Await;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
@@ -135,7 +136,7 @@ final class AllocationCount {
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        if (!process.waitFor(1, TimeUnit.MINUTES) || process.exitValue() != 0) {
+        if (!process.waitFor(Await.SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
             process.destroyForcibly();
             throw new IOException("the other process failed: " + output);
         }

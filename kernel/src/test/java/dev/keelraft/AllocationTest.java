@@ -2,6 +2,7 @@ package dev.keelraft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import net.jqwik.api.Example;
 
@@ -15,6 +16,7 @@ import net.jqwik.api.Example;
  * any step fails the test: a boxed index, a stream, a string, an iterator. If a change needs more memory for a good
  * reason, raise the bound and give the reason in the commit message; if a change needs less, lower the bound.
  */
+@LongRun
 class AllocationTest {
     @Example
     void one_entry_in_a_round_of_its_own() throws IOException, InterruptedException {

@@ -1,5 +1,6 @@
 package dev.keelraft;
 
+import dev.keelraft.testsupport.Sampled;
 import java.util.List;
 import java.util.Random;
 import net.jqwik.api.Arbitraries;
@@ -15,6 +16,7 @@ import net.jqwik.api.statistics.Statistics;
 import net.jqwik.api.statistics.StatisticsReport;
 
 /** Runs small groups with tiny Readys, lost and duplicated messages, and crashes between any two steps of any host. */
+@Sampled
 class CrashWalkTest {
     private enum Kind {
         TAKE_READY,

@@ -8,6 +8,7 @@ import dev.keelraft.testkit.Linearizability;
 import dev.keelraft.testkit.Operation;
 import dev.keelraft.testkit.Simulation;
 import dev.keelraft.testkit.SimulationOptions;
+import dev.keelraft.testsupport.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -187,7 +188,7 @@ class LinearizabilityTest {
                     .redirectErrorStream(true)
                     .redirectOutput(directory.resolve("output").toFile())
                     .start();
-            if (!process.waitFor(120, TimeUnit.SECONDS)) {
+            if (!process.waitFor(Await.SECONDS, TimeUnit.SECONDS)) {
                 process.destroyForcibly();
                 return false;
             }

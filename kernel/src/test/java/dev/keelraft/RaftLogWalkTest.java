@@ -6,6 +6,7 @@ import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
+import dev.keelraft.testsupport.Sampled;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -24,6 +25,7 @@ import net.jqwik.api.constraints.IntRange;
  * Compares a log with {@link NaiveLog} while all events happen in random order: appends of leaders, also overwriting
  * ones, storing in pages, late acknowledgements, commits, applying in pages, snapshots, and compaction.
  */
+@Sampled
 class RaftLogWalkTest {
     private enum Kind {
         LEADER_APPENDS,

@@ -7,6 +7,7 @@ import dev.keelraft.testkit.Report;
 import dev.keelraft.testkit.Simulation;
 import dev.keelraft.testkit.SimulationOptions;
 import dev.keelraft.testkit.Violation.Rule;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the simulator finds faults: here the kernel runs without some of its protections. */
+@LongRun
 class SimulationFindsTest {
     /** The number of simulated runs that a search may take; a few hundred are enough. */
     private static final int LIVES = 5_000;

@@ -9,6 +9,9 @@ import dev.keelraft.testkit.Report;
 import dev.keelraft.testkit.Schedule;
 import dev.keelraft.testkit.Simulation;
 import dev.keelraft.testkit.SimulationOptions;
+import dev.keelraft.testsupport.LongRun;
+import dev.keelraft.testsupport.Runs;
+import dev.keelraft.testsupport.Sampled;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,23 +26,21 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import org.junit.jupiter.api.Test;
 
-/**
- * Simulates groups under faults, and expects no violation of a rule. {@code -Dkeel.sim.seconds} sets the CPU time. Each
- * seed gives the same run every time; {@code -Dkeel.sim.first} sets the first seed, which is otherwise a new one.
- */
+/** Simulates groups under faults, and expects no violation of a rule. Each seed gives the same run every time. */
+@Sampled
 class SimulationTest {
-    private static final int SECONDS = Integer.getInteger("keel.sim.seconds", 60);
-
     /** The number of runs whose traces must be equal on every JVM. */
     private static final int TRACES = 60;
 
     @Test
-    void nothing_is_broken_in_lives_that_nobody_has_seen_before() {
-        Lives lives = Lives.simulate(seed -> SimulationOptions.defaults(), Lives.firstSeed(), SECONDS);
+    void no_rule_is_broken() {
+        Lives lives = Lives.simulateRuns(
+                seed -> SimulationOptions.defaults(), Runs.firstSeed(), Runs.ofSimulation(200, 7_500));
         System.out.println("SimulationTest: " + lives + ", 0 violations");
     }
 
     @Test
+    @LongRun
     void every_fault_and_every_state_comes_up() {
         Coverage coverage = new Coverage();
         SimulationOptions options = SimulationOptions.defaults().withFaultsPerMinute(240);
@@ -50,6 +51,12 @@ class SimulationTest {
             coverage.add(report.coverage());
         }
         assertThat(coverage.gaps()).isEmpty();
+    }
+
+    @Test
+    void a_limit_of_processor_time_ends_the_runs() {
+        assertThat(Lives.simulate(seed -> SimulationOptions.defaults(), 1, 0).toString())
+                .startsWith("0 runs");
     }
 
     @Test

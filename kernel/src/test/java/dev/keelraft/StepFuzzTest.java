@@ -10,6 +10,7 @@ import dev.keelraft.model.Entry;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.model.RaftRole;
+import dev.keelraft.testsupport.Sampled;
 import java.util.List;
 import java.util.Random;
 import net.jqwik.api.Arbitraries;
@@ -28,6 +29,7 @@ import net.jqwik.api.lifecycle.AddLifecycleHook;
 /** No message stops or corrupts a node, whatever the message says and whichever sender it names. */
 @AddLifecycleHook(FuzzTries.class)
 @EnableFootnotes
+@Sampled
 class StepFuzzTest {
     private enum Kind {
         MESSAGE,

@@ -6,6 +6,8 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import dev.keelraft.host.tcp.FreePorts;
+import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;
@@ -20,7 +22,6 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -30,7 +31,6 @@ import org.slf4j.LoggerFactory;
  * Tests all reasons for which a server or a tool does not start: the last line names the cause and the solution, and no
  * line is a Java stack trace.
  */
-@Timeout(120)
 class FailedStartTest {
     @TempDir
     private Path directory = Path.of("");
@@ -191,6 +191,7 @@ class FailedStartTest {
                         + " --listen-client-urls http://no-such-host:1 | the name no-such-host has no address | 0.0.0.0",
                 "1 | JAVA_TOOL_OPTIONS=-Xmx6m exec \"$@\" server | MiB is too small | java -Xmx1g",
             })
+    @LongRun
     void a_process(int exitCode, String script, String cause, String wayOut) throws Exception {
         Path output = directory.resolve("output");
         Process process = new ProcessBuilder(
@@ -209,7 +210,7 @@ class FailedStartTest {
                 .redirectOutput(output.toFile())
                 .start();
         try {
-            assertThat(process.waitFor(60, TimeUnit.SECONDS))
+            assertThat(process.waitFor(Await.SECONDS, TimeUnit.SECONDS))
                     .as("the process ends")
                     .isTrue();
         } finally {

@@ -2,6 +2,7 @@ package dev.keelraft.example;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -13,11 +14,9 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the script that starts the server, with a program in place of the JVM that only notes its arguments. */
-@Timeout(120)
 class LauncherTest {
     private static final Path SCRIPT =
             Path.of(System.getProperty("basedir", "")).resolve("keel-kv").toAbsolutePath();
@@ -137,6 +136,7 @@ class LauncherTest {
 
     /** What the launcher records must be a cluster that works. */
     @Test
+    @LongRun
     void the_rehearsal_succeeds() throws Exception {
         Rehearsal.run(Files.createDirectory(directory.resolve("data")));
     }

@@ -11,6 +11,8 @@ import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
+import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.wal.SnapshotFile;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalIdentity;
@@ -328,6 +330,7 @@ class WalToolTest {
     // ---------------------------------------------------------------- beside a writer, and without rights
 
     @Test
+    @LongRun
     void the_tool_does_not_disturb_the_lock_of_a_writer_in_this_process_or_another() throws Exception {
         try (Wal wal = create()) {
             for (String command : List.of("inspect", "dump", "verify", "upgrade")) {
@@ -351,6 +354,7 @@ class WalToolTest {
     }
 
     @Test
+    @LongRun
     void a_directory_that_may_only_be_read_is_read(@TempDir Path classes) throws Exception {
         assumeTrue("root".equals(System.getProperty("user.name")), "only root can become another user");
         assumeTrue(Files.isExecutable(Path.of("/usr/bin/setpriv")), "needs setpriv");
@@ -428,7 +432,7 @@ class WalToolTest {
         Process process = new ProcessBuilder(line).redirectErrorStream(true).start();
         out = new StringWriter();
         out.write(new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
-        assertThat(process.waitFor(1, TimeUnit.MINUTES)).isTrue();
+        assertThat(process.waitFor(Await.SECONDS, TimeUnit.SECONDS)).isTrue();
         return process.exitValue();
     }
 

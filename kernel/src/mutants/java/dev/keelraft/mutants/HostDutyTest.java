@@ -3,6 +3,7 @@ package dev.keelraft.mutants;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.testkit.Violation.Rule;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * of a host. The fault of a row is an entry of {@code kernel/src/mutants/hosts.txt} that makes the simulated hosts
  * neglect the duty. If you document a new duty, add a row with a fault.
  */
+@LongRun
 class HostDutyTest {
     /** The number of seeds until a fault must be found; most need fewer than ten. */
     private static final int RUNS = 1_000;

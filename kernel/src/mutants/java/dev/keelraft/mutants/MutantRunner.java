@@ -31,10 +31,7 @@ final class MutantRunner {
      */
     private static final long TEST_MINUTES = 20;
 
-    /**
-     * All tests except two: the simulation with random seeds, which could not be repeated, and the one that checks only
-     * byte code.
-     */
+    /** All tests except two: the simulation, which has run before, and the one that checks only byte code. */
     private static final String ALL_TESTS = ".*\\.(?!(Simulation|Architecture)Test$)\\w+Test";
 
     private static final String CLASS_PATH = System.getProperty("java.class.path");
@@ -176,7 +173,8 @@ final class MutantRunner {
     private Optional<String> test(String names, Path folder) throws IOException, InterruptedException {
         String testClasses = CLASS_PATH.substring(0, CLASS_PATH.indexOf(File.pathSeparatorChar));
         Path output = folder.resolve("trial");
-        List<String> command = java(folder, "-Djqwik.shrinking.default=OFF");
+        List<String> command =
+                java(folder, "-Djqwik.shrinking.default=OFF", "-Dkeel.long=true", "-Dkeel.patience.seconds=30");
         command.addAll(List.of(
                 TestTrial.class.getName(),
                 testClasses,

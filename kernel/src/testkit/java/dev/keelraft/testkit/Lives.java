@@ -40,13 +40,33 @@ public final class Lives {
     public static Lives simulate(LongFunction<SimulationOptions> options, long first, int seconds) {
         Lives sum = new Lives(first);
         for (long seed = first; !sum.hasUsed(seconds); seed++) {
-            Report report = sum.simulate(options.apply(seed), seed);
-            if (report.violation().isPresent()) {
-                Simulation.shrink(options.apply(seed), report).check();
-                report.check();
-            }
+            sum.check(options, seed);
         }
         return sum;
+    }
+
+    /**
+     * Simulates a number of seeds, one after the other. Each call with the same arguments tests the same runs.
+     *
+     * @param options the options for each seed
+     * @param first the first seed
+     * @param runs the number of seeds
+     * @throws AssertionError as {@link #simulate(LongFunction, long, int)}
+     */
+    public static Lives simulateRuns(LongFunction<SimulationOptions> options, long first, int runs) {
+        Lives sum = new Lives(first);
+        for (int run = 0; run < runs; run++) {
+            sum.check(options, first + run);
+        }
+        return sum;
+    }
+
+    private void check(LongFunction<SimulationOptions> options, long seed) {
+        Report report = simulate(options.apply(seed), seed);
+        if (report.violation().isPresent()) {
+            Simulation.shrink(options.apply(seed), report).check();
+            report.check();
+        }
     }
 
     /** Returns whether the runs have taken this many seconds of CPU time. */

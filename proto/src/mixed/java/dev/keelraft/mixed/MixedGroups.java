@@ -1,6 +1,7 @@
 package dev.keelraft.mixed;
 
 import dev.keelraft.mixed.Member.Library;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @ParameterizedClass
 @MethodSource("dev.keelraft.mixed.Setup#all")
 @Timeout(value = 5, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@LongRun
 abstract class MixedGroups {
     static final List<Library> BOTH = List.of(Library.ETCD, Library.KEEL);
 

@@ -3,6 +3,7 @@ package dev.keelraft.proto;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.keelraft.testsupport.LongRun;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -10,13 +11,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.RandomGenerator;
 import net.jqwik.api.sessions.JqwikSession;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -24,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * and exchanges messages with them. Without Go, or if Go's modules cannot be downloaded, the test is skipped and says
  * so; {@link EtcdCompatibilityTest} still tests the recordings.
  */
-@Timeout(value = 15, unit = TimeUnit.MINUTES)
+@LongRun
 class EtcdInteropTest {
     private static final File SOURCE = new File("src/test/go").getAbsoluteFile();
     private static final long SEED = 20_261_121;

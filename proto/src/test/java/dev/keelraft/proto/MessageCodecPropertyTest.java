@@ -11,6 +11,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.proto.MalformedMessageException.Reason;
+import dev.keelraft.testsupport.Sampled;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -28,6 +29,7 @@ import net.jqwik.api.statistics.StatisticsReport;
 import net.jqwik.api.statistics.StatisticsReport.StatisticsReportMode;
 
 /** Tests rules for all messages, and compares the codec with the generated classes. */
+@Sampled
 class MessageCodecPropertyTest {
     private static final Descriptor MESSAGE = dev.keelraft.proto.wire.Message.getDescriptor();
 

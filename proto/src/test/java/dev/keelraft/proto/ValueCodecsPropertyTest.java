@@ -11,6 +11,7 @@ import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.proto.MalformedMessageException.Reason;
+import dev.keelraft.testsupport.Sampled;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -22,6 +23,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
 /** Tests entries, snapshots, configurations and hard states outside of messages. */
+@Sampled
 class ValueCodecsPropertyTest {
     private interface Decoder<T> {
         T decode(byte[] bytes, DecodeLimits limits) throws MalformedMessageException;

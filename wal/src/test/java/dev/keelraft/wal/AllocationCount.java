@@ -6,6 +6,7 @@ import dev.keelraft.Readys;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
+import dev.keelraft.testsupport.Await;
 import dev.keelraft.wal.files.DiskFiles;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -129,7 +130,7 @@ final class AllocationCount {
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        if (!process.waitFor(1, TimeUnit.MINUTES) || process.exitValue() != 0) {
+        if (!process.waitFor(Await.SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
             process.destroyForcibly();
             throw new IOException("the other process failed: " + output);
         }

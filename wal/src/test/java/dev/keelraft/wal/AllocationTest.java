@@ -2,6 +2,7 @@ package dev.keelraft.wal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  * for a good reason, raise the bound and give the reason in the commit message; if a change needs less, lower the
  * bound.
  */
+@LongRun
 class AllocationTest {
     /** The id of the group as an object: looking up the group needs one if the id is larger than 127. */
     private static final long APPEND = 24;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
+import dev.keelraft.testsupport.Sampled;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -152,6 +153,7 @@ class BackgroundReadsTest {
      * the reads.
      */
     @Property(tries = 300)
+    @Sampled
     void whatever_happens_during_a_read_the_entries_are_right(
             @ForAll long seed, @ForAll @IntRange(max = 20_000) int cacheBytes, @ForAll boolean ownThread) {
         Random random = new Random(seed);

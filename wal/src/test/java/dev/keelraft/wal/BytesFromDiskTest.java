@@ -2,6 +2,8 @@ package dev.keelraft.wal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.testsupport.LongRun;
+import dev.keelraft.testsupport.Sampled;
 import dev.keelraft.wal.BytesFromDisk.Outcome;
 import java.util.EnumSet;
 import java.util.Random;
@@ -12,6 +14,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.Size;
 
 /** An open handles any bytes in the files: it refuses them with a reason, or continues the log. */
+@Sampled
 class BytesFromDiskTest {
     @Property(tries = 500)
     void a_damaged_directory_leads_to_a_verdict(@ForAll @Size(max = 50) byte[] bytes) {
@@ -20,6 +23,7 @@ class BytesFromDiskTest {
 
     /* The checksums are corrected in half of the cases; otherwise they would be the only reason for a refusal. */
     @Example
+    @LongRun
     void damage_with_right_checksums_leads_to_every_verdict() {
         Set<Outcome> outcomes = EnumSet.noneOf(Outcome.class);
         for (int seed = 0; seed < 3_000; seed++) {

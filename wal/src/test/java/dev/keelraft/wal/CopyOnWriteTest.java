@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.model.HardState;
+import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.wal.MemoryFiles.Damage;
 import dev.keelraft.wal.files.NoSpaceException;
 import java.io.UncheckedIOException;
@@ -90,6 +91,7 @@ class CopyOnWriteTest {
      * Each refused batch may have left bytes after the end; neither the next segment nor a close may find them there.
      */
     @Example
+    @LongRun
     void what_is_left_of_refused_batches_is_in_nobodys_way() {
         for (int seed = 0; seed < 100; seed++) {
             Random random = Driver.numbers(seed);

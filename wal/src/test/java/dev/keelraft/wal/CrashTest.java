@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
+import dev.keelraft.testsupport.Sampled;
 import dev.keelraft.wal.MemoryFiles.Damage;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +18,7 @@ import net.jqwik.api.Example;
  * checks the result: an open finds a state that the log once had, not older than the last acknowledged sync. The
  * numbers in a failure message repeat the case.
  */
+@Sampled
 class CrashTest {
     private static final int OUTCOMES = 12;
     private static final int OPERATIONS_OF_AN_OPEN = 23;

@@ -3,6 +3,7 @@ package dev.keelraft.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.wal.MemoryFiles.Damage;
 import java.util.List;
 import java.util.Map;
@@ -21,12 +22,14 @@ class DiskFaultTest {
     // ---------------------------------------------------------------- no space
 
     @Example
+    @LongRun
     void no_space_at_any_single_operation_loses_nothing() {
         atEveryOperation((host, operation) -> host.files().noSpaceAt(operation, Driver.numbers(operation)));
         report("operations that found no space");
     }
 
     @Example
+    @LongRun
     void a_disk_that_is_full_from_any_operation_on_loses_nothing() {
         atEveryOperation((host, operation) -> host.files()
                 .atOperation(operation, () -> host.files().limit(host.files().used())));

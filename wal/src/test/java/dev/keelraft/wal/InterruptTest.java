@@ -2,6 +2,7 @@ package dev.keelraft.wal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.testsupport.Sampled;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Tests interrupts before, during and after each call, on real files. An interrupt does not affect the log, so every
  * call succeeds. The interrupted status belongs to the caller, and stays set.
  */
+@Sampled
 class InterruptTest {
     private enum Interrupt {
         NONE,

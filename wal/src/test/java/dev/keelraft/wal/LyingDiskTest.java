@@ -2,6 +2,8 @@ package dev.keelraft.wal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.testsupport.Runs;
+import dev.keelraft.testsupport.Sampled;
 import dev.keelraft.wal.MemoryFiles.Damage;
 import java.util.List;
 import java.util.Random;
@@ -12,8 +14,9 @@ import net.jqwik.api.Example;
  * such a disk loses with the power. This log never invents data: it shows a complete state that it once had, or refuses
  * to open.
  */
+@Sampled
 class LyingDiskTest {
-    private static final int MEMBERS = Integer.getInteger("keel.wal.liars", 1_500);
+    private static final int MEMBERS = Integer.getInteger("keel.wal.liars", Runs.of(300, 1_500));
     private static final int LIVES = 4;
     private static final List<Damage> DAMAGES = List.of(Damage.NONE, Damage.TORN, Damage.HALVES, Damage.GARBAGE);
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.net.URL;
@@ -81,6 +82,7 @@ class ManyGroupsTest {
 
     /** So many sleep that their states do not fit into one move. */
     @Example
+    @LongRun
     void a_segment_stays_until_all_groups_have_their_state_in_a_later_one() {
         int sleeping = 7_000;
         createWithSleeping(sleeping);
@@ -276,6 +278,7 @@ class ManyGroupsTest {
 
     /** Removes groups in the middle of all other operations. {@link CrashTest} does so with crashes. */
     @Example
+    @LongRun
     void random_workloads_with_many_groups_keep_everything() {
         for (int seed = 0; seed < 200; seed++) {
             WalOptions options = Driver.smallOptions(seed);

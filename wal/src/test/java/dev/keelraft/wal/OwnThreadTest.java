@@ -6,6 +6,7 @@ import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
+import dev.keelraft.testsupport.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,11 +22,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a log that is written on one thread and read on another. */
-@Timeout(60)
 class OwnThreadTest {
     private static final long SEED = 4;
 
@@ -139,7 +138,7 @@ class OwnThreadTest {
             while (!done.get()) {
                 reads += read(random) ? 1 : 0;
             }
-            writing.get(30, TimeUnit.SECONDS);
+            writing.get(Await.SECONDS, TimeUnit.SECONDS);
             wal.storage().catchUp();
             assertThat(wal.storage().lastIndex()).isEqualTo(batches * 3L);
             assertThat(reads).isPositive();

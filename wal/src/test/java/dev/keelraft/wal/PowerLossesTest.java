@@ -2,6 +2,7 @@ package dev.keelraft.wal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.wal.MemoryFiles.Damage;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +16,7 @@ import net.jqwik.api.Example;
  * once had. The system property {@code keel.wal.losses} sets the number of losses; {@code -Pcrashes} sets it to a
  * million. The test counts which operations were hit and how, and fails if one was never hit.
  */
+@LongRun
 class PowerLossesTest {
     private static final int LOSSES = Integer.getInteger("keel.wal.losses", 8_000);
     private static final int FIRST_SEED = Integer.getInteger("keel.wal.seed", 0);

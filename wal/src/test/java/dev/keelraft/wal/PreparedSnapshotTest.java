@@ -21,7 +21,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the file of a snapshot is read and forced before the log has to store the snapshot. */
@@ -260,7 +259,6 @@ class PreparedSnapshotTest {
 
     /** The thread that prepares the snapshot waits in the force; the file system still does one operation at a time. */
     @Test
-    @Timeout(60)
     void a_disk_that_takes_its_time_for_a_snapshot_holds_up_no_append() throws Exception {
         SnapshotFile file = write("a");
         CountDownLatch begun = new CountDownLatch(1);

@@ -9,18 +9,18 @@ import dev.keelraft.testkit.Lives;
 import dev.keelraft.testkit.Report;
 import dev.keelraft.testkit.Simulation;
 import dev.keelraft.testkit.SimulationOptions;
+import dev.keelraft.testsupport.Runs;
+import dev.keelraft.testsupport.Sampled;
 import java.util.EnumSet;
 import java.util.Locale;
 import org.junit.jupiter.api.Test;
 
 /**
  * Simulates groups on this log under faults, and expects no violation of a rule: whatever a crash, an error or a full
- * disk leaves, an open finds a log that the rules of the simulator allow. The test uses a third of the CPU time in
- * {@code -Dkeel.sim.seconds}.
+ * disk leaves, an open finds a log that the rules of the simulator allow.
  */
+@Sampled
 class SimulationTest {
-    private static final int SECONDS = Math.max(1, Integer.getInteger("keel.sim.seconds", 60) / 3);
-
     /**
      * Returns options in which faults of the log are the most frequent ones. No run has both failing and full disks: an
      * open on a full disk has to trust a force, and if a force has failed before that and a power loss follows, the
@@ -34,8 +34,8 @@ class SimulationTest {
     }
 
     @Test
-    void nothing_is_broken_in_lives_that_nobody_has_seen_before() {
-        Lives lives = Lives.simulate(SimulationTest::options, Lives.firstSeed(), SECONDS);
+    void no_rule_is_broken() {
+        Lives lives = Lives.simulateRuns(SimulationTest::options, Runs.firstSeed(), Runs.ofSimulation(16, 512));
         Coverage coverage = lives.coverage();
         System.out.printf(
                 Locale.ROOT,

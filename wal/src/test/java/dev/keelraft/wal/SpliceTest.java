@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
+import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.wal.files.OpenFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -159,6 +160,7 @@ class SpliceTest {
     // ---------------------------------------------------------------- sectors and pages
 
     @Example
+    @LongRun
     void two_sectors_in_each_others_place_are_noticed() {
         forEachLog(host -> swapAll(host, SECTOR));
         report("swapped sectors");

@@ -3,6 +3,7 @@ package dev.keelraft.wal;
 import static org.junit.jupiter.api.Assumptions.abort;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.keelraft.testsupport.Await;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -74,7 +75,7 @@ final class Strace implements AutoCloseable {
 
     /** Waits until strace has ended, which happens when the traced process ends. */
     void await() throws InterruptedException {
-        if (!process.waitFor(1, TimeUnit.MINUTES)) {
+        if (!process.waitFor(Await.SECONDS, TimeUnit.SECONDS)) {
             throw new AssertionError("strace does not end");
         }
     }

@@ -3,6 +3,7 @@ package dev.keelraft.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.model.HardState;
+import dev.keelraft.testsupport.Sampled;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import net.jqwik.api.Example;
  * was not closed either refuses the log, or finds at least all acknowledged data. There must be no other result, and no
  * other exception. {@link WalInspection} must report the same result in every case.
  */
+@Sampled
 class SweepTest {
     private static final Layout LAYOUT = Layout.in(Driver.DATA);
     private static final WalOptions OPTIONS = Driver.smallOptions(77);

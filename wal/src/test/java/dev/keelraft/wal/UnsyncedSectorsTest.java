@@ -3,6 +3,7 @@ package dev.keelraft.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.model.HardState;
+import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.wal.PowerLoss.Lost;
 import java.util.Random;
 import java.util.Set;
@@ -34,6 +35,7 @@ class UnsyncedSectorsTest {
     }
 
     @Example
+    @LongRun
     void the_second_halves_of_any_subset_of_unsynced_sectors_leave_a_prefix_of_the_batches() {
         assertThat(everySubset(Lost.SECOND_HALF_NEW)).containsExactly(1L, 2L, 4L, 5L, 7L);
     }

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests the updates that the thread that writes a log sends to the thread that reads it. */
 class ViewUpdatesTest {
@@ -98,7 +97,6 @@ class ViewUpdatesTest {
     }
 
     @Test
-    @Timeout(60)
     void each_of_two_threads_has_its_end() {
         int count = 200_000;
         CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> {

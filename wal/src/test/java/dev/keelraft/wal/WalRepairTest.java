@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.model.HardState;
+import dev.keelraft.testsupport.Sampled;
 import dev.keelraft.wal.MemoryFiles.Damage;
 import dev.keelraft.wal.WalVerdict.Kind;
 import java.io.IOException;
@@ -345,12 +346,14 @@ class WalRepairTest {
 
     @Example
     @Tag("exhaustive")
+    @Sampled
     void a_power_loss_at_any_operation_of_a_repair_leaves_it_repeatable_or_done() {
         interrupted(true);
     }
 
     @Example
     @Tag("exhaustive")
+    @Sampled
     void a_failed_operation_of_a_repair_leaves_it_repeatable_or_done() {
         interrupted(false);
     }

@@ -15,6 +15,7 @@ import dev.keelraft.model.EntryType;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.model.Snapshot;
+import dev.keelraft.testsupport.Await;
 import dev.keelraft.wal.MemoryLogDisk;
 import dev.keelraft.wal.WalIdentity;
 import java.io.IOException;
@@ -33,11 +34,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(60)
 @ExtendWith(QuietHosts.class)
 class EntranceTest {
     private static final byte[] NO_COMMAND = "no command".getBytes(StandardCharsets.UTF_8);
@@ -144,7 +143,7 @@ class EntranceTest {
             member.write("a", 10).join();
             ProposalResult result = member.entrance()
                     .propose(SingleMember.GROUP, COMMAND, SingleMember.PATIENCE)
-                    .orTimeout(30, TimeUnit.SECONDS)
+                    .orTimeout(Await.SECONDS, TimeUnit.SECONDS)
                     .join();
             assertThat(result.outcome()).isEqualTo(ProposalResult.Outcome.ACCEPTED);
         }

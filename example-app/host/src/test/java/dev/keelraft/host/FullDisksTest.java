@@ -8,6 +8,7 @@ import dev.keelraft.model.Body;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
+import dev.keelraft.testsupport.Await;
 import dev.keelraft.wal.MemoryLogDisk;
 import dev.keelraft.wal.WalIdentity;
 import java.nio.file.Path;
@@ -18,12 +19,10 @@ import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One of three members, whose log finds no room for its next segment. What it has acknowledged fits into the last segment. */
-@Timeout(120)
 @ExtendWith(QuietHosts.class)
 class FullDisksTest {
     private static final long SEED = 23;

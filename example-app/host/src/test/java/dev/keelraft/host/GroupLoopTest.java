@@ -12,6 +12,7 @@ import dev.keelraft.model.Entry;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.model.Snapshot;
+import dev.keelraft.testsupport.Await;
 import dev.keelraft.wal.MemoryLogDisk;
 import dev.keelraft.wal.Recovered;
 import dev.keelraft.wal.Wal;
@@ -35,12 +36,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One group on a disk that fails, loses power, is slow, or is full. */
-@Timeout(120)
 @ExtendWith(QuietHosts.class)
 class GroupLoopTest {
     private static final long SEED = 20;

@@ -19,12 +19,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Several groups with one log, on one thread or more. */
-@Timeout(120)
 @ExtendWith(QuietHosts.class)
 class HostLoopTest {
     private static final long SEED = 24;

@@ -3,6 +3,7 @@ package dev.keelraft.host;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -20,12 +21,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Hosts whose groups run on several threads. {@link RestingGroupsOnThreadsTest} tests what these say to other processes. */
-@Timeout(120)
 @ExtendWith(QuietHosts.class)
 class HostLoopsTest {
     private static final int THREADS = 4;
@@ -173,6 +172,7 @@ class HostLoopsTest {
     }
 
     @Test
+    @LongRun
     void a_host_with_one_group_starts_no_more_threads_than_with_one_for_all() throws IOException {
         where(open(1, 1).group(100, Where::new, ALONE));
         int fewest = threads.getAndSet(0);

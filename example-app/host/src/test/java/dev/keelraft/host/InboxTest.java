@@ -6,7 +6,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 class InboxTest {
     private final Inbox inbox = new Inbox();
@@ -68,7 +67,6 @@ class InboxTest {
 
     /** After a lost wake-up, the task would wait for the rest of the sleep, which is an hour here. */
     @Test
-    @Timeout(60)
     void no_wake_up_is_lost() throws InterruptedException {
         int tasks = 20_000;
         CountDownLatch taken = new CountDownLatch(tasks);

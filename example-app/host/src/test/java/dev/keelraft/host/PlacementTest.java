@@ -3,6 +3,8 @@ package dev.keelraft.host;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.Move.Kind;
+import dev.keelraft.testsupport.Runs;
+import dev.keelraft.testsupport.Sampled;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -19,7 +21,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class PlacementTest {
-    private static final int SEEDS = 100;
+    private static final int SEEDS = Runs.of(10, 100);
     private static final int REPLICAS = 3;
 
     /** Groups that do what is suggested, in virtual processes. */
@@ -149,6 +151,7 @@ class PlacementTest {
 
     /** Some steps are taken, and others are refused or forgotten. Processes join and leave in between. */
     @Test
+    @Sampled
     void following_the_suggestions_ends_with_everything_spread() {
         int mostCalls = 0;
         for (long seed = 1; seed <= SEEDS; seed++) {

@@ -3,6 +3,7 @@ package dev.keelraft.host;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.tcp.FreePorts;
+import dev.keelraft.testsupport.Await;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -81,7 +82,7 @@ class QueueServerTest {
     private String ask(int member, String line) {
         return Await.value("an answer of member " + member + " to " + line, () -> {
             try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), clientPort(member))) {
-                socket.setSoTimeout(30_000);
+                socket.setSoTimeout(1_000 * Await.SECONDS);
                 socket.getOutputStream().write((line + "\n").getBytes(StandardCharsets.UTF_8));
                 String answer = new BufferedReader(
                                 new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8))
@@ -112,7 +113,7 @@ class QueueServerTest {
         assertThat(ask(3, "state mail")).isEqualTo("taken by worker");
 
         int killed = leader(1);
-        Objects.requireNonNull(members.get(killed)).destroyForcibly().waitFor(30, TimeUnit.SECONDS);
+        Objects.requireNonNull(members.get(killed)).destroyForcibly().waitFor(Await.SECONDS, TimeUnit.SECONDS);
         int other = killed % 3 + 1;
         assertThat(ask(other, "state mail")).isEqualTo("taken by worker");
         run(killed, List.of(1, 2, 3));
@@ -120,7 +121,7 @@ class QueueServerTest {
 
         int lost = leader(other) % 3 + 1;
         int alive = lost % 3 + 1;
-        Objects.requireNonNull(members.remove(lost)).destroyForcibly().waitFor(30, TimeUnit.SECONDS);
+        Objects.requireNonNull(members.remove(lost)).destroyForcibly().waitFor(Await.SECONDS, TimeUnit.SECONDS);
         assertThat(ask(alive, "remove " + lost)).doesNotContain("id=" + lost);
         run(4, List.of(alive, 4), "join");
         assertThat(ask(alive, "add 4 " + peer(4))).contains("GroupMember[id=4, address=" + peer(4) + ", isVoter=true]");

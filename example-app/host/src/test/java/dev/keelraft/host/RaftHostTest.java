@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalIdentity;
 import dev.keelraft.wal.WalOptions;
@@ -24,7 +26,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -77,7 +78,7 @@ class RaftHostTest {
                 .tick(Duration.ofMillis(10))
                 .electionTicks(electionTicks)
                 .snapshotLogBytes(2000)
-                .requestTimeout(Duration.ofSeconds(20))
+                .requestTimeout(Await.PATIENCE)
                 .build();
         Path data = Files.createDirectories(directory.resolve("m" + member));
         RaftHost host = RaftHost.open(data, CLUSTER, member, network.of(member), options);
@@ -107,16 +108,10 @@ class RaftHostTest {
         return group.read(words -> words.text).join();
     }
 
-    private static void until(BooleanSupplier condition) throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime() - deadline).as("time is over").isNegative();
-            TimeUnit.MILLISECONDS.sleep(5);
-        }
-    }
-
     private long leader() throws InterruptedException {
-        until(() -> groups.values().stream().anyMatch(group -> group.status().leader() != 0));
+        Await.that(
+                "a leader",
+                () -> groups.values().stream().anyMatch(group -> group.status().leader() != 0));
         return groups.values().stream()
                 .mapToLong(group -> group.status().leader())
                 .filter(id -> id != 0)
@@ -152,7 +147,9 @@ class RaftHostTest {
                 some.add(host.group(id, Words::new, THREE));
             }
         }
-        until(() -> some.stream().allMatch(group -> group.status().leader() != 0));
+        Await.that(
+                "leaders of all groups",
+                () -> some.stream().allMatch(group -> group.status().leader() != 0));
         assertThat(some.stream().map(group -> group.status().leader()).distinct())
                 .containsExactlyInAnyOrder(1L, 2L, 3L);
     }
@@ -181,7 +178,7 @@ class RaftHostTest {
         long leader = leader();
         long other = leader % 3 + 1;
         assertThat(on(other).remove(leader).join()).extracting(GroupMember::id).doesNotContain(leader);
-        Optional<Throwable> end = on(leader).ended().get(20, TimeUnit.SECONDS);
+        Optional<Throwable> end = on(leader).ended().get(Await.SECONDS, TimeUnit.SECONDS);
         assertThat(end).containsInstanceOf(MemberRemovedException.class);
         assertThatThrownBy(() -> say(on(leader), "y")).hasRootCauseInstanceOf(RequestFailedException.class);
         assertThat(say(on(4), "y")).isEqualTo("101");
@@ -198,7 +195,8 @@ class RaftHostTest {
                 .contains(new GroupMember(4, "d", true))
                 .extracting(GroupMember::id)
                 .doesNotContain(old);
-        assertThat(on(old).ended().get(20, TimeUnit.SECONDS)).containsInstanceOf(MemberRemovedException.class);
+        assertThat(on(old).ended().get(Await.SECONDS, TimeUnit.SECONDS))
+                .containsInstanceOf(MemberRemovedException.class);
         assertThat(say(on(4), "y")).isEqualTo("2");
     }
 
@@ -209,7 +207,7 @@ class RaftHostTest {
         groups.put(4L, open(4).join(GROUP, Words::new, Map.of(1L, "a", 2L, "b", 3L, "c", 4L, "d")));
         Set<Long> others = Set.of(2L, 3L, 4L);
         List<Move.Kind> taken = new ArrayList<>();
-        until(() -> {
+        Await.that("the new members", () -> {
             long leader = groups.values().stream()
                     .map(RaftGroup::status)
                     .max(Comparator.comparingLong(GroupStatus::term))
@@ -230,7 +228,7 @@ class RaftHostTest {
             return moves.isEmpty() && on(leader).status().leader() == leader;
         });
         assertThat(taken).contains(Move.Kind.ADD_LEARNER, Move.Kind.PROMOTE, Move.Kind.REMOVE);
-        assertThat(on(1).ended().get(20, TimeUnit.SECONDS)).containsInstanceOf(MemberRemovedException.class);
+        assertThat(on(1).ended().get(Await.SECONDS, TimeUnit.SECONDS)).containsInstanceOf(MemberRemovedException.class);
         assertThat(say(on(4), "y")).isEqualTo("2");
         assertThat(on(4).status().members()).extracting(GroupMember::id).containsExactly(2L, 3L, 4L);
     }
@@ -257,7 +255,7 @@ class RaftHostTest {
         RaftGroup<Words> broken = host.group(1, Words::new, Map.of(1L, "a"));
         RaftGroup<Words> sound = host.group(2, Words::new, Map.of(1L, "a"));
         assertThatThrownBy(() -> say(broken, "fail")).hasRootCauseInstanceOf(RequestFailedException.class);
-        assertThat(broken.ended().get(20, TimeUnit.SECONDS)).isPresent();
+        assertThat(broken.ended().get(Await.SECONDS, TimeUnit.SECONDS)).isPresent();
         assertThat(say(sound, "x")).isEqualTo("1");
     }
 
@@ -288,7 +286,7 @@ class RaftHostTest {
         host(wiped).close();
         Files.move(directory.resolve("m" + wiped), directory.resolve("lost"));
         RaftGroup<Words> back = open(wiped).group(GROUP, Words::new, THREE);
-        assertThat(back.ended().get(20, TimeUnit.SECONDS)).isPresent();
+        assertThat(back.ended().get(Await.SECONDS, TimeUnit.SECONDS)).isPresent();
         assertThat(say(on(leader), "!")).isEqualTo("6");
     }
 
@@ -339,6 +337,7 @@ class RaftHostTest {
     }
 
     @Test
+    @LongRun
     void a_group_that_is_rarely_written_does_not_keep_the_log_of_the_others() throws Exception {
         Path data = Files.createDirectories(directory.resolve("m1"));
         WalOptions small = WalOptions.defaults().onItsOwnThread().withSegmentBytes(64 << 10);
@@ -355,7 +354,9 @@ class RaftHostTest {
         for (int i = 0; i < 100; i++) {
             say(busy, "x".repeat(20_000));
         }
-        until(() -> Objects.requireNonNull(data.resolve("raft/wal").toFile().list()).length < 12);
+        Await.that(
+                "the deletion of old segments",
+                () -> Objects.requireNonNull(data.resolve("raft/wal").toFile().list()).length < 12);
         assertThat(read(quiet)).isEqualTo("once");
         assertThat(say(busy, "!")).isEqualTo("2000001");
     }

@@ -8,6 +8,7 @@ import dev.keelraft.host.StateMachineApplication.Proposal;
 import dev.keelraft.host.StateMachineApplication.Replica;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
+import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.wal.MemoryLogDisk;
 import dev.keelraft.wal.WalIdentity;
 import java.nio.file.Path;
@@ -436,6 +437,7 @@ class RestingGroupsTest {
     }
 
     @Test
+    @LongRun
     void thousands_of_groups_elect_leaders_as_fast_as_the_hosts_work_and_few_at_a_time() {
         groupCount = 3000;
         mostRecovering = 20;

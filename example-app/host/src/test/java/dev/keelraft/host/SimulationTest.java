@@ -2,6 +2,8 @@ package dev.keelraft.host;
 
 import dev.keelraft.testkit.Lives;
 import dev.keelraft.testkit.SimulationOptions;
+import dev.keelraft.testsupport.Runs;
+import dev.keelraft.testsupport.Sampled;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -14,11 +16,10 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Simulates hosts under faults, with one group and with many. Each test takes a sixth of {@code -Dkeel.sim.seconds} of CPU time. */
+/** Simulates hosts under faults, with one group and with many. */
 @ExtendWith(QuietHosts.class)
+@Sampled
 class SimulationTest {
-    private static final int SECONDS = Math.max(1, Integer.getInteger("keel.sim.seconds", 60) / 6);
-
     /** Registers that remember no client: a command that is executed twice shows. */
     private static final class Cells implements SplittableStateMachine<Cells> {
         private final TreeMap<Integer, Long> values = new TreeMap<>();
@@ -98,8 +99,8 @@ class SimulationTest {
     }
 
     @Test
-    void no_rule_is_broken_with_seeds_that_are_new_in_each_build() {
-        Lives lives = Lives.simulate(SimulationTest::hosts, Lives.firstSeed(), SECONDS);
+    void no_rule_is_broken() {
+        Lives lives = Lives.simulateRuns(SimulationTest::hosts, Runs.firstSeed(), Runs.ofSimulation(8, 96));
         System.out.println("host.SimulationTest: " + lives + ", 0 violations");
     }
 
@@ -112,7 +113,7 @@ class SimulationTest {
 
     @Test
     void no_rule_is_broken_when_hosts_run_many_groups_over_one_log() {
-        Lives lives = Lives.simulate(SimulationTest::manyGroups, Lives.firstSeed(), SECONDS);
+        Lives lives = Lives.simulateRuns(SimulationTest::manyGroups, Runs.firstSeed(), Runs.ofSimulation(6, 96));
         System.out.println("host.SimulationTest, 2 to 17 groups: " + lives + ", 0 violations");
     }
 
@@ -128,7 +129,7 @@ class SimulationTest {
 
     @Test
     void no_rule_is_broken_when_groups_rest_for_several_election_time_outs() {
-        Lives lives = Lives.simulate(SimulationTest::restingGroups, Lives.firstSeed(), SECONDS);
+        Lives lives = Lives.simulateRuns(SimulationTest::restingGroups, Runs.firstSeed(), Runs.ofSimulation(6, 160));
         System.out.println("host.SimulationTest, groups at rest: " + lives + ", 0 violations");
     }
 }

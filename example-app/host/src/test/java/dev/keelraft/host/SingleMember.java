@@ -10,6 +10,7 @@ import dev.keelraft.host.SnapshotFiles.Stored;
 import dev.keelraft.host.StateMachineApplication.Proposal;
 import dev.keelraft.host.StateMachineApplication.Replica;
 import dev.keelraft.model.Snapshot;
+import dev.keelraft.testsupport.Await;
 import dev.keelraft.wal.MemoryLogDisk;
 import dev.keelraft.wal.SnapshotFile;
 import dev.keelraft.wal.Wal;
@@ -40,7 +41,7 @@ final class SingleMember implements AutoCloseable {
     static final long ID = 7;
     static final StateMachineApplication<Store> APPLICATION =
             new StateMachineApplication<>(Store::new, 1, new MemberInfo("", 0));
-    static final Duration PATIENCE = Duration.ofSeconds(30);
+    static final Duration PATIENCE = Await.PATIENCE;
     static final Stored NO_SNAPSHOT = new Stored(Snapshot.NONE, SnapshotFile.NONE);
 
     /** More ticks than a test has. */

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -60,7 +62,7 @@ class SplitTest {
                 .tick(Duration.ofMillis(10))
                 .electionTicks(electionTicks)
                 .snapshotLogBytes(snapshotLogBytes)
-                .requestTimeout(Duration.ofSeconds(20))
+                .requestTimeout(Await.PATIENCE)
                 .onNewGroup(group -> join(member, Objects.requireNonNull(opened.get()), group))
                 .build();
         Path data = Files.createDirectories(directory.resolve(electionTicks + "/m" + member));
@@ -190,6 +192,7 @@ class SplitTest {
     }
 
     @Test
+    @LongRun
     void a_member_that_has_missed_the_split_gets_the_new_group_from_the_others() throws IOException {
         put(on(1, OLD), "plum");
         long away = leader(OLD) % 3 + 1;

@@ -13,6 +13,8 @@ import dev.keelraft.model.EntryType;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.model.Snapshot;
+import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -38,14 +40,12 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks that a {@link Transport} does what its interface promises. Extend this class, and create the transport in {@link
  * #create}. All connections go over 127.0.0.1, most of them through a {@link FaultyProxy}.
  */
-@Timeout(120)
 public abstract class TransportContract {
     /** The transport under test must give up a silent connection after about this time, see {@link #silence}. */
     protected static final Duration SILENCE = Duration.ofSeconds(3);
@@ -62,8 +62,7 @@ public abstract class TransportContract {
     /** A cluster id. */
     protected static final long CLUSTER = 77;
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-    private static final Duration LONG = Duration.ofSeconds(60);
+    private static final Duration LONG = Await.PATIENCE;
     private static final long UNKNOWN = 99;
 
     @TempDir
@@ -174,6 +173,7 @@ public abstract class TransportContract {
     }
 
     @Test
+    @LongRun
     void messages_that_an_old_connection_has_held_back_do_not_arrive_after_newer_ones() throws Exception {
         Member a = member(1);
         Member b = member(2);
@@ -290,6 +290,7 @@ public abstract class TransportContract {
     }
 
     @Test
+    @LongRun
     void both_sides_notice_a_half_open_connection() throws Exception {
         Member a = member(1);
         Member b = member(2);
@@ -306,6 +307,7 @@ public abstract class TransportContract {
     }
 
     @Test
+    @LongRun
     void an_idle_connection_stays_open() throws Exception {
         Member a = member(1);
         Member b = member(2);
@@ -407,7 +409,7 @@ public abstract class TransportContract {
             };
             assertThat(a.transport
                             .propose(group(), 2, new byte[] {1, 2, 3}, LONG)
-                            .get(60, TimeUnit.SECONDS))
+                            .get(Await.SECONDS, TimeUnit.SECONDS))
                     .isEqualTo(result);
         }
     }
@@ -428,10 +430,10 @@ public abstract class TransportContract {
         CompletableFuture<ProposalResult> second = a.transport.propose(group(), 2, new byte[1], LONG);
         await("the second is asked for", () -> asked.size() == 2);
         asked.get(1).complete(new ProposalResult(Outcome.ACCEPTED, 1, 2, 2));
-        assertThat(second.get(60, TimeUnit.SECONDS).index()).isEqualTo(2);
+        assertThat(second.get(Await.SECONDS, TimeUnit.SECONDS).index()).isEqualTo(2);
         assertThat(first).isNotDone();
         asked.get(0).complete(new ProposalResult(Outcome.ACCEPTED, 1, 1, 2));
-        assertThat(first.get(60, TimeUnit.SECONDS).index()).isEqualTo(1);
+        assertThat(first.get(Await.SECONDS, TimeUnit.SECONDS).index()).isEqualTo(1);
     }
 
     @Test
@@ -545,6 +547,7 @@ public abstract class TransportContract {
     }
 
     @Test
+    @LongRun
     void a_snapshot_to_a_member_that_goes_away_is_reported_as_failed_once_and_its_sink_aborted() throws Exception {
         Member a = member(1);
         Member b = member(2);
@@ -567,6 +570,7 @@ public abstract class TransportContract {
     }
 
     @Test
+    @LongRun
     void a_snapshot_that_cannot_be_sent_is_reported_as_failed_once() throws Exception {
         Member a = member(1);
         Member b = member(2);
@@ -748,20 +752,14 @@ public abstract class TransportContract {
     }
 
     private static void assertFails(CompletableFuture<ProposalResult> proposal, String text) {
-        assertThatThrownBy(() -> proposal.get(60, TimeUnit.SECONDS))
+        assertThatThrownBy(() -> proposal.get(Await.SECONDS, TimeUnit.SECONDS))
                 .isInstanceOf(ExecutionException.class)
                 .hasMessageContaining(text);
     }
 
     /** Waits for what other threads do. */
     protected static void await(String what, BooleanSupplier condition) {
-        long start = System.nanoTime();
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() - start > PATIENCE.toNanos()) {
-                throw new AssertionError("not within " + PATIENCE + ": " + what);
-            }
-            LockSupport.parkNanos(1_000_000);
-        }
+        Await.that(what, condition);
     }
 
     /** Returns a small message with a number. */

@@ -10,6 +10,7 @@ import dev.keelraft.model.Body;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
+import dev.keelraft.testsupport.Await;
 import dev.keelraft.wal.MemoryLogDisk;
 import dev.keelraft.wal.WalIdentity;
 import java.nio.file.Path;
@@ -22,7 +23,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,7 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
  * The answers that clients get from one of three members when the group has no leader, loses it or hands over, or when the member's disk
  * is full or stalls. The deadlines are a day away, so no answer here comes from a deadline.
  */
-@Timeout(120)
 @ExtendWith(QuietHosts.class)
 class TroublesTest {
     private static final long SEED = 21;

@@ -18,12 +18,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Hosts without threads, whose work is done on the thread of the test. */
-@Timeout(120)
 @ExtendWith(QuietHosts.class)
 class TurnedByHandTest {
     private static final long GROUP = 3;

@@ -326,7 +326,7 @@ final class PeerLink {
         }
         long ended = attempt;
         var unused = workers.after(
-                backoff(),
+                backoff(failures),
                 () -> network.execute(() -> {
                     if (ended == attempt) {
                         connect();
@@ -339,7 +339,7 @@ final class PeerLink {
      * Returns the pause before the next attempt. It doubles with each failure, up to a maximum. A random part of it, up to a
      * half, is subtracted, so that members do not call at the same time.
      */
-    private Duration backoff() {
+    static Duration backoff(int failures) {
         long nanos = Math.min(BACKOFF_MAX.toNanos(), BACKOFF_MIN.toNanos() << Math.min(failures, 10));
         return Duration.ofNanos(nanos - ThreadLocalRandom.current().nextLong(nanos / 2));
     }

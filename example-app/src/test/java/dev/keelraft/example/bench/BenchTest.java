@@ -8,6 +8,8 @@ import dev.keelraft.example.bench.Bench.Request;
 import dev.keelraft.example.etcd.EtcdClient;
 import dev.keelraft.example.etcd.TestServer;
 import dev.keelraft.example.etcd.wire.RangeRequest;
+import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -15,12 +17,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(value = 2, unit = TimeUnit.MINUTES)
 class BenchTest {
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
@@ -33,6 +32,7 @@ class BenchTest {
     }
 
     @Test
+    @LongRun
     void a_server_is_measured() throws IOException, InterruptedException {
         TestServer server = new TestServer();
         String url = server.url();
@@ -67,7 +67,7 @@ class BenchTest {
                             .setKey(ByteString.copyFromUtf8("bench/"))
                             .setRangeEnd(ByteString.copyFromUtf8("bench0"))
                             .build(),
-                    Duration.ofSeconds(30));
+                    Await.PATIENCE);
             assertThat(all.getKvsCount()).isEqualTo(3);
             assertThat(all.getKvsList()).allMatch(pair -> pair.getValue().size() == 100);
             assertThat(all.getKvsList().stream()
@@ -80,6 +80,7 @@ class BenchTest {
     }
 
     @Test
+    @LongRun
     void gets_are_measured_too() throws IOException, InterruptedException {
         TestServer server = new TestServer();
         try {

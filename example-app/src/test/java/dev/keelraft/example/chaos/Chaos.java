@@ -2,8 +2,8 @@ package dev.keelraft.example.chaos;
 
 import dev.keelraft.example.etcd.wire.HashKVRequest;
 import dev.keelraft.example.etcd.wire.HashKVResponse;
-import dev.keelraft.example.server.Await;
 import dev.keelraft.example.server.TestClient;
+import dev.keelraft.testsupport.Await;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -176,10 +176,8 @@ final class Chaos {
     private List<Event> settle(List<Watcher> watchers, List<String> violations) {
         TestClient client = members.clients().get(0);
         Await.that(
-                "the end of all leases",
-                Members.PATIENCE,
-                () -> Tenants.areGone(watchers.get(0).events()));
-        long last = Await.value("the last write", Members.PATIENCE, () -> {
+                "the end of all leases", () -> Tenants.areGone(watchers.get(0).events()));
+        long last = Await.value("the last write", () -> {
             try {
                 return Optional.of(client.put("end", "end").getHeader().getRevision());
             } catch (StatusRuntimeException e) {
@@ -189,7 +187,6 @@ final class Chaos {
         for (Watcher watcher : watchers) {
             Await.that(
                     "revision " + last + " at a watcher that has " + watcher.next() + ". " + watcher.problem(),
-                    Members.PATIENCE,
                     () -> watcher.next() > last);
         }
         // A write without an answer may still come after the last one.

@@ -3,6 +3,7 @@ package dev.keelraft.example.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.keelraft.testsupport.LongRun;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Real processes and real faults: a few seconds in each build, ten minutes with {@code -Pchaos}. The system properties {@code
  * keel.chaos.seconds} and {@code keel.chaos.seed} choose the run.
  */
+@LongRun
 class ChaosTest {
     @TempDir
     private Path directory = Path.of("");

@@ -2,19 +2,17 @@ package dev.keelraft.example.chaos;
 
 import dev.keelraft.example.demo.DemoCommand;
 import dev.keelraft.example.demo.ServerProcess;
-import dev.keelraft.example.server.Await;
+import dev.keelraft.testsupport.Await;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** A place for one member after another: its ports, its disk, the network in front of it, and the process. */
 final class Member implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final List<String> JVM_OPTIONS = List.of(
             "-Dlogback.configurationFile=logback.xml", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
 
@@ -102,7 +100,7 @@ final class Member implements AutoCloseable {
 
     /** Waits until the process ends by itself. */
     void awaitEnd() {
-        Await.that("the end of " + name + "; see " + log(), PATIENCE, () -> !isRunning());
+        Await.that("the end of " + name + "; see " + log(), () -> !isRunning());
     }
 
     /** Sends a signal such as {@code STOP}. */

@@ -7,9 +7,9 @@ import dev.keelraft.example.etcd.wire.MemberRemoveRequest;
 import dev.keelraft.example.etcd.wire.MemberRemoveResponse;
 import dev.keelraft.example.etcd.wire.StatusRequest;
 import dev.keelraft.example.etcd.wire.StatusResponse;
-import dev.keelraft.example.server.Await;
 import dev.keelraft.example.server.TestClient;
 import dev.keelraft.host.tcp.FreePorts;
+import dev.keelraft.testsupport.Await;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
 final class Members implements AutoCloseable {
     private static final int FOUNDERS = 3;
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(1);
-    static final Duration PATIENCE = Duration.ofSeconds(60);
+    static final Duration PATIENCE = Await.PATIENCE;
     /** Members that are starting need the processor more than these questions do. */
     private static final Duration PAUSE = Duration.ofMillis(50);
 
@@ -150,7 +150,7 @@ final class Members implements AutoCloseable {
     }
 
     private static void await(String what, BooleanSupplier condition) {
-        Await.value(what, PATIENCE, PAUSE, () -> condition.getAsBoolean() ? Optional.of(true) : Optional.empty());
+        Await.value(what, PAUSE, () -> condition.getAsBoolean() ? Optional.of(true) : Optional.empty());
     }
 
     /** Removes a member from the group, through any other member. */
@@ -202,7 +202,7 @@ final class Members implements AutoCloseable {
     }
 
     private <T> T call(String what, Call<T> call) {
-        return Await.value(what, PATIENCE, PAUSE, () -> {
+        return Await.value(what, PAUSE, () -> {
             for (Member member : places) {
                 if (member.isRunning()) {
                     try {

@@ -3,6 +3,7 @@ package dev.keelraft.example.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.keelraft.testsupport.LongRun;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -11,14 +12,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Runs the complete demo, with processes. */
-@Timeout(value = 3, unit = TimeUnit.MINUTES)
 class DemoTest {
     private static final Pattern DIRECTORY = Pattern.compile("data: (\\S+)");
     private static final Pattern PIDS = Pattern.compile("To stop them: kill (\\d+) (\\d+) (\\d+)");
@@ -44,6 +42,7 @@ class DemoTest {
     }
 
     @Test
+    @LongRun
     void our_servers_lose_and_double_nothing() throws IOException, InterruptedException {
         assertAllWentWell(run(DemoCommand.serverCommand(), false));
         assertThat(directory()).doesNotExist();
@@ -54,6 +53,7 @@ class DemoTest {
      * not installed.
      */
     @Test
+    @LongRun
     void etcds_servers_lose_and_double_nothing() throws IOException, InterruptedException {
         assumeTrue(
                 Pattern.compile(File.pathSeparator)
@@ -66,6 +66,7 @@ class DemoTest {
     }
 
     @Test
+    @LongRun
     void servers_that_are_kept_run_until_they_are_ended() throws IOException, InterruptedException {
         boolean good = run(DemoCommand.serverCommand(), true);
         Matcher pids = PIDS.matcher(out.toString());

@@ -4,6 +4,7 @@ import dev.keelraft.example.etcd.EtcdClient;
 import dev.keelraft.example.etcd.Etcdctl;
 import dev.keelraft.example.etcd.wire.StatusResponse;
 import dev.keelraft.host.tcp.FreePorts;
+import dev.keelraft.testsupport.Await;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,7 +30,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class OperationsUnderLoad {
     private static final int SLOTS = 5;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     /** How long the cluster runs undisturbed after each step. */
     private static final Duration BETWEEN = Duration.ofSeconds(3);
@@ -127,13 +127,13 @@ final class OperationsUnderLoad {
                 remove(place);
                 ServerProcess process = member(place).process();
                 members.remove(place);
-                process.awaitEnd(PATIENCE);
+                process.awaitEnd(Await.PATIENCE);
             }
         });
-        writers.stop(PATIENCE);
+        writers.stop(Await.PATIENCE);
         boolean good = writers.failure() == null && ledger.violationCount() == 0;
         for (int place : members.keySet()) {
-            ReadBack.Result result = new ReadBack(workload, ledger, clients.get(place), PATIENCE).read();
+            ReadBack.Result result = new ReadBack(workload, ledger, clients.get(place), Await.PATIENCE).read();
             good &= result.isGood();
             System.out.printf("%s: %s%n", member(place).name, result);
         }
@@ -184,7 +184,7 @@ final class OperationsUnderLoad {
     private void restartAll(String jar) throws Exception {
         for (int place : List.copyOf(members.keySet())) {
             member(place).process().terminate();
-            member(place).process().awaitEnd(PATIENCE);
+            member(place).process().awaitEnd(Await.PATIENCE);
             start(place, jar);
             awaitAll();
         }
@@ -291,10 +291,10 @@ final class OperationsUnderLoad {
     }
 
     private static void await(BooleanSupplier condition) {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + Await.PATIENCE.toNanos();
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - deadline > 0) {
-                throw new IllegalStateException("not within " + PATIENCE);
+                throw new IllegalStateException("not within " + Await.PATIENCE);
             }
             LockSupport.parkNanos(20_000_000);
         }

@@ -8,20 +8,17 @@ import dev.keelraft.example.etcd.EtcdClient;
 import dev.keelraft.example.etcd.TestServer;
 import dev.keelraft.example.etcd.wire.PutRequest;
 import dev.keelraft.host.tcp.FreePorts;
+import dev.keelraft.testsupport.Await;
 import io.grpc.Status;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests the writers and the final reads over real connections, with correct and with faulty groups. */
-@Timeout(value = 2, unit = TimeUnit.MINUTES)
 class WritersTest {
     private static final int WRITES = 300;
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
 
     private final Workload workload = new Workload(Text.builtIn(), 4);
     private final Ledger ledger = new Ledger(workload);
@@ -36,12 +33,12 @@ class WritersTest {
         TestServer second = new TestServer(backend, url -> {});
         try (EtcdClient one = new EtcdClient(first.url());
                 EtcdClient two = new EtcdClient(second.url())) {
-            Writers writers = new Writers(workload, ledger, pace, List.of(one, two), PATIENCE);
+            Writers writers = new Writers(workload, ledger, pace, List.of(one, two), Await.PATIENCE);
             writers.start();
             written.await();
-            writers.stop(PATIENCE);
+            writers.stop(Await.PATIENCE);
             assertThat(writers.failure()).isNull();
-            ReadBack.Result result = new ReadBack(workload, ledger, two, PATIENCE).read();
+            ReadBack.Result result = new ReadBack(workload, ledger, two, Await.PATIENCE).read();
             return new Run(result, backend.faults(), writers.repeatedCount(), writers.foundDoneCount());
         } finally {
             first.stop();
@@ -112,8 +109,10 @@ class WritersTest {
         try (EtcdClient client = new EtcdClient(server.url())) {
             ledger.sent(0);
             ledger.acknowledged(0);
-            client.txn(workload.transaction(0), PATIENCE);
-            assertThat(new ReadBack(workload, ledger, client, PATIENCE).read().isGood())
+            client.txn(workload.transaction(0), Await.PATIENCE);
+            assertThat(new ReadBack(workload, ledger, client, Await.PATIENCE)
+                            .read()
+                            .isGood())
                     .isTrue();
 
             client.put(
@@ -121,10 +120,10 @@ class WritersTest {
                             .setKey(workload.key(0))
                             .setValue(workload.value(0))
                             .build(),
-                    PATIENCE,
+                    Await.PATIENCE,
                     new CountingObserver(put));
             put.await();
-            ReadBack.Result result = new ReadBack(workload, ledger, client, PATIENCE).read();
+            ReadBack.Result result = new ReadBack(workload, ledger, client, Await.PATIENCE).read();
 
             assertThat(result.isGood()).isFalse();
             assertThat(result.executed()).isEqualTo(2);

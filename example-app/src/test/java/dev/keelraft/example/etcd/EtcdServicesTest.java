@@ -45,6 +45,7 @@ import dev.keelraft.example.kv.RequestValidator;
 import dev.keelraft.example.kv.wire.Command;
 import dev.keelraft.example.kv.wire.Refusal;
 import dev.keelraft.example.kv.wire.Result;
+import dev.keelraft.testsupport.Await;
 import io.grpc.CallOptions;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
@@ -72,10 +73,8 @@ import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests the services over gRPC within one process. */
-@Timeout(value = 1, unit = TimeUnit.MINUTES)
 class EtcdServicesTest {
     private final ExecutorService executor = Executors.newSingleThreadExecutor(task -> new Thread(task, "evaluation"));
     private final List<AutoCloseable> started = new ArrayList<>();
@@ -94,8 +93,8 @@ class EtcdServicesTest {
                 .forEach(builder::addService);
         Server server = builder.build().start();
         ManagedChannel toServer = InProcessChannelBuilder.forName(name).build();
-        started.add(() -> toServer.shutdownNow().awaitTermination(10, TimeUnit.SECONDS));
-        started.add(() -> server.shutdownNow().awaitTermination(10, TimeUnit.SECONDS));
+        started.add(() -> toServer.shutdownNow().awaitTermination(Await.SECONDS, TimeUnit.SECONDS));
+        started.add(() -> server.shutdownNow().awaitTermination(Await.SECONDS, TimeUnit.SECONDS));
         return toServer;
     }
 
@@ -518,21 +517,21 @@ class EtcdServicesTest {
     @Test
     void a_request_has_as_long_as_its_client_says_and_no_longer_than_the_server_does() {
         RangeRequest request = get("a").build();
+        Deadline earliest = Deadline.after(7, TimeUnit.SECONDS);
         range(request);
-        for (int seconds : new int[] {3, 100}) {
+        Deadline ofClient = Deadline.after(6, TimeUnit.SECONDS);
+        for (Deadline deadline : List.of(ofClient, Deadline.after(1, TimeUnit.HOURS))) {
             ClientCalls.blockingUnaryCall(
-                    channel,
-                    KvService.RANGE,
-                    CallOptions.DEFAULT.withDeadlineAfter(seconds, TimeUnit.SECONDS),
-                    request);
+                    channel, KvService.RANGE, CallOptions.DEFAULT.withDeadline(deadline), request);
         }
+        Deadline latest = Deadline.after(7, TimeUnit.SECONDS);
 
         assertThat(backend.linearizableReads())
-                .extracting(deadline -> deadline.timeRemaining(TimeUnit.MILLISECONDS))
                 .satisfiesExactly(
-                        unlimited -> assertThat(unlimited).isBetween(3_000L, 7_000L),
-                        shorter -> assertThat(shorter).isLessThanOrEqualTo(3_000L),
-                        longer -> assertThat(longer).isBetween(3_000L, 7_000L));
+                        unlimited -> assertThat(unlimited).isBetween(earliest, latest),
+                        shorter -> assertThat(shorter.timeRemaining(TimeUnit.MILLISECONDS))
+                                .isLessThanOrEqualTo(6_000L),
+                        longer -> assertThat(longer).isBetween(earliest, latest));
     }
 
     /** A group that never answers; tests override single methods. */

@@ -5,17 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.keelraft.example.etcd.Etcdctl.Output;
 import dev.keelraft.example.kv.EtcdError;
 import java.io.IOException;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Tests the server with etcdctl, etcd's own client. If etcdctl is not installed (Debian has it as {@code etcd-client}),
  * the test is skipped and says so.
  */
-@Timeout(value = 2, unit = TimeUnit.MINUTES)
 class EtcdctlTest {
     private final TestServer server;
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.keelraft.example.kv.EtcdError;
 import dev.keelraft.example.kv.RequestValidator;
+import dev.keelraft.testsupport.Await;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KV;
@@ -38,10 +39,8 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests the server with jetcd, the etcd client for Java. */
-@Timeout(value = 1, unit = TimeUnit.MINUTES)
 class JetcdTest {
     private final TestServer server;
     private final Client client;
@@ -72,7 +71,7 @@ class JetcdTest {
 
     private static <T> T get(CompletableFuture<T> future)
             throws InterruptedException, ExecutionException, TimeoutException {
-        return future.get(30, TimeUnit.SECONDS);
+        return future.get(Await.SECONDS, TimeUnit.SECONDS);
     }
 
     private static ByteSequence bytes(String text) {

@@ -16,13 +16,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests locks and elections with jetcd, which leaves the work to the server. */
-@Timeout(value = 1, unit = TimeUnit.MINUTES)
 class JetcdTurnsTest {
     private static final ByteSequence NAME = bytes("job");
 

@@ -17,6 +17,7 @@ import dev.keelraft.example.etcd.wire.LeaseTimeToLiveRequest;
 import dev.keelraft.example.etcd.wire.LeaseTimeToLiveResponse;
 import dev.keelraft.example.etcd.wire.PutRequest;
 import dev.keelraft.example.etcd.wire.RangeRequest;
+import dev.keelraft.testsupport.Await;
 import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
@@ -28,10 +29,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests leases over gRPC within one process. */
-@Timeout(60)
 class LeaseServiceTest {
     private final LocalServices server = new LocalServices();
 
@@ -108,7 +107,7 @@ class LeaseServiceTest {
                     public void onCompleted() {}
                 });
         requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(id).build());
-        LeaseKeepAliveResponse response = Objects.requireNonNull(responses.poll(30, TimeUnit.SECONDS));
+        LeaseKeepAliveResponse response = Objects.requireNonNull(responses.poll(Await.SECONDS, TimeUnit.SECONDS));
         requests.onCompleted();
         assertThat(response.getID()).isEqualTo(id);
         return response.getTTL();

@@ -1,5 +1,6 @@
 package dev.keelraft.example.etcd;
 
+import dev.keelraft.testsupport.Await;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.inprocess.InProcessChannelBuilder;
@@ -61,8 +62,8 @@ final class LocalServices {
     }
 
     void close() throws InterruptedException {
-        channel.shutdownNow().awaitTermination(10, TimeUnit.SECONDS);
-        server.shutdownNow().awaitTermination(10, TimeUnit.SECONDS);
+        channel.shutdownNow().awaitTermination(Await.SECONDS, TimeUnit.SECONDS);
+        server.shutdownNow().awaitTermination(Await.SECONDS, TimeUnit.SECONDS);
         executor.shutdownNow();
     }
 }

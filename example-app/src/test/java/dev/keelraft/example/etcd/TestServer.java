@@ -1,5 +1,6 @@
 package dev.keelraft.example.etcd;
 
+import dev.keelraft.testsupport.Await;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
@@ -76,7 +77,7 @@ public final class TestServer {
 
     /** Stops the server. */
     public void stop() throws InterruptedException {
-        server.shutdownNow().awaitTermination(10, TimeUnit.SECONDS);
+        server.shutdownNow().awaitTermination(Await.SECONDS, TimeUnit.SECONDS);
         executor.shutdownNow();
     }
 }

@@ -15,6 +15,7 @@ import dev.keelraft.example.etcd.wire.WatchProgressRequest;
 import dev.keelraft.example.etcd.wire.WatchRequest;
 import dev.keelraft.example.etcd.wire.WatchResponse;
 import dev.keelraft.example.kv.wire.Command;
+import dev.keelraft.testsupport.Await;
 import io.grpc.CallOptions;
 import io.grpc.Deadline;
 import io.grpc.Metadata;
@@ -33,12 +34,10 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests watches over gRPC within one process. */
-@Timeout(60)
 class WatchServiceTest {
     private static final Deadline SOON = Deadline.after(1, TimeUnit.DAYS);
 
@@ -85,7 +84,7 @@ class WatchServiceTest {
         }
 
         WatchResponse next() throws InterruptedException {
-            return Objects.requireNonNull(responses.poll(30, TimeUnit.SECONDS));
+            return Objects.requireNonNull(responses.poll(Await.SECONDS, TimeUnit.SECONDS));
         }
 
         List<Event> events(int count) throws InterruptedException {

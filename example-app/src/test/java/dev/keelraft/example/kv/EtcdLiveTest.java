@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.Message;
 import dev.keelraft.example.etcd.wire.TxnRequest;
+import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.Runs;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -54,7 +56,7 @@ class EtcdLiveTest {
     }
 
     private static void compare(String mode) throws IOException {
-        long seed = Long.getLong("keel.etcd.seed", System.nanoTime());
+        long seed = Long.getLong("keel.etcd.seed", Runs.firstSeed());
         int count = Integer.getInteger("keel.etcd.requests", 2_000);
         try (Etcd etcd = new Etcd(mode)) {
             RandomRequests requests = new RandomRequests(seed, mode.equals("compact"));
@@ -109,7 +111,7 @@ class EtcdLiveTest {
         @Override
         public void close() throws IOException {
             out.close();
-            process.onExit().orTimeout(1, TimeUnit.MINUTES).join();
+            process.onExit().orTimeout(Await.SECONDS, TimeUnit.SECONDS).join();
         }
     }
 

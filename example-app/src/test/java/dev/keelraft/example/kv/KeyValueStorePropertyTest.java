@@ -8,6 +8,7 @@ import dev.keelraft.example.etcd.wire.KeyValue;
 import dev.keelraft.example.etcd.wire.PutRequest;
 import dev.keelraft.example.etcd.wire.RangeRequest;
 import dev.keelraft.example.etcd.wire.TxnRequest;
+import dev.keelraft.testsupport.Sampled;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -19,6 +20,7 @@ import net.jqwik.api.statistics.StatisticsReport;
 import net.jqwik.api.statistics.StatisticsReport.StatisticsReportMode;
 
 /** Compares the store with a slow and simple version after random sequences of requests. */
+@Sampled
 class KeyValueStorePropertyTest {
     @Property
     @StatisticsReport(StatisticsReportMode.OFF)

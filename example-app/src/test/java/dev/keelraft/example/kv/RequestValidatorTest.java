@@ -10,7 +10,9 @@ import dev.keelraft.example.etcd.wire.DeleteRangeRequest;
 import dev.keelraft.example.etcd.wire.PutRequest;
 import dev.keelraft.example.etcd.wire.RangeRequest;
 import dev.keelraft.example.etcd.wire.TxnRequest;
-import java.util.concurrent.TimeUnit;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
+import java.time.Duration;
 import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -18,7 +20,6 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
-import org.junit.jupiter.api.Timeout;
 
 class RequestValidatorTest {
     @TestFactory
@@ -88,15 +89,19 @@ class RequestValidatorTest {
 
     /** The request has the maximum number of puts and deletions. Comparing all pairs would take most of a minute. */
     @Test
-    @Timeout(value = 15, unit = TimeUnit.SECONDS)
     void to_check_does_not_take_quadratic_time() throws RefusedException {
         int[] keys = {0};
         TxnRequest request = tree(3, keys);
+        ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+        long before = threads.getCurrentThreadCpuTime();
 
         RequestValidator.checkBytes(request);
         RequestValidator.check(request);
 
         assertThat(keys[0]).isGreaterThan(30_000);
+        assertThat(Duration.ofNanos(threads.getCurrentThreadCpuTime() - before))
+                .as("processor time, which other processes do not change")
+                .isLessThan(Duration.ofSeconds(15));
     }
 
     private static TxnRequest tree(int depth, int[] keys) {

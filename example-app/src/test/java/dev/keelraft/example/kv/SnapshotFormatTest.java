@@ -22,6 +22,7 @@ import dev.keelraft.example.kv.wire.SnapshotHeader;
 import dev.keelraft.example.kv.wire.SnapshotResult;
 import dev.keelraft.example.kv.wire.SnapshotSession;
 import dev.keelraft.example.kv.wire.SnapshotTrailer;
+import dev.keelraft.testsupport.Sampled;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -40,6 +41,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
+@Sampled
 class SnapshotFormatTest {
     static final Position POSITION = new Position(-3, 1_000_000, 7, ByteString.copyFromUtf8("who is who"));
 

@@ -3,6 +3,7 @@ package dev.keelraft.example.net;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.keelraft.testsupport.LongRun;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.util.CertificateUtils;
@@ -51,6 +52,7 @@ class TlsTest {
     }
 
     @Test
+    @LongRun
     void a_renewed_certificate_counts_for_the_next_connection() throws Exception {
         TestAuthority authority = new TestAuthority(directory);
         TlsFiles files = authority.issue("m1", "ip:127.0.0.1");

@@ -2,6 +2,7 @@ package dev.keelraft.example.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.testsupport.Await;
 import io.grpc.netty.shaded.io.netty.channel.IoHandler;
 import io.grpc.netty.shaded.io.netty.channel.IoHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.IoHandlerFactory;
@@ -14,9 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
 class EventLoopsTest {
     /** The end of a thread: the exception that its handler has received, or empty. */
     private final CompletableFuture<Optional<Throwable>> end = new CompletableFuture<>();
@@ -53,15 +52,15 @@ class EventLoopsTest {
     void the_end_of_a_thread_by_an_error_does_not_go_unnoticed() throws Exception {
         EventLoops loops = new EventLoops(1, threads, failing());
         loops.group().execute(() -> {});
-        assertThat(end.get(30, TimeUnit.SECONDS)).containsInstanceOf(Error.class);
+        assertThat(end.get(Await.SECONDS, TimeUnit.SECONDS)).containsInstanceOf(Error.class);
         loops.close(Duration.ofSeconds(1));
     }
 
     @Test
     void closing_ends_the_threads_in_peace() throws Exception {
         EventLoops loops = new EventLoops(1, threads, NioIoHandler.newFactory());
-        loops.group().submit(() -> {}).get(30, TimeUnit.SECONDS);
+        loops.group().submit(() -> {}).get(Await.SECONDS, TimeUnit.SECONDS);
         loops.close(Duration.ofSeconds(1));
-        assertThat(end.get(30, TimeUnit.SECONDS)).isEmpty();
+        assertThat(end.get(Await.SECONDS, TimeUnit.SECONDS)).isEmpty();
     }
 }

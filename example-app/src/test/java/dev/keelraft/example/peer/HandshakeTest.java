@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.example.peer.wire.Hello;
+import dev.keelraft.testsupport.Await;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -18,9 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
 class HandshakeTest {
     private static final byte[] MALFORMED = {(byte) 0xff, 1, 2};
 
@@ -43,8 +42,8 @@ class HandshakeTest {
         if (hello != null) {
             headers.put(Handshake.HELLO, hello);
         }
-        ClientCall<byte[], byte[]> call =
-                channel.newCall(PeerMethods.MESSAGES, CallOptions.DEFAULT.withDeadlineAfter(5, TimeUnit.SECONDS));
+        ClientCall<byte[], byte[]> call = channel.newCall(
+                PeerMethods.MESSAGES, CallOptions.DEFAULT.withDeadlineAfter(Await.SECONDS, TimeUnit.SECONDS));
         call.start(
                 new ClientCall.Listener<>() {
                     @Override
@@ -56,7 +55,7 @@ class HandshakeTest {
         call.request(1);
         call.sendMessage(dev.keelraft.proto.MessageCodec.encode(TestNet.heartbeat(TestNet.B, TestNet.A, 1)));
         call.halfClose();
-        return end.get(10, TimeUnit.SECONDS);
+        return end.get(Await.SECONDS, TimeUnit.SECONDS);
     }
 
     private void refused(byte @Nullable [] hello, Status.Code code, String... words) throws Exception {
@@ -162,13 +161,13 @@ class HandshakeTest {
             Peer b = TestNet.peer(TestNet.B, port);
             PeerTransport a = net.start(TestNet.peer(TestNet.A, TestNet.freePort()), List.of(b), host);
             a.send(PeerTransport.GROUP, TestNet.heartbeat(TestNet.A, TestNet.B, 1));
-            Await.until("a gives up", () -> !host.unreachable.isEmpty());
-            Await.until("another attempt", () -> messages.get() >= 3);
+            Await.that("a gives up", () -> !host.unreachable.isEmpty());
+            Await.that("another attempt", () -> messages.get() >= 3);
             assertThat(a.isReachable(TestNet.B)).isFalse();
             assertThat(host.unreachable).containsExactly(TestNet.B);
             assertThat(a.counters().sent()).isZero();
             assertThatThrownBy(() -> a.propose(PeerTransport.GROUP, TestNet.B, new byte[1], Duration.ofSeconds(1))
-                            .get(1, TimeUnit.SECONDS))
+                            .get(Await.SECONDS, TimeUnit.SECONDS))
                     .hasMessageContainingAll(words);
             assertThat(net.logged(words)).as("log lines of three attempts").isEqualTo(1);
         }
@@ -217,7 +216,7 @@ class HandshakeTest {
             Peer b = TestNet.peer(TestNet.B, port);
             Peer c = TestNet.peer(TestNet.C, TestNet.freePort());
             net.start(TestNet.peer(TestNet.A, TestNet.freePort()), List.of(b, c), host);
-            Await.until(
+            Await.that(
                     "the log says who answers",
                     () -> net.logged("the call was to member-b (0xb)", "but member-c (0xc) answered") == 1);
         }
@@ -231,8 +230,8 @@ class HandshakeTest {
             net.start(1, a, List.of(b), TestNet.OPTIONS, host);
             net.start(2, b, List.of(a), TestNet.OPTIONS, new Recorder());
             String text = "member-1 (0x8a00000000000001) belongs to 0x1, member-b (0xb) to 0x2";
-            Await.until("b refuses", () -> net.logged("Refused", text) == 1);
-            Await.until("a says why", () -> net.logged("cannot reach its peer member-b (0xb)", text) == 1);
+            Await.that("b refuses", () -> net.logged("Refused", text) == 1);
+            Await.that("a says why", () -> net.logged("cannot reach its peer member-b (0xb)", text) == 1);
         }
     }
 }

@@ -11,6 +11,8 @@ import dev.keelraft.model.EntryType;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.proto.MessageCodec;
+import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
@@ -19,15 +21,14 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
 class MessagesTest {
     private final Recorder hostA = new Recorder();
     private final Recorder hostB = new Recorder();
@@ -40,13 +41,13 @@ class MessagesTest {
             PeerTransport atB = net.start(b, List.of(a), hostB);
             PeerTransport atA = net.start(a, List.of(b), hostA);
             atA.send(PeerTransport.GROUP, TestNet.heartbeat(TestNet.A, TestNet.B, 0));
-            Await.until("both ways", () -> atA.isReachable(TestNet.B) && atB.isReachable(TestNet.A));
+            Await.that("both ways", () -> atA.isReachable(TestNet.B) && atB.isReachable(TestNet.A));
             for (int i = 1; i <= 200; i++) {
                 atA.send(PeerTransport.GROUP, TestNet.heartbeat(TestNet.A, TestNet.B, i));
                 atB.send(PeerTransport.GROUP, TestNet.append(TestNet.B, TestNet.A, i));
             }
-            Await.until("all at b", () -> hostB.received.size() == 201);
-            Await.until("all at a", () -> hostA.received.size() == 200);
+            Await.that("all at b", () -> hostB.received.size() == 201);
+            Await.that("all at a", () -> hostA.received.size() == 200);
             assertThat(hostB.received)
                     .containsExactlyElementsOf(LongStream.rangeClosed(0, 200)
                             .mapToObj(i -> TestNet.heartbeat(TestNet.A, TestNet.B, i))
@@ -66,7 +67,7 @@ class MessagesTest {
             PeerTransport atA = net.start(a, List.of(b), hostA);
             Message longest = TestNet.append(TestNet.A, TestNet.B, TestNet.OPTIONS.maxMessageBytes());
             atA.send(PeerTransport.GROUP, longest);
-            Await.until("it arrives", () -> !hostB.received.isEmpty());
+            Await.that("it arrives", () -> !hostB.received.isEmpty());
             assertThat(hostB.received).containsExactly(longest);
             atA.send(PeerTransport.GROUP, TestNet.append(TestNet.A, TestNet.B, TestNet.OPTIONS.maxEncodedBytes()));
             assertThat(atA.counters().dropped(Drop.TOO_LARGE)).isEqualTo(1);
@@ -86,7 +87,7 @@ class MessagesTest {
                     .hasMessageContaining("sendSnapshot");
             hostB.room = false;
             atA.send(PeerTransport.GROUP, TestNet.heartbeat(TestNet.A, TestNet.B, 1));
-            Await.until("counted", () -> atB.counters().dropped(Drop.NOT_TAKEN) == 1);
+            Await.that("counted", () -> atB.counters().dropped(Drop.NOT_TAKEN) == 1);
             assertThat(atB.counters().received()).isZero();
         }
     }
@@ -146,7 +147,7 @@ class MessagesTest {
             call.sendMessage(new byte[] {8, 99}); // type 99, of a newer version
             call.sendMessage(new byte[] {8, 0}); // type 0, campaign: no peer may say that
             call.sendMessage(MessageCodec.encode(last));
-            Await.until("all four", () -> hostA.received.size() == 4);
+            Await.that("all four", () -> hostA.received.size() == 4);
             assertThat(hostA.received).containsAll(exempt).last().isEqualTo(last);
             assertThat(a.counters().dropped(Drop.WRONG_SENDER)).isEqualTo(1);
             assertThat(a.counters().dropped(Drop.NOT_FOR_US)).isEqualTo(1);
@@ -166,14 +167,14 @@ class MessagesTest {
             ClientCall<byte[], byte[]> call = streamOfB(net, port, end);
             call.sendMessage(new byte[] {(byte) 0xff, (byte) 0xff});
             call.sendMessage(MessageCodec.encode(TestNet.heartbeat(TestNet.B, TestNet.A, 1)));
-            Status status = end.get(10, TimeUnit.SECONDS);
+            Status status = end.get(Await.SECONDS, TimeUnit.SECONDS);
             assertThat(status.getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
             assertThat(status.getDescription()).contains("BROKEN_WIRE_FORMAT");
             assertThat(a.counters().dropped(Drop.MALFORMED)).isEqualTo(1);
             assertThat(hostA.received).isEmpty();
             Message good = TestNet.heartbeat(TestNet.B, TestNet.A, 2);
             streamOfB(net, port, new CompletableFuture<>()).sendMessage(MessageCodec.encode(good));
-            Await.until("the new stream", () -> hostA.received.size() == 1);
+            Await.that("the new stream", () -> hostA.received.size() == 1);
             assertThat(hostA.received).containsExactly(good);
         }
     }
@@ -188,17 +189,17 @@ class MessagesTest {
             CompletableFuture<Status> lateEnd = new CompletableFuture<>();
             ClientCall<byte[], byte[]> old = streamOfB(net, port, oldEnd);
             old.sendMessage(MessageCodec.encode(TestNet.heartbeat(TestNet.B, TestNet.A, 1)));
-            Await.until("the first", () -> hostA.received.size() == 1);
+            Await.that("the first", () -> hostA.received.size() == 1);
             ClientCall<byte[], byte[]> newer = streamOfB(net, port, newEnd);
             newer.sendMessage(MessageCodec.encode(TestNet.heartbeat(TestNet.B, TestNet.A, 3)));
-            Await.until("the third", () -> hostA.received.size() == 2);
+            Await.that("the third", () -> hostA.received.size() == 2);
             // The network delivers this message late.
             old.sendMessage(MessageCodec.encode(TestNet.heartbeat(TestNet.B, TestNet.A, 2)));
-            assertThat(oldEnd.get(10, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.ABORTED);
+            assertThat(oldEnd.get(Await.SECONDS, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.ABORTED);
             // The network also delivers an old attempt to open a stream late, which has no messages.
             streamOfB(net, port, lateEnd);
             newer.sendMessage(MessageCodec.encode(TestNet.heartbeat(TestNet.B, TestNet.A, 4)));
-            Await.until("the fourth", () -> hostA.received.size() == 3);
+            Await.that("the fourth", () -> hostA.received.size() == 3);
             assertThat(hostA.received)
                     .containsExactly(
                             TestNet.heartbeat(TestNet.B, TestNet.A, 1),
@@ -216,8 +217,8 @@ class MessagesTest {
             net.serve(port, reader(streams, true));
             PeerTransport a = net.start(
                     TestNet.peer(TestNet.A, TestNet.freePort()), List.of(TestNet.peer(TestNet.B, port)), hostA);
-            Await.until("a stream", () -> streams.get() >= 1);
-            Await.until("closed by the first message, and made again", () -> {
+            Await.that("a stream", () -> streams.get() >= 1);
+            Await.that("closed by the first message, and made again", () -> {
                 a.send(PeerTransport.GROUP, TestNet.heartbeat(TestNet.A, TestNet.B, 1));
                 return streams.get() >= 3;
             });
@@ -260,7 +261,7 @@ class MessagesTest {
             Recorder hostC = new Recorder();
             net.start(c, List.of(a, b), hostC);
             PeerTransport atA = net.start(a, List.of(b, c), hostA);
-            Await.until("reached", () -> atA.isReachable(TestNet.B) && atA.isReachable(TestNet.C));
+            Await.that("reached", () -> atA.isReachable(TestNet.B) && atA.isReachable(TestNet.C));
             int sent = 0;
             while (atA.counters().dropped(Drop.QUEUE_FULL) == 0) {
                 assertThat(sent)
@@ -269,12 +270,12 @@ class MessagesTest {
                 atA.send(PeerTransport.GROUP, TestNet.append(TestNet.A, TestNet.B, 64 << 10));
                 sent++;
             }
-            Await.until("a report", () -> !hostA.unreachable.isEmpty());
+            Await.that("a report", () -> !hostA.unreachable.isEmpty());
             for (int i = 0; i < 500; i++) {
                 atA.send(PeerTransport.GROUP, TestNet.append(TestNet.A, TestNet.B, 64 << 10));
                 atA.send(PeerTransport.GROUP, TestNet.heartbeat(TestNet.A, TestNet.C, i));
                 int expected = i + 1;
-                Await.until("c gets everything", () -> hostC.received.size() == expected);
+                Await.that("c gets everything", () -> hostC.received.size() == expected);
             }
             int halfOfQueue = 31; // of 63 messages in 4 MiB
             int taken = (int) (atA.counters().sent() - 500);
@@ -303,34 +304,35 @@ class MessagesTest {
                     atA.send(PeerTransport.GROUP, TestNet.heartbeat(TestNet.A, TestNet.B, i));
                 }
                 assertThat(atA.counters().dropped(Drop.QUEUE_FULL)).isEqualTo(1000 - TestNet.OPTIONS.queueMessages());
-                Await.until("given up", () -> atA.counters().dropped(Drop.UNREACHABLE) == 256);
+                Await.that("given up", () -> atA.counters().dropped(Drop.UNREACHABLE) == 256);
                 atA.send(PeerTransport.GROUP, TestNet.heartbeat(TestNet.A, TestNet.B, 1));
                 assertThat(atA.counters().dropped(Drop.UNREACHABLE)).isEqualTo(257);
                 assertThat(hole.isBound()).isTrue();
             }
-            Await.until("both reports: queue full, given up", () -> hostA.unreachable.size() == 2);
+            Await.that("both reports: queue full, given up", () -> hostA.unreachable.size() == 2);
             assertThat(hostA.unreachable).containsExactly(TestNet.B, TestNet.B);
             assertThat(net.logged("no hello within")).isEqualTo(1);
             net.start(b, List.of(a), hostB);
-            Await.until("reached", () -> atA.isReachable(TestNet.B));
+            Await.that("reached", () -> atA.isReachable(TestNet.B));
             assertThat(hostB.received).as("no old message").isEmpty();
         }
     }
 
     @Test
-    void a_peer_that_restarts_is_reached_within_two_seconds() throws Exception {
+    @LongRun
+    void a_peer_that_restarts_is_reached_again() throws Exception {
         try (TestNet net = new TestNet()) {
             Peer a = TestNet.peer(TestNet.A, TestNet.freePort());
             Peer b = TestNet.peer(TestNet.B, TestNet.freePort());
             PeerTransport first = net.start(b, List.of(a), hostB);
             PeerTransport atA = net.start(a, List.of(b), hostA);
-            Await.until("reached", () -> atA.isReachable(TestNet.B));
+            Await.that("reached", () -> atA.isReachable(TestNet.B));
             first.close();
-            Await.until("missed", () -> !hostA.unreachable.isEmpty());
+            Await.that("missed", () -> !hostA.unreachable.isEmpty());
             assertThat(atA.isReachable(TestNet.B)).isFalse();
             // Lasts long enough for several attempts, so that the pauses between them have grown.
             long down = System.nanoTime();
-            Await.until("some attempts", () -> System.nanoTime() - down > 2_500_000_000L);
+            Await.that("some attempts", () -> System.nanoTime() - down > 2_500_000_000L);
             atA.send(PeerTransport.GROUP, TestNet.heartbeat(TestNet.A, TestNet.B, 1));
             assertThat(hostA.unreachable).containsExactly(TestNet.B);
             // As soon as the peer counts as reachable, a message must not be lost.
@@ -343,11 +345,16 @@ class MessagesTest {
                     },
                     "is connected to its peer member-b");
             net.start(b, List.of(a), hostB);
-            long up = System.nanoTime();
-            assertThat(reached.get(10, TimeUnit.SECONDS)).isTrue();
-            assertThat(System.nanoTime() - up).isLessThan(2_000_000_000L);
-            Await.until("the new one alone", () -> !hostB.received.isEmpty());
+            assertThat(reached.get(Await.SECONDS, TimeUnit.SECONDS)).isTrue();
+            Await.that("the new one alone", () -> !hostB.received.isEmpty());
             assertThat(hostB.received).containsExactly(TestNet.heartbeat(TestNet.A, TestNet.B, 2));
+        }
+    }
+
+    @Test
+    void the_pause_between_two_attempts_to_connect_is_never_longer_than_a_second() {
+        for (int failures : new int[] {0, 1, 5, 10, 64, Integer.MAX_VALUE}) {
+            assertThat(PeerLink.backoff(failures)).isBetween(Duration.ofMillis(25), Duration.ofSeconds(1));
         }
     }
 
@@ -359,12 +366,11 @@ class MessagesTest {
             Peer c = TestNet.peer(TestNet.C, TestNet.freePort());
             PeerTransport atB = net.start(b, List.of(a, c), hostB);
             PeerTransport atA = net.start(a, List.of(b, c), hostA);
-            Await.until("both ways", () -> atA.isReachable(TestNet.B) && atB.isReachable(TestNet.A));
+            Await.that("both ways", () -> atA.isReachable(TestNet.B) && atB.isReachable(TestNet.A));
             assertThat(threads("keel-peer-" + Long.toHexString(TestNet.A))).isPositive();
-            long start = System.nanoTime();
             atA.close();
             atA.close();
-            assertThat(System.nanoTime() - start).isLessThan(6_000_000_000L);
+            assertThat(net.logged("Closing without waiting longer")).isZero();
             assertThat(threads("keel-peer-" + Long.toHexString(TestNet.A))).isZero();
             atA.send(PeerTransport.GROUP, TestNet.heartbeat(TestNet.A, TestNet.B, 1));
             assertThat(atA.counters().dropped(Drop.UNREACHABLE)).isPositive();

@@ -3,6 +3,7 @@ package dev.keelraft.example.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.example.net.EndpointResolver;
+import dev.keelraft.testsupport.Await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -16,13 +17,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Tests members whose addresses change, and members with several URLs. A map of the test resolves names; all addresses
  * are loopback.
  */
-@Timeout(60)
 class PeerAddressesTest {
     private final Map<String, List<String>> names = new ConcurrentHashMap<>();
     private final Recorder hostA = new Recorder();
@@ -69,14 +68,14 @@ class PeerAddressesTest {
             names.put("member_b", List.of("127.0.0.2"));
             PeerTransport atA = start(net, a, b, hostA, "127.0.0.1", port);
             PeerTransport atB = start(net, b, a, hostB, "127.0.0.2", port);
-            Await.until("reached", () -> atA.isReachable(b.id()));
+            Await.that("reached", () -> atA.isReachable(b.id()));
             atB.close();
-            Await.until("missed", () -> !atA.isReachable(b.id()));
+            Await.that("missed", () -> !atA.isReachable(b.id()));
             // The operating system accepts connections for this socket, but no program answers.
             try (ServerSocket former = new ServerSocket(port, 50, InetAddress.getByName("127.0.0.2"))) {
                 names.put("member_b", List.of("127.0.0.3"));
                 start(net, b, a, hostB, "127.0.0.3", port);
-                Await.until("reached at its new address", () -> atA.isReachable(b.id()));
+                Await.that("reached at its new address", () -> atA.isReachable(b.id()));
                 assertThat(former.isBound()).isTrue();
             }
         }
@@ -100,7 +99,7 @@ class PeerAddressesTest {
             PeerTransport atA = start(net, a, b, hostA, "127.0.0.1", port);
             // B does not know how to reach A, so A must find B without receiving a call from B.
             start(net, b, peer(TestNet.B, "http://no-such-name:1"), hostB, "127.0.0.2", port);
-            Await.until("reached at its last URL", () -> atA.isReachable(b.id()));
+            Await.that("reached at its last URL", () -> atA.isReachable(b.id()));
             assertThat(net.logged("cannot reach its peer member-12", "the name no-such-name has no address"))
                     .isEqualTo(1);
         }
@@ -116,7 +115,7 @@ class PeerAddressesTest {
             names.put("b", List.of("127.0.0.2", "127.0.0.3"));
             PeerTransport atA = start(net, a, b, hostA, "127.0.0.1", port);
             start(net, b, peer(TestNet.B, "http://no-such-name:1"), hostB, "127.0.0.3", port);
-            Await.until("reached at its second address", () -> atA.isReachable(b.id()));
+            Await.that("reached at its second address", () -> atA.isReachable(b.id()));
             assertThat(silent.isBound()).isTrue();
         }
     }
@@ -148,8 +147,8 @@ class PeerAddressesTest {
                             Optional.empty(),
                             silent),
                     hostA);
-            Await.until("given up", () -> !hostA.unreachable.isEmpty());
-            Await.until("a second attempt given up", () -> net.logged("no hello within") >= 1);
+            Await.that("given up", () -> !hostA.unreachable.isEmpty());
+            Await.that("a second attempt given up", () -> net.logged("no hello within") >= 1);
             assertThat(lookups).hasValue(1);
             atA.close();
         } finally {

@@ -6,6 +6,7 @@ import dev.keelraft.ProposalResult;
 import dev.keelraft.ProposalResult.Outcome;
 import dev.keelraft.example.peer.wire.Proposal;
 import dev.keelraft.example.peer.wire.ProposeResponse;
+import dev.keelraft.testsupport.Await;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -27,10 +28,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests the proposals to peers of this version and of an older one. */
-@Timeout(60)
 class ProposalsTest {
     private static final ProposalResult ACCEPTED = new ProposalResult(Outcome.ACCEPTED, 2, 3, 4);
 
@@ -55,8 +54,8 @@ class ProposalsTest {
                 .start();
         ManagedChannel channel =
                 InProcessChannelBuilder.forName(name).directExecutor().build();
-        started.add(() -> channel.shutdownNow().awaitTermination(10, TimeUnit.SECONDS));
-        started.add(() -> server.shutdownNow().awaitTermination(10, TimeUnit.SECONDS));
+        started.add(() -> channel.shutdownNow().awaitTermination(Await.SECONDS, TimeUnit.SECONDS));
+        started.add(() -> server.shutdownNow().awaitTermination(Await.SECONDS, TimeUnit.SECONDS));
         return new Proposals(channel, workers, 1 << 20);
     }
 
@@ -86,7 +85,7 @@ class ProposalsTest {
     private static void propose(Proposals proposals, int count) {
         List<CompletableFuture<ProposalResult>> answers = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            answers.add(proposals.propose(new byte[] {1}, Deadline.after(30, TimeUnit.SECONDS)));
+            answers.add(proposals.propose(new byte[] {1}, Deadline.after(Await.SECONDS, TimeUnit.SECONDS)));
         }
         assertThat(answers).allSatisfy(answer -> assertThat(answer.join()).isEqualTo(ACCEPTED));
     }
@@ -147,7 +146,7 @@ class ProposalsTest {
 
     /** Proposes commands of one, two and three bytes before the thread of the network can send any. */
     private List<CompletableFuture<ProposalResult>> proposeTogether(Proposals proposals) {
-        Deadline deadline = Deadline.after(30, TimeUnit.SECONDS);
+        Deadline deadline = Deadline.after(Await.SECONDS, TimeUnit.SECONDS);
         return CompletableFuture.supplyAsync(
                         () -> Stream.of(1, 2, 3)
                                 .map(bytes -> proposals.propose(new byte[bytes], deadline))
@@ -160,7 +159,7 @@ class ProposalsTest {
     @Test
     void an_older_peer_gets_each_proposal_once() throws IOException, InterruptedException {
         Proposals proposals = to(service(false));
-        Deadline deadline = Deadline.after(30, TimeUnit.SECONDS);
+        Deadline deadline = Deadline.after(Await.SECONDS, TimeUnit.SECONDS);
         CompletableFuture<ProposalResult> first = proposals.propose(new byte[] {1}, deadline);
         CountDownLatch refused = new CountDownLatch(1);
         CountDownLatch accepted = new CountDownLatch(1);

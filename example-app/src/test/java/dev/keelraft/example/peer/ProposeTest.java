@@ -6,15 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.keelraft.ProposalResult;
 import dev.keelraft.ProposalResult.Outcome;
 import dev.keelraft.example.peer.wire.ProposeResponse;
+import dev.keelraft.testsupport.Await;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
 class ProposeTest {
     private final Recorder hostA = new Recorder();
     private final Recorder hostB = new Recorder();
@@ -27,13 +26,13 @@ class ProposeTest {
         }
         PeerTransport transport = net.start(a, List.of(b), hostA);
         if (withB) {
-            Await.until("a reaches b", () -> transport.isReachable(TestNet.B));
+            Await.that("a reaches b", () -> transport.isReachable(TestNet.B));
         }
         return transport;
     }
 
     private static Duration soon() {
-        return Duration.ofSeconds(10);
+        return Await.PATIENCE;
     }
 
     @Test
@@ -57,8 +56,9 @@ class ProposeTest {
             };
             CompletableFuture<ProposalResult> future =
                     a.propose(PeerTransport.GROUP, TestNet.B, new byte[1], Duration.ofMillis(300));
-            assertThatThrownBy(() -> future.get(10, TimeUnit.SECONDS)).hasMessageContaining("DEADLINE_EXCEEDED");
-            assertThat(seen.get(1, TimeUnit.SECONDS)).isLessThanOrEqualTo(Duration.ofMillis(300));
+            assertThatThrownBy(() -> future.get(Await.SECONDS, TimeUnit.SECONDS))
+                    .hasMessageContaining("DEADLINE_EXCEEDED");
+            assertThat(seen.get(Await.SECONDS, TimeUnit.SECONDS)).isLessThanOrEqualTo(Duration.ofMillis(300));
         }
     }
 
@@ -68,14 +68,14 @@ class ProposeTest {
             PeerTransport a = a(net, true);
             hostB.proposing = (data, timeout) -> CompletableFuture.failedFuture(new IllegalStateException("disk lost"));
             assertThatThrownBy(() -> a.propose(PeerTransport.GROUP, TestNet.B, new byte[1], soon())
-                            .get(10, TimeUnit.SECONDS))
+                            .get(Await.SECONDS, TimeUnit.SECONDS))
                     .hasMessageContaining("INTERNAL")
                     .hasMessageContaining("disk lost");
             hostB.proposing = (data, timeout) -> {
                 throw Status.RESOURCE_EXHAUSTED.withDescription("busy").asRuntimeException();
             };
             assertThatThrownBy(() -> a.propose(PeerTransport.GROUP, TestNet.B, new byte[1], soon())
-                            .get(10, TimeUnit.SECONDS))
+                            .get(Await.SECONDS, TimeUnit.SECONDS))
                     .hasMessageContaining("RESOURCE_EXHAUSTED: busy");
         }
     }
@@ -84,11 +84,11 @@ class ProposeTest {
     void a_peer_that_is_down_fails_at_once_and_so_does_an_unknown_one() throws Exception {
         try (TestNet net = new TestNet()) {
             PeerTransport a = a(net, false);
-            Await.until("a knows", () -> !hostA.unreachable.isEmpty());
+            Await.that("a knows", () -> !hostA.unreachable.isEmpty());
             assertThat(a.propose(PeerTransport.GROUP, TestNet.B, new byte[1], soon()))
                     .isCompletedExceptionally();
             assertThatThrownBy(() -> a.propose(PeerTransport.GROUP, TestNet.B, new byte[1], soon())
-                            .get(1, TimeUnit.SECONDS))
+                            .get(Await.SECONDS, TimeUnit.SECONDS))
                     .hasMessageContaining("cannot be reached")
                     .hasMessageContaining("Connection refused");
             assertThat(a.propose(PeerTransport.GROUP, TestNet.C, new byte[1], soon()))
@@ -105,7 +105,7 @@ class ProposeTest {
                                     TestNet.B,
                                     new byte[TestNet.OPTIONS.maxMessageBytes() + 1],
                                     soon())
-                            .get(1, TimeUnit.SECONDS)
+                            .get(Await.SECONDS, TimeUnit.SECONDS)
                             .outcome())
                     .isEqualTo(Outcome.TOO_LARGE);
         }
@@ -122,7 +122,7 @@ class ProposeTest {
                         .isNotDone();
             }
             assertThatThrownBy(() -> a.propose(PeerTransport.GROUP, TestNet.B, new byte[1], soon())
-                            .get(1, TimeUnit.SECONDS))
+                            .get(Await.SECONDS, TimeUnit.SECONDS))
                     .hasMessageContaining("RESOURCE_EXHAUSTED");
             assertThat(first.cancel(false)).isTrue();
             CompletableFuture<ProposalResult> last = a.propose(PeerTransport.GROUP, TestNet.B, new byte[1], soon());

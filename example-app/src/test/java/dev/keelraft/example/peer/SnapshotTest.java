@@ -10,6 +10,7 @@ import dev.keelraft.example.peer.wire.SnapshotHead;
 import dev.keelraft.host.SnapshotSink;
 import dev.keelraft.model.Message;
 import dev.keelraft.proto.MessageCodec;
+import dev.keelraft.testsupport.Await;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
@@ -30,10 +31,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(60)
 class SnapshotTest {
     private static final int MEGABYTES_5 = 5_000_011;
 
@@ -103,12 +102,12 @@ class SnapshotTest {
         Peer b = TestNet.peer(TestNet.B, TestNet.freePort());
         PeerTransport atB = net.start(b, List.of(a), hostB);
         PeerTransport atA = net.start(a, List.of(b), hostA);
-        Await.until("both ways", () -> atA.isReachable(TestNet.B) && atB.isReachable(TestNet.A));
+        Await.that("both ways", () -> atA.isReachable(TestNet.B) && atB.isReachable(TestNet.A));
         return atA;
     }
 
     private void reportedOnce(boolean arrived, FileChannel file) {
-        Await.until("a report", () -> !hostA.snapshotsSent.isEmpty());
+        Await.that("a report", () -> !hostA.snapshotsSent.isEmpty());
         assertThat(hostA.snapshotsSent).containsExactly(arrived);
         assertThat(file.isOpen()).isFalse();
     }
@@ -137,7 +136,7 @@ class SnapshotTest {
             FileChannel file = file(content(MEGABYTES_5));
             a.sendSnapshot(PeerTransport.GROUP, TestNet.snapshot(TestNet.A, TestNet.B), file);
             reportedOnce(false, file);
-            Await.until(
+            Await.that(
                     "the sender knows why",
                     () -> net.logged("Cannot send a snapshot", "no space for " + MEGABYTES_5) == 1);
             hostA.snapshotsSent.clear();
@@ -183,12 +182,12 @@ class SnapshotTest {
                 return sink;
             };
             a.sendSnapshot(PeerTransport.GROUP, TestNet.snapshot(TestNet.A, TestNet.B), file);
-            assertThat(begun.await(10, TimeUnit.SECONDS)).isTrue();
+            assertThat(begun.await(Await.SECONDS, TimeUnit.SECONDS)).isTrue();
             a.close();
             reportedOnce(false, file);
             sink.gate.countDown();
-            Await.until("aborted", () -> sink.aborted.get() == 1);
-            Await.until("all over", () -> net.logged("Cannot receive a snapshot from") == 1);
+            Await.that("aborted", () -> sink.aborted.get() == 1);
+            Await.that("all over", () -> net.logged("Cannot receive a snapshot from") == 1);
             assertThat(sink.finished).hasValue(0);
             assertThat(sink.aborted).hasValue(1);
         }
@@ -206,12 +205,12 @@ class SnapshotTest {
             assertThat(hostA.snapshotsSent).containsExactly(false);
             assertThat(second.isOpen()).isFalse();
             assertThat(net.logged("another snapshot is still being sent")).isEqualTo(1);
-            Await.until("the first is given up", () -> hostA.snapshotsSent.size() == 2);
+            Await.that("the first is given up", () -> hostA.snapshotsSent.size() == 2);
             assertThat(hostA.snapshotsSent).containsExactly(false, false);
             assertThat(file.isOpen()).isFalse();
             assertThat(net.logged("no progress for")).isEqualTo(1);
             sink.gate.countDown();
-            Await.until("the receiver is told", () -> sink.aborted.get() == 1);
+            Await.that("the receiver is told", () -> sink.aborted.get() == 1);
             assertThat(sink.finished).hasValue(0);
         }
     }
@@ -221,7 +220,7 @@ class SnapshotTest {
         try (TestNet net = new TestNet()) {
             Peer b = TestNet.peer(TestNet.B, TestNet.freePort());
             PeerTransport a = net.start(TestNet.peer(TestNet.A, TestNet.freePort()), List.of(b), hostA);
-            Await.until("a knows", () -> !hostA.unreachable.isEmpty());
+            Await.that("a knows", () -> !hostA.unreachable.isEmpty());
             FileChannel down = file(content(1));
             a.sendSnapshot(PeerTransport.GROUP, TestNet.snapshot(TestNet.A, TestNet.B), down);
             FileChannel unknown = file(content(1));
@@ -252,11 +251,11 @@ class SnapshotTest {
                 return sink;
             };
             a.sendSnapshot(PeerTransport.GROUP, TestNet.snapshot(TestNet.A, TestNet.B), file);
-            assertThat(begun.await(10, TimeUnit.SECONDS)).isTrue();
+            assertThat(begun.await(Await.SECONDS, TimeUnit.SECONDS)).isTrue();
             Files.write(path, new byte[1]);
             sink.gate.countDown();
             reportedOnce(false, file);
-            Await.until("aborted", () -> sink.aborted.get() == 1);
+            Await.that("aborted", () -> sink.aborted.get() == 1);
             assertThat(sink.finished).hasValue(0);
         }
     }
@@ -295,7 +294,7 @@ class SnapshotTest {
             if (ends) {
                 call.halfClose();
             }
-            return end.get(10, TimeUnit.SECONDS);
+            return end.get(Await.SECONDS, TimeUnit.SECONDS);
         }
     }
 
@@ -365,7 +364,7 @@ class SnapshotTest {
             net.serve(port, liar());
             PeerTransport a = net.start(
                     TestNet.peer(TestNet.A, TestNet.freePort()), List.of(TestNet.peer(TestNet.B, port)), hostA);
-            Await.until("reached", () -> a.isReachable(TestNet.B));
+            Await.that("reached", () -> a.isReachable(TestNet.B));
             FileChannel file = file(content(MEGABYTES_5));
             a.sendSnapshot(PeerTransport.GROUP, TestNet.snapshot(TestNet.A, TestNet.B), file);
             reportedOnce(false, file);

@@ -14,6 +14,7 @@ import dev.keelraft.model.EntryType;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.model.Snapshot;
+import dev.keelraft.testsupport.Await;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
@@ -128,7 +129,7 @@ final class TestNet implements AutoCloseable {
                 .start();
         open.push(() -> {
             server.shutdownNow();
-            Await.until("the server ends", server::isTerminated);
+            Await.that("the server ends", server::isTerminated);
         });
     }
 
@@ -140,7 +141,7 @@ final class TestNet implements AutoCloseable {
                 .build();
         open.push(() -> {
             channel.shutdownNow();
-            Await.until("the client ends", channel::isTerminated);
+            Await.that("the client ends", channel::isTerminated);
         });
         return channel;
     }

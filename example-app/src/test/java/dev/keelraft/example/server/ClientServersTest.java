@@ -6,6 +6,7 @@ import dev.keelraft.example.etcd.DirectBackend;
 import dev.keelraft.example.etcd.EtcdServices;
 import dev.keelraft.example.etcd.Retention;
 import dev.keelraft.example.peer.ConnectionLimit;
+import dev.keelraft.testsupport.Await;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -15,9 +16,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
 class ClientServersTest {
     private final ClientServers servers = new ClientServers(Duration.ofSeconds(10), "test");
     private List<URI> urls = List.of();

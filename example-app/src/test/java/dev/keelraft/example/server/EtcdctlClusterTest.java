@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.example.etcd.Etcdctl;
 import dev.keelraft.example.etcd.Etcdctl.Output;
+import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -20,14 +22,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests three processes with etcdctl, and kills some of them. If etcdctl is not installed (Debian has it as
  * {@code etcd-client}), the test is skipped and says so.
  */
-@Timeout(180)
+@LongRun
 class EtcdctlClusterTest {
     @TempDir
     private Path directory = Path.of("");
@@ -64,7 +65,7 @@ class EtcdctlClusterTest {
     /** Runs etcdctl through one member or through all. */
     private Output etcdctl(String endpoints, String input, String... arguments)
             throws IOException, InterruptedException {
-        List<String> all = new ArrayList<>(List.of("--command-timeout=10s"));
+        List<String> all = new ArrayList<>(List.of("--command-timeout=60s"));
         all.addAll(List.of(arguments));
         return Etcdctl.run(endpoints, input, all.toArray(new String[0]));
     }
@@ -122,7 +123,7 @@ class EtcdctlClusterTest {
             }));
         }
         for (CompletableFuture<Output> other : others) {
-            assertThat(other.get(60, TimeUnit.SECONDS).text()).isEqualTo("alone\n");
+            assertThat(other.get(Await.SECONDS, TimeUnit.SECONDS).text()).isEqualTo("alone\n");
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.keelraft.example.server;
 
+import dev.keelraft.testsupport.Await;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.HandlerRegistry;

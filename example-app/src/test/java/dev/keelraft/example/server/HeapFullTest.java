@@ -3,6 +3,8 @@ package dev.keelraft.example.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.net.URI;
@@ -13,11 +15,10 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a member in a separate process, with more data than its heap has room for. */
-@Timeout(120)
+@LongRun
 class HeapFullTest {
     private static final ByteString VALUE = ByteString.copyFrom(new byte[400_000]);
 

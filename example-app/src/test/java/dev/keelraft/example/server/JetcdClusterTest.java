@@ -3,6 +3,8 @@ package dev.keelraft.example.server;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KV;
@@ -21,7 +23,6 @@ import io.etcd.jetcd.options.WatchOption;
 import io.etcd.jetcd.watch.WatchEvent;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -33,11 +34,9 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests three members in this JVM with jetcd, the etcd client for Java. */
-@Timeout(120)
 class JetcdClusterTest {
     private static final GetOption PREFIX = GetOption.builder().isPrefix(true).build();
 
@@ -62,7 +61,7 @@ class JetcdClusterTest {
     private Client client(List<URI> endpoints) {
         Client client = Client.builder()
                 .endpoints(endpoints.toArray(new URI[0]))
-                .retryMaxDuration(Duration.ofSeconds(30))
+                .retryMaxDuration(Await.PATIENCE)
                 .build();
         open.add(0, client);
         return client;
@@ -73,7 +72,7 @@ class JetcdClusterTest {
     }
 
     private static <T> T get(CompletableFuture<T> future) throws Exception {
-        return future.get(30, TimeUnit.SECONDS);
+        return future.get(Await.SECONDS, TimeUnit.SECONDS);
     }
 
     @Test
@@ -114,6 +113,7 @@ class JetcdClusterTest {
 
     /** The watcher goes to other members as they stop. It must miss nothing, and hear nothing twice or out of order. */
     @Test
+    @LongRun
     void a_watcher_hears_of_each_write_once_while_members_stop() throws Exception {
         TestCluster cluster = cluster(64 << 20);
         Client client = client(cluster.clientUrls());
@@ -144,7 +144,7 @@ class JetcdClusterTest {
             }
         }
         for (int i = 0; i < count; i++) {
-            WatchEvent event = Objects.requireNonNull(events.poll(60, TimeUnit.SECONDS), "event " + i);
+            WatchEvent event = Objects.requireNonNull(events.poll(Await.SECONDS, TimeUnit.SECONDS), "event " + i);
             assertThat(event.getKeyValue().getKey()).isEqualTo(bytes("w/" + i));
         }
         assertThat(events).isEmpty();

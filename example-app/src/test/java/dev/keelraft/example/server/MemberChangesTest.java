@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.example.server.ServerOptions.ClusterState;
+import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.cluster.Member;
@@ -28,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests changes of members while the cluster runs, with etcd's Java client. */
+@LongRun
 class MemberChangesTest {
     @TempDir
     Path directory;
@@ -93,7 +96,7 @@ class MemberChangesTest {
     }
 
     private void put(String key, String value) throws Exception {
-        client.getKVClient().put(bytes(key), bytes(value)).get(30, TimeUnit.SECONDS);
+        client.getKVClient().put(bytes(key), bytes(value)).get(Await.SECONDS, TimeUnit.SECONDS);
     }
 
     private long idOf(int member) {
@@ -105,14 +108,14 @@ class MemberChangesTest {
     }
 
     private void add(int member) throws Exception {
-        client.getClusterClient().addMember(List.of(peerUrl(member))).get(30, TimeUnit.SECONDS);
+        client.getClusterClient().addMember(List.of(peerUrl(member))).get(Await.SECONDS, TimeUnit.SECONDS);
     }
 
     private List<Member> members() {
         try {
             return client.getClusterClient()
                     .listMember()
-                    .get(30, TimeUnit.SECONDS)
+                    .get(Await.SECONDS, TimeUnit.SECONDS)
                     .getMembers();
         } catch (Exception e) {
             throw new AssertionError(e);
@@ -144,11 +147,11 @@ class MemberChangesTest {
         long lostId = idOf(lost);
         Optional.ofNullable(servers.remove(lost)).orElseThrow().close();
         assertThatThrownBy(() ->
-                        client.getClusterClient().removeMember(idOf(leader())).get(30, TimeUnit.SECONDS))
+                        client.getClusterClient().removeMember(idOf(leader())).get(Await.SECONDS, TimeUnit.SECONDS))
                 .as("the members left would be one of the two others and the lost member")
                 .isInstanceOf(ExecutionException.class)
                 .hasMessageContaining("not enough started members");
-        client.getClusterClient().removeMember(lostId).get(30, TimeUnit.SECONDS);
+        client.getClusterClient().removeMember(lostId).get(Await.SECONDS, TimeUnit.SECONDS);
         add(4);
 
         int alive = leader();
@@ -181,7 +184,7 @@ class MemberChangesTest {
         copy(copy, data);
 
         Optional<ServerFailure> end =
-                start(member, ClusterState.NEW, 1, 2, 3).ended().get(30, TimeUnit.SECONDS);
+                start(member, ClusterState.NEW, 1, 2, 3).ended().get(Await.SECONDS, TimeUnit.SECONDS);
 
         assertThat(end).hasValueSatisfying(failure -> {
             assertThat(failure.kind()).isEqualTo(ServerFailure.Kind.GROUP);
@@ -235,8 +238,8 @@ class MemberChangesTest {
                     put("d", "4");
                     Await.that("the member is back", () -> server(away).state().keyCount() == 2);
                 }
-                client.getClusterClient().removeMember(id).get(30, TimeUnit.SECONDS);
-                assertThat(removed.ended().get(30, TimeUnit.SECONDS))
+                client.getClusterClient().removeMember(id).get(Await.SECONDS, TimeUnit.SECONDS);
+                assertThat(removed.ended().get(Await.SECONDS, TimeUnit.SECONDS))
                         .hasValueSatisfying(end -> assertThat(end).hasMessageContaining("was removed"));
             }
             awaitVoters(3);
@@ -249,7 +252,7 @@ class MemberChangesTest {
     void a_new_member_gets_its_vote_although_the_member_that_has_added_it_restarts() throws Exception {
         int adding = leader() % 3 + 1;
         try (Client other = Client.builder().endpoints(clientUrl(adding)).build()) {
-            other.getClusterClient().addMember(List.of(peerUrl(4))).get(30, TimeUnit.SECONDS);
+            other.getClusterClient().addMember(List.of(peerUrl(4))).get(Await.SECONDS, TimeUnit.SECONDS);
         }
         server(adding).close();
         start(adding, ClusterState.NEW, 1, 2, 3);
@@ -261,7 +264,7 @@ class MemberChangesTest {
 
     @Test
     void a_member_that_was_added_as_a_learner_gets_no_vote() throws Exception {
-        client.getClusterClient().addMember(List.of(peerUrl(4)), true).get(30, TimeUnit.SECONDS);
+        client.getClusterClient().addMember(List.of(peerUrl(4)), true).get(Await.SECONDS, TimeUnit.SECONDS);
         KeelServer learner = start(4, ClusterState.EXISTING, 1, 4);
         Await.that("the learner has all keys", () -> learner.state().keyCount() == 1);
 

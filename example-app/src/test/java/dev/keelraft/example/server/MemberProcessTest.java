@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import io.grpc.netty.shaded.io.netty.bootstrap.Bootstrap;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
@@ -30,13 +32,12 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests what a service manager sees of a member: when the member is ready, and its exit code after a request to stop.
  */
-@Timeout(120)
+@LongRun
 class MemberProcessTest {
     @TempDir
     private Path directory = Path.of("");
@@ -88,10 +89,10 @@ class MemberProcessTest {
                         }
                     })
                     .bind(new DomainSocketAddress(socket.toFile()));
-            assertThat(bound.await(10, TimeUnit.SECONDS)).isTrue();
+            assertThat(bound.await(Await.SECONDS, TimeUnit.SECONDS)).isTrue();
             ServerProcess member = start(Map.of("NOTIFY_SOCKET", socket.toString()));
             try {
-                assertThat(notice.get(60, TimeUnit.SECONDS)).isEqualTo("READY=1");
+                assertThat(notice.get(Await.SECONDS, TimeUnit.SECONDS)).isEqualTo("READY=1");
                 assertThat(member.log()).contains("this member leads");
                 // Some programs send the signal to the process and to its group.
                 member.terminate();
@@ -101,7 +102,7 @@ class MemberProcessTest {
                 member.kill();
             }
         } finally {
-            assertThat(group.shutdownGracefully(0, 1, TimeUnit.SECONDS).await(10, TimeUnit.SECONDS))
+            assertThat(group.shutdownGracefully(0, 1, TimeUnit.SECONDS).await(Await.SECONDS, TimeUnit.SECONDS))
                     .isTrue();
         }
     }

@@ -1,9 +1,9 @@
 package dev.keelraft.example.server;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.keelraft.example.etcd.EtcdClient;
 import dev.keelraft.host.tcp.FreePorts;
+import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import io.grpc.StatusRuntimeException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -12,30 +12,27 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests a member whose name has another address after a restart, as a pod of Kubernetes may have. The JVMs of the
  * members resolve names only with a file of the test; all addresses are loopback.
  */
-@Timeout(120)
+@LongRun
 class MovedMemberTest {
-    /** A time that is shorter than the 30 seconds for which a JVM keeps addresses by default. */
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
-
     @TempDir
     private Path directory = Path.of("");
 
     @Test
-    void a_member_that_moves_is_found_within_an_election() throws Exception {
+    void a_member_that_moves_is_found_at_its_new_address() throws Exception {
         List<Integer> ports = FreePorts.find(3);
         List<URI> peers = List.of(
                 URI.create("http://m1.keel.test:" + ports.get(0)), URI.create("http://m2.keel.test:" + ports.get(0)));
         List<URI> clients =
                 List.of(URI.create("http://127.0.0.1:" + ports.get(1)), URI.create("http://127.0.0.1:" + ports.get(2)));
         Path hosts = directory.resolve("hosts");
-        List<String> jvm = List.of("-Djdk.net.hosts.file=" + hosts);
+        // These JVMs would keep an address permanently, unless the server turns their cache off.
+        List<String> jvm = List.of("-Djdk.net.hosts.file=" + hosts, "-Dsun.net.inetaddr.ttl=-1");
         Files.writeString(hosts, "127.0.0.1 m1.keel.test\n127.0.0.2 m2.keel.test\n");
         ServerProcess first = new ServerProcess(directory, 1, peers, clients, jvm, List.of(), Map.of());
         ServerProcess second = new ServerProcess(directory, 2, peers, clients, jvm, List.of(), Map.of());
@@ -46,9 +43,7 @@ class MovedMemberTest {
             Files.writeString(hosts, "127.0.0.1 m1.keel.test\n127.0.0.3 m2.keel.test\n");
             second.restart();
             Await.that("the second start", () -> second.log().split("m2 serves clients", -1).length == 3);
-            long start = System.nanoTime();
             Await.that("a leader again", () -> hasLeader(client));
-            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(PATIENCE);
         } finally {
             first.kill();
             second.kill();

@@ -8,14 +8,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The locks, elections and transactions of etcd's Go client, with three members. Like {@code EtcdLiveTest}, this test needs the program in
  * {@code src/test/go}: {@code -Dkeel.etcd=PROGRAM}.
  */
-@Timeout(120)
 class RecipesTest {
     @TempDir
     private Path directory = Path.of("");

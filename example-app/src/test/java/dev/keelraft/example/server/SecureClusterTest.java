@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.keelraft.example.net.TestAuthority;
 import dev.keelraft.example.net.Tls;
 import dev.keelraft.example.net.TlsFiles;
+import dev.keelraft.testsupport.LongRun;
 import io.grpc.StatusRuntimeException;
 import io.grpc.TlsChannelCredentials;
 import java.net.URI;
@@ -14,10 +15,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(120)
+@LongRun
 class SecureClusterTest {
     @TempDir
     private Path directory = Path.of("");

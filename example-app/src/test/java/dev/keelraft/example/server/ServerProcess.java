@@ -1,6 +1,7 @@
 package dev.keelraft.example.server;
 
 import dev.keelraft.example.Main;
+import dev.keelraft.testsupport.Await;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -96,7 +97,7 @@ final class ServerProcess {
 
     /** Waits until the process has ended; returns the exit code. */
     int awaitEnd() throws InterruptedException {
-        if (!process.waitFor(20, TimeUnit.SECONDS)) {
+        if (!process.waitFor(Await.SECONDS, TimeUnit.SECONDS)) {
             throw new AssertionError("it does not end:\n" + log());
         }
         return process.exitValue();

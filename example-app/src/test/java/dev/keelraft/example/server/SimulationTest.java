@@ -13,15 +13,16 @@ import dev.keelraft.example.kv.wire.Result;
 import dev.keelraft.host.SimulatedClients;
 import dev.keelraft.host.SimulatedHost;
 import dev.keelraft.testkit.Lives;
+import dev.keelraft.testsupport.Runs;
+import dev.keelraft.testsupport.Sampled;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Simulates groups of hosts with the key-value store under faults. This takes a sixth of {@code -Dkeel.sim.seconds} of CPU time. */
+/** Simulates groups of hosts with the key-value store under faults. */
 @ExtendWith(QuietServers.class)
+@Sampled
 class SimulationTest {
-    private static final int SECONDS = Math.max(1, Integer.getInteger("keel.sim.seconds", 60) / 6);
-
     /** Puts and reads keys. A put returns the previous value, which reveals a put that is executed twice. */
     private static final class Keys implements SimulatedClients.Registers<KeyValueState, Command.Builder, Result> {
         @Override
@@ -61,10 +62,12 @@ class SimulationTest {
     }
 
     @Test
-    void no_rule_is_broken_with_seeds_that_are_new_in_each_build() {
+    void no_rule_is_broken() {
         KeyValueApplication application = new KeyValueApplication(MemberAttributes.getDefaultInstance());
-        Lives lives = Lives.simulate(
-                seed -> SimulatedHost.simulation(seed, application, new Keys()), Lives.firstSeed(), SECONDS);
+        Lives lives = Lives.simulateRuns(
+                seed -> SimulatedHost.simulation(seed, application, new Keys()),
+                Runs.firstSeed(),
+                Runs.ofSimulation(4, 48));
         System.out.println("server.SimulationTest: " + lives + ", 0 violations");
     }
 }

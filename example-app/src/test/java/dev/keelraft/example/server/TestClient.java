@@ -16,6 +16,7 @@ import dev.keelraft.example.etcd.wire.SnapshotRequest;
 import dev.keelraft.example.etcd.wire.SnapshotResponse;
 import dev.keelraft.example.etcd.wire.TxnRequest;
 import dev.keelraft.example.etcd.wire.TxnResponse;
+import dev.keelraft.testsupport.Await;
 import io.grpc.CallOptions;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
@@ -35,7 +36,7 @@ import java.util.concurrent.TimeUnit;
 /** A minimal client of one member: each call succeeds or fails once, and the client never repeats a call. */
 public final class TestClient implements AutoCloseable {
     private final ManagedChannel channel;
-    private Duration timeout = Duration.ofSeconds(20);
+    private Duration timeout = Await.PATIENCE;
 
     public TestClient(URI url) {
         this(url, InsecureChannelCredentials.create());
@@ -163,7 +164,7 @@ public final class TestClient implements AutoCloseable {
     public void close() {
         channel.shutdownNow();
         try {
-            channel.awaitTermination(5, TimeUnit.SECONDS);
+            channel.awaitTermination(Await.SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

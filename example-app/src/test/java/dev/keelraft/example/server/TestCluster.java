@@ -6,6 +6,7 @@ import dev.keelraft.example.etcd.EtcdServices;
 import dev.keelraft.example.etcd.Retention;
 import dev.keelraft.example.server.ServerOptions.ClusterState;
 import dev.keelraft.host.tcp.FreePorts;
+import dev.keelraft.testsupport.Await;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;

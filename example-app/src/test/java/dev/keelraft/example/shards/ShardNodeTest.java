@@ -3,7 +3,6 @@ package dev.keelraft.example.shards;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.keelraft.example.server.Await;
 import dev.keelraft.example.shards.wire.Configuration;
 import dev.keelraft.example.shards.wire.ControllerAnswer;
 import dev.keelraft.example.shards.wire.ControllerCommand;
@@ -11,6 +10,8 @@ import dev.keelraft.example.shards.wire.Group;
 import dev.keelraft.example.shards.wire.Split;
 import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.tcp.FreePorts;
+import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,16 +21,14 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests three nodes with a real network and real logs. */
-@Timeout(120)
+@LongRun
 class ShardNodeTest {
     private static final HostOptions OPTIONS =
             HostOptions.builder().tick(Duration.ofMillis(20)).build();
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final ControllerCommand LEAVE_2 =
             ControllerCommand.newBuilder().addLeave(2).build();
     private static final ControllerCommand LEAVE_3 =
@@ -66,7 +65,7 @@ class ShardNodeTest {
     /** Waits until a node has the data of these groups, and of no others. */
     private static void awaitGroups(ShardNode node, long... ids) {
         List<Long> expected = Arrays.stream(ids).boxed().toList();
-        Await.that("groups " + expected, PATIENCE, () -> node.groups().equals(expected));
+        Await.that("groups " + expected, () -> node.groups().equals(expected));
     }
 
     private void stop(ShardNode node) {
@@ -77,7 +76,7 @@ class ShardNodeTest {
     @Test
     void keys_stay_while_their_shards_move_and_nodes_restart() throws Exception {
         Map<Long, Node> nodes = threeNodes();
-        try (ShardClient client = new ShardClient(nodes, PATIENCE)) {
+        try (ShardClient client = new ShardClient(nodes, Await.PATIENCE)) {
             ShardNode first = start(1, nodes);
             start(2, nodes);
             start(3, nodes);
@@ -102,7 +101,7 @@ class ShardNodeTest {
     @Test
     void a_group_is_split_and_a_node_that_was_down_follows() throws Exception {
         Map<Long, Node> nodes = threeNodes();
-        try (ShardClient client = new ShardClient(nodes, PATIENCE)) {
+        try (ShardClient client = new ShardClient(nodes, Await.PATIENCE)) {
             start(1, nodes);
             ShardNode second = start(2, nodes);
             ShardNode third = start(3, nodes);
@@ -129,7 +128,7 @@ class ShardNodeTest {
     @Test
     void a_group_that_has_left_is_deleted_also_on_a_node_that_was_down_and_can_join_again() throws Exception {
         Map<Long, Node> nodes = threeNodes();
-        try (ShardClient client = new ShardClient(nodes, PATIENCE)) {
+        try (ShardClient client = new ShardClient(nodes, Await.PATIENCE)) {
             ShardNode first = start(1, nodes);
             ShardNode second = start(2, nodes);
             ShardNode third = start(3, nodes);
@@ -159,7 +158,7 @@ class ShardNodeTest {
         Map<Long, Node> nodes = threeNodes();
         start(1, nodes);
         start(2, nodes);
-        try (ShardClient client = new ShardClient(nodes, PATIENCE);
+        try (ShardClient client = new ShardClient(nodes, Await.PATIENCE);
                 Asker late = new Asker(nodes)) {
             client.change(join(3, List.of(1L)));
             long session = late.openSession().join();

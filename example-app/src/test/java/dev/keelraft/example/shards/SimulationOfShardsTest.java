@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.keelraft.example.shards.SimulatedGroups.Member;
 import dev.keelraft.example.shards.wire.ControllerCommand;
 import dev.keelraft.example.shards.wire.Move;
+import dev.keelraft.testsupport.Runs;
+import dev.keelraft.testsupport.Sampled;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,8 +18,9 @@ import org.junit.jupiter.api.Test;
  * Groups join, leave and fail, the network loses, delays and repeats requests, and clients write all the time. {@code -Dkeel.shards.runs=N}
  * tries more seeds.
  */
+@Sampled
 class SimulationOfShardsTest {
-    private static final int RUNS = Integer.getInteger("keel.shards.runs", 25);
+    private static final int RUNS = Integer.getInteger("keel.shards.runs", Runs.of(5, 25));
     private static final long FAULTY_MILLIS = 4_000;
     private static final int GROUPS = 5;
     private static final int CLIENTS = 5;

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.keelraft.EtcdBehaviour;
 import dev.keelraft.testkit.Fault.Kind;
+import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,6 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Opens the page that the build has made in a browser without a window, and uses it: {@code src/test/web/visitor.js}. */
+@LongRun
 class PageTest {
     private static final Path MODULE =
             Path.of(System.getProperty("basedir", "")).toAbsolutePath();
@@ -117,7 +120,7 @@ class PageTest {
                 .redirectError(directory.resolve("err.txt").toFile())
                 .start();
         try {
-            assertThat(process.waitFor(3, TimeUnit.MINUTES))
+            assertThat(process.waitFor(Await.SECONDS, TimeUnit.SECONDS))
                     .as("the browser ends")
                     .isTrue();
         } finally {

@@ -3,6 +3,8 @@ package dev.keelraft.host.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.FaultyProxy;
+import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -16,10 +18,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** What a member says to processes that do not belong to it. */
-@Timeout(120)
 class HandshakeTest {
     private final LogLines log = new LogLines();
     private final TestHost host = new TestHost();
@@ -59,8 +59,8 @@ class HandshakeTest {
         for (int attempt = 0; attempt < 3; attempt++) {
             assertThat(answer(bytes)).contains(words);
         }
-        TestHost.await("three refusals", () -> transport.counters().refused() == 3);
-        TestHost.await("a line of the log", () -> log.count(words) > 0);
+        Await.that("three refusals", () -> transport.counters().refused() == 3);
+        Await.that("a line of the log", () -> log.count(words) > 0);
         assertThat(log.count(words)).as(log.toString()).isEqualTo(1);
     }
 
@@ -72,7 +72,7 @@ class HandshakeTest {
     void an_http_client_gets_an_http_answer() throws IOException {
         assertThat(answer("GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII)))
                 .startsWith("HTTP/1.1 400 ");
-        TestHost.await("a line of the log", () -> log.count("speaks HTTP") == 1);
+        Await.that("a line of the log", () -> log.count("speaks HTTP") == 1);
     }
 
     @Test
@@ -102,7 +102,7 @@ class HandshakeTest {
     void a_member_that_was_added_while_this_one_was_away_is_heard() throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), transport.port())) {
             socket.getOutputStream().write(hello(hello(1, 1, TestHost.CLUSTER, 9, 1)));
-            TestHost.await("connected", () -> transport.isReachable(9));
+            Await.that("connected", () -> transport.isReachable(9));
         }
     }
 
@@ -132,14 +132,14 @@ class HandshakeTest {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), transport.port())) {
             socket.getOutputStream().write(first, 0, 4);
             socket.getOutputStream().write(bytes.toByteArray());
-            TestHost.await("connected", () -> transport.isReachable(2));
+            Await.that("connected", () -> transport.isReachable(2));
         }
     }
 
     @Test
     void an_address_that_leads_back_is_named() throws IOException {
         transport.members(Map.of(2L, "127.0.0.1:" + transport.port()));
-        TestHost.await("a line of the log", () -> log.count("Member 1 does not reach member 2", "to itself") > 0);
+        Await.that("a line of the log", () -> log.count("Member 1 does not reach member 2", "to itself") > 0);
     }
 
     @Test
@@ -148,7 +148,7 @@ class HandshakeTest {
         try (TcpTransport stranger = new TcpTransport(78, 2, "127.0.0.1:0", TcpOptions.defaults())) {
             stranger.members(Map.of(1L, "127.0.0.1:" + transport.port()));
             stranger.start(other);
-            TestHost.await("some attempts", () -> transport.counters().refused() > 3);
+            Await.that("some attempts", () -> transport.counters().refused() > 3);
         }
         String cause = "member 2 belongs to cluster 78, member 1 to cluster 77";
         assertThat(log.count("Refused a connection from 127.0.0.1", cause)).isEqualTo(1);
@@ -174,7 +174,7 @@ class HandshakeTest {
         });
         server.start();
         transport.members(Map.of(2L, "127.0.0.1:" + http.getLocalPort()));
-        TestHost.await("some attempts", () -> clients.get() > 3);
+        Await.that("some attempts", () -> clients.get() > 3);
         http.close();
         assertThat(log.count("Member 1 does not reach member 2", "speaks HTTP"))
                 .as(log.toString())
@@ -197,14 +197,14 @@ class HandshakeTest {
                 Socket next = new Socket();
                 Socket restarted = new Socket()) {
             assertThat(connect(present, 123, 5)).isEqualTo(FrameType.HELLO);
-            TestHost.await("connected", () -> transport.isReachable(2));
+            Await.that("connected", () -> transport.isReachable(2));
             assertThat(connect(late, 123, 4)).isEqualTo(FrameType.REFUSED);
             assertThat(transport.isReachable(2)).isTrue();
             assertThat(connect(next, 123, 6))
                     .as("member 2 has lost the connection")
                     .isEqualTo(FrameType.HELLO);
             assertThat(connect(restarted, 124, 1)).as("member 2 has restarted").isEqualTo(FrameType.HELLO);
-            TestHost.await("connected", () -> transport.isReachable(2));
+            Await.that("connected", () -> transport.isReachable(2));
         }
     }
 
@@ -212,9 +212,9 @@ class HandshakeTest {
     private void connectAndLeave(long process, long number) throws IOException {
         try (Socket socket = new Socket()) {
             assertThat(connect(socket, process, number)).isEqualTo(FrameType.HELLO);
-            TestHost.await("connected", () -> transport.isReachable(2));
+            Await.that("connected", () -> transport.isReachable(2));
         }
-        TestHost.await("disconnected", () -> !transport.isReachable(2));
+        Await.that("disconnected", () -> !transport.isReachable(2));
     }
 
     @Test
@@ -232,7 +232,7 @@ class HandshakeTest {
         try (Socket restarted = new Socket();
                 Socket late = new Socket()) {
             assertThat(connect(restarted, 124, 1)).isEqualTo(FrameType.HELLO);
-            TestHost.await("connected", () -> transport.isReachable(2));
+            Await.that("connected", () -> transport.isReachable(2));
             assertThat(connect(late, 123, 4)).isEqualTo(FrameType.REFUSED);
             assertThat(transport.isReachable(2)).isTrue();
         }
@@ -252,17 +252,18 @@ class HandshakeTest {
     /** A late report would seem to be about the next connection. */
     @Test
     void the_report_of_a_lost_connection_does_not_wait_for_the_logger() throws IOException {
-        TestHost.await("the report of the first attempt", () -> host.unreachable.size() == 1);
+        Await.that("the report of the first attempt", () -> host.unreachable.size() == 1);
         log.warnings.acquireUninterruptibly();
         try {
             connectAndLeave(123, 5);
-            TestHost.await("the report of the loss", () -> host.unreachable.size() == 2);
+            Await.that("the report of the loss", () -> host.unreachable.size() == 2);
         } finally {
             log.warnings.release();
         }
     }
 
     @Test
+    @LongRun
     void two_members_that_connect_at_once_use_one_connection_and_lose_nothing() throws IOException {
         TestHost other = new TestHost();
         try (TcpTransport second = new TcpTransport(
@@ -277,23 +278,23 @@ class HandshakeTest {
                 second.members(Map.of(1L, "127.0.0.1:" + toFirst.port()));
                 for (int round = 1; round <= 30; round++) {
                     int reports = round;
-                    TestHost.await("connected", () -> transport.isReachable(2) && second.isReachable(1));
+                    Await.that("connected", () -> transport.isReachable(2) && second.isReachable(1));
                     int before = host.received.size();
                     for (int i = 0; i < 20; i++) {
                         transport.send(TestHost.GROUP, TestHost.heartbeat(1, 2, i));
                         second.send(TestHost.GROUP, TestHost.heartbeat(2, 1, i));
                     }
                     int expected = round * 20;
-                    TestHost.await(
+                    Await.that(
                             "all messages",
                             () -> host.received.size() == expected && other.received.size() == expected);
                     assertThat(before).isEqualTo(expected - 20);
-                    TestHost.await("one connection", () -> toFirst.connections() + toSecond.connections() == 1);
+                    Await.that("one connection", () -> toFirst.connections() + toSecond.connections() == 1);
                     host.unreachable.clear();
                     other.unreachable.clear();
                     // A second cut could hit the next connection.
                     (toFirst.connections() == 1 ? toFirst : toSecond).cut();
-                    TestHost.await(
+                    Await.that(
                             "both notice the cut " + reports,
                             () -> !host.unreachable.isEmpty() && !other.unreachable.isEmpty());
                 }

@@ -3,6 +3,7 @@ package dev.keelraft.host.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.proto.MessageCodec;
+import dev.keelraft.testsupport.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -14,12 +15,10 @@ import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A process that says the right first frame, and then something malformed, harms nothing but its own connection. */
-@Timeout(120)
 class MalformedInputTest {
     private final TestHost host = new TestHost();
     private final TcpTransport transport = new TcpTransport(
@@ -70,7 +69,7 @@ class MalformedInputTest {
         byte[] content = new byte[8 + message.length];
         System.arraycopy(message, 0, content, 8, message.length);
         send(Hello.MESSAGES, frame(FrameType.MESSAGE, content));
-        TestHost.await("a message", () -> host.received.size() == before + 1);
+        Await.that("a message", () -> host.received.size() == before + 1);
     }
 
     @ParameterizedTest
@@ -112,8 +111,7 @@ class MalformedInputTest {
         for (int i = 0; i < malformed.length; i++) {
             send(Hello.MESSAGES, malformed[i]);
             int expected = i + 1;
-            TestHost.await(
-                    "number " + i + " is counted", () -> transport.counters().malformed() == expected);
+            Await.that("number " + i + " is counted", () -> transport.counters().malformed() == expected);
         }
         assertAlive();
     }
@@ -134,7 +132,7 @@ class MalformedInputTest {
         }
         out.flush();
         send(Hello.MESSAGES, frames.toByteArray());
-        TestHost.await("the last one", () -> !host.received.isEmpty());
+        Await.that("the last one", () -> !host.received.isEmpty());
         assertThat(host.received).containsExactly(TestHost.heartbeat(2, 1, 7));
         assertThat(transport.counters().unexpected()).isEqualTo(3);
         assertThat(transport.counters().malformed()).isZero();

@@ -3,6 +3,8 @@ package dev.keelraft.host.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.FaultyProxy;
+import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -12,11 +14,9 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What snapshots do over TCP beyond the contract of all transports. */
-@Timeout(120)
 class SnapshotsTest {
     @TempDir
     Path directory;
@@ -64,13 +64,13 @@ class SnapshotsTest {
         byte[] content = send(4 << 20);
         for (int part = 1; part <= 3; part++) {
             int position = part << 20;
-            TestHost.await(
+            Await.that(
                     "part " + part,
                     () -> !receiver.sinks.isEmpty()
                             && receiver.sinks.get(0).bytes.size() >= position);
             proxy.cut();
         }
-        TestHost.await("a report", () -> !sender.snapshots.isEmpty());
+        Await.that("a report", () -> !sender.snapshots.isEmpty());
         assertThat(sender.snapshots).containsExactly(true);
         assertThat(receiver.sinks).as("one sink takes the whole file").hasSize(1);
         assertThat(receiver.sinks.get(0).bytes.toByteArray()).isEqualTo(content);
@@ -86,18 +86,19 @@ class SnapshotsTest {
         for (int i = 0; i < 10; i++) {
             send(100_000 + i);
         }
-        TestHost.await("all reports", () -> sender.snapshots.size() == 10);
+        Await.that("all reports", () -> sender.snapshots.size() == 10);
         assertThat(sender.snapshots).containsOnly(true);
         assertThat(receiver.sinks).hasSize(10).allMatch(sink -> sink.finished);
     }
 
     @Test
+    @LongRun
     void the_limit_of_bytes_a_second_holds_for_all_snapshots_together() throws IOException {
         start(TcpTransportTest.options().maxSnapshotBytesPerSecond(1 << 20).build());
         long start = System.nanoTime();
         send(1 << 20);
         send(1 << 20);
-        TestHost.await("all reports", () -> sender.snapshots.size() == 2);
+        Await.that("all reports", () -> sender.snapshots.size() == 2);
         assertThat(System.nanoTime() - start).isGreaterThan(1_800_000_000L);
         assertThat(sender.snapshots).containsOnly(true);
     }
@@ -106,17 +107,17 @@ class SnapshotsTest {
     void a_receiver_that_has_restarted_gets_the_file_from_the_beginning() throws IOException {
         start(TcpTransportTest.options().maxSnapshotBytesPerSecond(4 << 20).build());
         byte[] content = send(2 << 20);
-        TestHost.await(
+        Await.that(
                 "a part",
                 () -> !receiver.sinks.isEmpty() && receiver.sinks.get(0).bytes.size() > 100_000);
         int port = to.port();
         to.close();
-        TestHost.await("the first sink is aborted", () -> receiver.sinks.get(0).aborted);
+        Await.that("the first sink is aborted", () -> receiver.sinks.get(0).aborted);
         to = new TcpTransport(
                 1, 2, "127.0.0.1:" + port, TcpTransportTest.options().build());
         to.members(Map.of(1L, "127.0.0.1:1"));
         to.start(receiver);
-        TestHost.await("a report", () -> !sender.snapshots.isEmpty());
+        Await.that("a report", () -> !sender.snapshots.isEmpty());
         assertThat(sender.snapshots).containsExactly(true);
         assertThat(receiver.sinks).hasSize(2);
         assertThat(receiver.sinks.get(1).bytes.toByteArray()).isEqualTo(content);

@@ -15,8 +15,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 
 /** A host that keeps what it is told. */
 final class TestHost implements TransportHandler {
@@ -77,16 +75,6 @@ final class TestHost implements TransportHandler {
     @Override
     public void snapshotSent(long group, long member, boolean arrived) {
         snapshots.add(arrived);
-    }
-
-    static void await(String what, BooleanSupplier condition) {
-        long start = System.nanoTime();
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() - start > 60_000_000_000L) {
-                throw new AssertionError("not within a minute: " + what);
-            }
-            LockSupport.parkNanos(1_000_000);
-        }
     }
 
     static Message heartbeat(long from, long to, long number) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.keelraft.testsupport.Await;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -20,10 +21,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(120)
 class TlsTest {
     private static final char[] PASSWORD = "changeit".toCharArray();
 
@@ -76,7 +75,7 @@ class TlsTest {
                 .redirectErrorStream(true)
                 .start();
         String output = new String(process.getInputStream().readAllBytes(), java.nio.charset.StandardCharsets.UTF_8);
-        assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
+        assertThat(process.waitFor(Await.SECONDS, TimeUnit.SECONDS)).isTrue();
         assertThat(process.exitValue()).as(output).isZero();
         KeyStore store = KeyStore.getInstance("PKCS12");
         try (InputStream in = Files.newInputStream(file)) {
@@ -136,15 +135,15 @@ class TlsTest {
     private void assertConnected() {
         TcpTransport fromA = java.util.Objects.requireNonNull(a);
         TcpTransport fromB = java.util.Objects.requireNonNull(b);
-        TestHost.await("connected", () -> fromA.isReachable(2) && fromB.isReachable(1));
+        Await.that("connected", () -> fromA.isReachable(2) && fromB.isReachable(1));
         int before = hostB.received.size();
         fromA.send(TestHost.GROUP, TestHost.heartbeat(1, 2, 1));
-        TestHost.await("a message", () -> hostB.received.size() > before);
+        Await.that("a message", () -> hostB.received.size() > before);
     }
 
     private void assertRefused(String... words) {
-        TestHost.await("a line of the log with " + String.join(", ", words), () -> log.count(words) > 0);
-        TestHost.await("both give up", () -> !hostA.unreachable.isEmpty() && !hostB.unreachable.isEmpty());
+        Await.that("a line of the log with " + String.join(", ", words), () -> log.count(words) > 0);
+        Await.that("both give up", () -> !hostA.unreachable.isEmpty() && !hostB.unreachable.isEmpty());
         assertThat(java.util.Objects.requireNonNull(a).isReachable(2)).isFalse();
     }
 
@@ -212,7 +211,7 @@ class TlsTest {
         int port = java.util.Objects.requireNonNull(b).port();
         // New addresses lead to new connections, which need the new certificates.
         fromA.members(Map.of(2L, "localhost:" + port + ",127.0.0.1:" + port));
-        TestHost.await("a new connection", () -> !hostA.unreachable.isEmpty());
+        Await.that("a new connection", () -> !hostA.unreachable.isEmpty());
         assertConnected();
     }
 
