@@ -37,12 +37,7 @@ func main() {
 	rounds := flag.Int("rounds", 3, "how often each row is measured")
 	cold := flag.Bool("cold", false, "measure each row in the first ten seconds of new clusters")
 	other := flag.String("other", "", "a launcher of another version of keel-kv, which takes the place of etcd")
-	countBytes := flag.Bool("bytes", false, "count the bytes of a put between the members and in their logs; needs -other, and the program ss")
-	countSnapshots := flag.Bool("snapshots", false, "count the bytes of snapshots, and measure restarts, after equal puts; needs -other")
 	flag.Parse()
-	if (*countBytes || *countSnapshots) && *other == "" {
-		fail("-bytes and -snapshots compare two versions of keel-kv: name the launcher of the second one with -other")
-	}
 
 	directory, err := os.MkdirTemp("", "beside-")
 	check(err)
@@ -62,14 +57,6 @@ func main() {
 	signal.Notify(interrupted, os.Interrupt, syscall.SIGTERM)
 	go func() { fail(<-interrupted) }()
 
-	if *countBytes {
-		measureBytes(keel, peer, *rounds)
-		return
-	}
-	if *countSnapshots {
-		measureSnapshots(both)
-		return
-	}
 	if *cold {
 		measureCold(both, *rounds)
 		return
@@ -85,11 +72,6 @@ func main() {
 	}
 	printTable(both, *rounds, func(c *cluster, r row) result { return c.load(r, *window) })
 	printMemory(both)
-	if *other != "" {
-		// Release 0.1.0 has no watches and no leases.
-		printRestarts(both)
-		return
-	}
 	measureMany(both, watchedPuts, *rounds)
 	printRestarts(both)
 	measureMany(both, grants, *rounds)

@@ -1,5 +1,5 @@
 /**
- * The transport between members: gRPC in plain text, with one stream of raft messages and one of forwarded proposals to each
+ * The transport between members: gRPC, with one stream of raft messages and one of forwarded proposals to each
  * peer, and one call for each snapshot.
  *
  * <pre>{@code
@@ -32,7 +32,8 @@
  * within an election time-out, the group loses its leader under load. Snapshots and proposals have their own streams, which
  * HTTP/2 serves in turn.
  *
- * <p>There is neither encryption nor authentication: the handshake protects against mistakes, not against attackers.
+ * <p>With {@code https} URLs the connections use TLS, and a trusted authority makes members check each other's certificates. With
+ * {@code http} URLs the handshake protects against mistakes, not against attackers.
  *
  * <p>Read {@link dev.keelraft.example.peer.PeerTransport} first, {@code keel_peer.proto}, then {@code Handshake}, {@code
  * PeerLink} and {@code SendQueue}, {@code PeerService} and {@code IncomingStreams}, and the two ends of a snapshot.

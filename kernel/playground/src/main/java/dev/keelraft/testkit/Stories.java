@@ -285,7 +285,8 @@ final class Stories {
                 .about("VOTE_REQUEST_WAITS_FOR_DISK")
                 .whenBroken(
                         "The vote from before the crash has arrived, and member 1 leads without x=1. The client was told that x=1 "
-                                + "is stored. It is lost.")
+                                + "is stored. It is lost. This needs AsyncStorageWrites, which is off by default and in etcd's server. "
+                                + "The story also turns pre-vote and the quorum check off.")
                 .withPatience()
                 .withoutPreVote()
                 .withoutQuorumCheck()
@@ -320,7 +321,8 @@ final class Stories {
         return new Story("stale-read", "A stale read", 3)
                 .about("LEASE_COUNTS_FROM_HEARTBEAT")
                 .whenBroken(
-                        "Member 1 answers x=1, although x=2 is stored. Its lease lasts until it looks for its majority again.")
+                        "Member 1 answers x=1, although x=2 is stored. Its lease lasts until it looks for its majority again. "
+                                + "This needs ReadOnlyLeaseBased, which is not the default, and which etcd's server does not use.")
                 .withLeases()
                 .withoutPreVote()
                 .after(
@@ -362,7 +364,10 @@ final class Stories {
                         passed(2500),
                         "The others still follow member 1, because its heartbeats arrive. Another client writes.",
                         "write")
-                .whenEtcd(passed(4000), "No client gets an answer for as long as the disk hangs. Nobody takes over.");
+                .whenEtcd(
+                        passed(4000),
+                        "No client gets an answer for as long as the disk hangs. No member takes over. "
+                                + "This needs AsyncStorageWrites, which is off by default and in etcd's server.");
     }
 
     private static Story removedLeader() {
