@@ -246,7 +246,7 @@ final class LogOpener {
                 recovery.droppedBytes(),
                 groups.stated().size(),
                 recovery.segments().size());
-        return new Wal(files, layout, options.ownThread(), groups, writer, recovered);
+        return new Wal(files, expected, layout, options.ownThread(), groups, writer, recovered);
     }
 
     /*

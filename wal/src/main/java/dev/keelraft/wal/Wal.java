@@ -55,6 +55,7 @@ import org.jspecify.annotations.Nullable;
  * set.
  */
 public final class Wal implements AutoCloseable {
+    private final WalIdentity identity;
     private final Layout layout;
     private final SnapshotDirectory snapshots;
     private final Groups groups;
@@ -73,11 +74,13 @@ public final class Wal implements AutoCloseable {
 
     Wal(
             FileLayer files,
+            WalIdentity identity,
             Layout layout,
             boolean ownThread,
             Groups groups,
             LogWriter writer,
             Map<Long, Recovered> recovered) {
+        this.identity = identity;
         this.layout = layout;
         this.ownThread = ownThread;
         this.groups = groups;
@@ -126,6 +129,16 @@ public final class Wal implements AutoCloseable {
      */
     public static Wal open(Path directory, WalIdentity identity, WalOptions options) {
         return new LogOpener(new DiskFiles(), directory, identity, options).open();
+    }
+
+    /** Returns the member that this log belongs to. */
+    public WalIdentity identity() {
+        return identity;
+    }
+
+    /** Returns whether the log was opened with {@link WalOptions#onItsOwnThread}. */
+    public boolean isOnItsOwnThread() {
+        return ownThread;
     }
 
     /** Returns what the open has found for group 0. */
