@@ -1,12 +1,12 @@
 package dev.keelraft.example;
 
 import com.google.protobuf.ByteString;
-import dev.keelraft.example.demo.Directories;
 import dev.keelraft.example.etcd.EtcdClient;
 import dev.keelraft.example.etcd.wire.PutRequest;
 import dev.keelraft.example.etcd.wire.RangeRequest;
 import dev.keelraft.example.etcd.wire.RequestOp;
 import dev.keelraft.example.etcd.wire.TxnRequest;
+import dev.keelraft.example.files.Directories;
 import dev.keelraft.example.server.KeelServer;
 import dev.keelraft.example.server.ServerFailure;
 import dev.keelraft.example.server.ServerOptions;

@@ -2,6 +2,7 @@ package dev.keelraft.host;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
 
@@ -11,6 +12,8 @@ import java.util.Optional;
  *
  * <p>The application executes each command once: a command that is in the log twice, under the same {@link CommandName}, gets the
  * result of the first copy. The host relies on it, and proposes a command again when it does not know whether it has arrived.
+ *
+ * <p>{@link RaftHost} says what a failure of each method does.
  *
  * @param <S> the state. Either a value that does not change, or an object that {@link #apply} changes and returns; then
  *     nothing but reads of the host ({@link GroupClient#read}) may look at it
@@ -30,7 +33,22 @@ public interface Application<S, C, R> {
      */
     byte[] encodeRegistration(CommandName name, long appliedIndex);
 
-    /** Encodes a command for the log. */
+    /**
+     * Returns a command that later changes of the given one do not affect. The host calls this on the caller's thread, and encodes the result
+     * later, perhaps several times. By default it copies a {@code byte[]} or a {@code ByteBuffer}, and returns any other command itself.
+     * Override it if commands of another type can change.
+     */
+    @SuppressWarnings("unchecked") // A copy has the type of its original.
+    default C copyOf(C command) {
+        if (command instanceof ByteBuffer buffer) {
+            ByteBuffer copy = ByteBuffer.allocate(buffer.capacity()).order(buffer.order());
+            return (C)
+                    copy.put(buffer.duplicate().clear()).limit(buffer.limit()).position(buffer.position());
+        }
+        return command instanceof byte[] bytes ? (C) bytes.clone() : command;
+    }
+
+    /** Encodes a command for the log. If this throws, or returns data that {@link #isCommand} refuses, only this command fails. */
     byte[] encode(C command, CommandName name);
 
     /** Returns how many bytes a command has, about. The host bounds the bytes of the commands that wait. */
@@ -62,6 +80,15 @@ public interface Application<S, C, R> {
 
     /** Returns what the state says about the members, by their ids. The host sends the addresses to the transport. */
     Map<Long, MemberInfo> members(S state);
+
+    /**
+     * Returns whether the state shows that a member has run before, for example because its registration was applied. If such a founder starts
+     * without data, it ends with a {@link MemberDataLostException}. By default the answer is false: then that founder gets the data from the
+     * leader, but its vote counts, although it may have forgotten an earlier one.
+     */
+    default boolean hasTakenPart(S state, long member) {
+        return false;
+    }
 
     /** Returns a writer of the state as it is now. The host calls this when no other thread is in {@link #apply}. */
     SnapshotWriter snapshot(S state, SnapshotPoint point);

@@ -1,9 +1,12 @@
 package dev.keelraft.host;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.Snapshot;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
@@ -72,6 +75,7 @@ final class AppliedState<S, R> {
      * @param from the state before the command
      */
     Outcome<S, R> execute(S from, Entry entry) {
+        Worker.clearInterrupt();
         return application.apply(from, entry.index(), entry.data());
     }
 
@@ -113,6 +117,11 @@ final class AppliedState<S, R> {
         return membersWhenLent.orElseGet(() -> application.members(state));
     }
 
+    /** Returns whether the application knows that a member has run before. Not while the state is lent. */
+    boolean hasTakenPart(long member) {
+        return application.hasTakenPart(state, member);
+    }
+
     /** Applies an entry whose command has led to a state. */
     void moveTo(Entry entry, S next) {
         state = next;
@@ -137,11 +146,23 @@ final class AppliedState<S, R> {
 
     /** Returns a writer of what a group begins with that was split off from this one. */
     SnapshotWriter snapshot(SplitOff<S> splitOff, Snapshot point) {
-        return application.snapshot(splitOff.state(), SnapshotPoint.of(cluster, splitOff.group(), point));
+        return writerOf(splitOff.state(), SnapshotPoint.of(cluster, splitOff.group(), point));
     }
 
     /** Returns a writer of the state as it is now. */
     SnapshotWriter snapshot(Snapshot point) {
-        return application.snapshot(state, SnapshotPoint.of(cluster, group, point));
+        return writerOf(state, SnapshotPoint.of(cluster, group, point));
+    }
+
+    /* A failure costs only this snapshot, as one of the writer does: the state has not changed. */
+    private SnapshotWriter writerOf(S of, SnapshotPoint point) {
+        Worker.clearInterrupt();
+        try {
+            return requireNonNull(application.snapshot(of, point), "Application.snapshot has returned null");
+        } catch (Throwable thrown) {
+            return out -> {
+                throw new IOException("the application has given no writer: " + thrown, thrown);
+            };
+        }
     }
 }

@@ -57,6 +57,9 @@ final class Applier<S, R> {
         /** Runs something on the host's thread, later. Any thread. If it fails, the group ends. */
         void runLater(Runnable task);
 
+        /** Ends the group, because a command has thrown something on another thread. */
+        void fail(Throwable thrown);
+
         /** The commands of the group move to a thread of their own, or back. */
         void moved(boolean toOwnThread);
     }
@@ -201,7 +204,7 @@ final class Applier<S, R> {
         ownThread.execute(() -> execute(from, commands, done));
     }
 
-    /* On the group's own thread. An exception ends the group, and an error the host, as if the host's thread had met it. */
+    /* On the group's own thread. What is thrown counts as if the host's thread had met it. */
     private void execute(S from, List<Entry> commands, CompletableFuture<Boolean> done) {
         List<Outcome<S, R>> outcomes = new ArrayList<>();
         long begin = nanoTime.getAsLong();
@@ -220,10 +223,8 @@ final class Applier<S, R> {
             }
             long slowNanos = slow;
             report = () -> takeBack(commands, outcomes, slowNanos);
-        } catch (RuntimeException | Error e) {
-            report = () -> {
-                throw e;
-            };
+        } catch (Throwable thrown) {
+            report = () -> group.fail(thrown);
         }
         done.complete(true);
         group.runLater(report);

@@ -1,64 +1,84 @@
 package dev.keelraft.host;
 
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Where a host does what takes long: it prepares segments, writes snapshots, reads old entries, and executes slow commands. Each kind of work has
- * a thread of its own, and so has each group with slow commands. Or all of them share the turns of the application.
+ * Where a host does what takes long: it prepares segments, writes snapshots, reads old entries, and executes slow commands. Each job has a
+ * thread of its own, and so has each group with slow commands. Or all of them share the turns of the application.
  */
 final class Background {
-    private static final Logger LOG = System.getLogger(Background.class.getName());
-
-    private final HostOptions options;
-    private final List<ExecutorService> executors = new ArrayList<>();
-    private final List<ExecutorService> uninterrupted = new ArrayList<>();
+    private final HostThreads threads;
+    private final boolean isTurnedByHand;
+    private final List<ExecutorService> executors = new CopyOnWriteArrayList<>();
     private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
 
-    /** Has a thread for each task that it runs at the same time, and none a minute after the last one. */
-    private final ExecutorService slowCommands;
-
-    Background(HostOptions options) {
-        this.options = options;
-        this.slowCommands = Executors.newCachedThreadPool(options.threads());
+    Background(HostThreads threads, boolean isTurnedByHand) {
+        this.threads = threads;
+        this.isTurnedByHand = isTurnedByHand;
     }
 
-    /** Returns where one kind of work is done. {@link #close} interrupts it. */
-    Executor executor() {
-        return newExecutor(executors);
+    /** Returns where the tasks of a job run one after the other. While a task is stuck, the others get another thread. */
+    Executor inTurn(HostThreads.Job job) {
+        return executor(job, 1, 1, new LinkedBlockingQueue<>());
     }
 
-    /** Returns where one kind of work is done, to its end. An interrupt would close the files of the log. */
-    Executor uninterruptedExecutor() {
-        return newExecutor(uninterrupted);
+    /** Returns where the tasks of a job never wait for one another. A thread ends a minute after its last task. */
+    Executor sideBySide(HostThreads.Job job) {
+        return executor(job, 0, Integer.MAX_VALUE, new SynchronousQueue<>());
     }
 
-    private Executor newExecutor(List<ExecutorService> kind) {
-        if (options.isTurnedByHand()) {
+    private Executor executor(HostThreads.Job job, int least, int most, BlockingQueue<Runnable> queue) {
+        if (isTurnedByHand) {
             return waiting::add;
         }
-        ExecutorService executor = Executors.newSingleThreadExecutor(options.threads());
-        kind.add(executor);
-        return executor;
+        ThreadPoolExecutor pool =
+                new ThreadPoolExecutor(least, most, 1, TimeUnit.MINUTES, queue, task -> threads.create(job, task));
+        executors.add(pool);
+        return task -> pool.execute(() -> run(task, pool, least == most && job != HostThreads.Job.SEGMENTS));
     }
 
-    /** Returns where slow commands are executed. They never wait for one another. */
-    Executor slowCommands() {
-        return options.isTurnedByHand() ? waiting::add : slowCommands;
+    private static void run(Runnable task, ThreadPoolExecutor pool, boolean canGrow) {
+        Worker worker = Worker.current();
+        // Either the watchdog sets this first, and adds a thread; or the end of the task does.
+        AtomicBoolean isDecided = new AtomicBoolean(!canGrow);
+        worker.whenStuck(() -> {
+            synchronized (pool) {
+                if (!isDecided.getAndSet(true)) {
+                    pool.setMaximumPoolSize(pool.getMaximumPoolSize() + 1);
+                    pool.setCorePoolSize(pool.getMaximumPoolSize());
+                }
+            }
+        });
+        worker.works();
+        try {
+            task.run();
+        } finally {
+            worker.waits();
+            synchronized (pool) {
+                if (canGrow && isDecided.getAndSet(true)) {
+                    pool.setCorePoolSize(pool.getCorePoolSize() - 1);
+                    pool.setMaximumPoolSize(pool.getCorePoolSize());
+                }
+            }
+        }
     }
 
     /** Does the next work, on the caller's thread. */
     void runNext() {
         Runnable next = waiting.poll();
         if (next != null) {
+            Worker.clearInterrupt();
             next.run();
         }
     }
@@ -68,18 +88,9 @@ final class Background {
         return !waiting.isEmpty();
     }
 
-    /** Ends all threads soon, and waits some seconds for slow commands. */
-    void close(long seconds) {
+    /** Takes no more tasks. The threads end when they have done those that wait. */
+    void close() {
         waiting.clear();
-        executors.forEach(ExecutorService::shutdownNow);
-        uninterrupted.forEach(ExecutorService::shutdown);
-        slowCommands.shutdown();
-        try {
-            if (!slowCommands.awaitTermination(seconds, TimeUnit.SECONDS)) {
-                LOG.log(Level.ERROR, "a state machine still executes a command");
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        executors.forEach(ExecutorService::shutdown);
     }
 }

@@ -8,20 +8,27 @@ import dev.keelraft.model.Entry;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import java.io.IOException;
+import java.io.InputStream;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.LongConsumer;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** Puts what other members send into the inbox of the host's thread that it is for. */
 final class Entrance implements TransportHandler {
+    private static final Logger LOG = System.getLogger(Entrance.class.getName());
+
     /** About how much memory an entry takes beside its data, and a message beside its entries. */
     private static final long OVERHEAD_BYTES = 64;
 
@@ -31,23 +38,31 @@ final class Entrance implements TransportHandler {
     /* What a member needs to know about a group to receive for it. */
     private record Group<S>(GroupLoop<S, ?, ?> loop, Application<S, ?, ?> application, long cluster) {}
 
+    /** Takes the messages for groups that this member does not run. */
+    interface Absent {
+        void received(long group, Message message);
+    }
+
     private final Iterable<HostLoop> loops;
     private final SnapshotFiles files;
     private final Preparation preparation;
     private final Duration patience;
     private final LongSupplier nanoTime;
-    private final LongConsumer unknown;
+    private final Absent absent;
+    private final HostThreads threads;
     private final Map<Long, Group<?>> groups = new ConcurrentHashMap<>();
 
-    /** One snapshot arrives at a time, as each takes as much disk and memory as the state itself. */
-    private final AtomicBoolean receiving = new AtomicBoolean();
+    /** The group whose snapshot is arriving. One arrives at a time, as each takes as much disk and memory as the state itself. */
+    private final AtomicReference<@Nullable Group<?>> receiving = new AtomicReference<>();
+
+    /** The groups whose state machine does not return from reading a snapshot. The other groups do not wait for them. */
+    private final Set<Long> stuck = ConcurrentHashMap.newKeySet();
 
     /**
      * Receives for no group yet.
      *
      * @param loops the threads of the host, which may become more
      * @param patience how long a received snapshot waits for the host's thread
-     * @param unknown hears of groups that this member does not run, and others take it for a member of
      */
     Entrance(
             Iterable<HostLoop> loops,
@@ -55,13 +70,15 @@ final class Entrance implements TransportHandler {
             Preparation preparation,
             Duration patience,
             LongSupplier nanoTime,
-            LongConsumer unknown) {
+            HostThreads threads,
+            Absent absent) {
         this.loops = loops;
         this.files = files;
         this.preparation = preparation;
         this.patience = patience;
         this.nanoTime = nanoTime;
-        this.unknown = unknown;
+        this.threads = threads;
+        this.absent = absent;
     }
 
     /** Receives for a group from now on. */
@@ -88,8 +105,8 @@ final class Entrance implements TransportHandler {
             return isTaken;
         }
         Group<?> receiver = groups.get(group);
-        if (receiver == null && (message.type() == MessageType.APPEND || message.type() == MessageType.HEARTBEAT)) {
-            unknown.accept(group);
+        if (receiver == null) {
+            absent.received(group, message);
         }
         if (receiver == null || message.type() == MessageType.PROPOSE) {
             return false;
@@ -112,11 +129,15 @@ final class Entrance implements TransportHandler {
         if (receiver == null) {
             return CompletableFuture.failedFuture(new IllegalArgumentException("this member has no group " + group));
         }
-        if (data.length > 0 && !GroupLoop.isConfChange(data) && !receiver.application.isCommand(data)) {
-            // No member could apply it.
-            return CompletableFuture.failedFuture(new IllegalArgumentException("the data is no command"));
+        try {
+            if (data.length > 0 && !GroupLoop.isConfChange(data) && !receiver.application.isCommand(data)) {
+                // No member could apply it.
+                throw new IllegalArgumentException("the data is no command");
+            }
+        } catch (Throwable thrown) {
+            return CompletableFuture.failedFuture(thrown);
         }
-        long deadline = nanoTime.getAsLong() + timeout.toNanos();
+        long deadline = nanoTime.getAsLong() + Reception.nanosOf(timeout);
         CompletableFuture<ProposalResult> answer = new CompletableFuture<>();
         Runnable propose = () -> {
             // If it is late, the other member has proposed it again, or given up.
@@ -143,16 +164,16 @@ final class Entrance implements TransportHandler {
     @Override
     public SnapshotSink receiveSnapshot(long group, Message message, long bytes) throws IOException {
         Group<?> receiver = groups.get(group);
-        if (receiver == null) {
+        if (receiver == null || receiver.loop.ended().isDone()) {
             throw new IOException("this member has no group " + group);
         }
-        if (!receiving.compareAndSet(false, true)) {
+        if (stuck.contains(group) || !receiving.compareAndSet(null, receiver)) {
             throw new IOException("the member is receiving another snapshot");
         }
         try {
             return receive(receiver, message, bytes);
         } catch (IOException | RuntimeException e) {
-            receiving.set(false);
+            receiving.set(null);
             throw e;
         }
     }
@@ -164,10 +185,35 @@ final class Entrance implements TransportHandler {
                 group,
                 message,
                 bytes,
-                (in, snapshot) -> receiver.application.read(in, SnapshotPoint.of(receiver.cluster, group, snapshot)),
+                (in, snapshot) -> read(receiver, in, SnapshotPoint.of(receiver.cluster, group, snapshot)),
                 preparation,
                 arrived -> handOver(receiver.loop, arrived),
-                () -> receiving.set(false));
+                () -> {
+                    receiving.compareAndSet(receiver, null);
+                    stuck.remove(group);
+                });
+    }
+
+    private <S> S read(Group<S> receiver, InputStream in, SnapshotPoint point) throws IOException {
+        Runnable whenStuck = () -> {
+            if (receiving.compareAndSet(receiver, null)) {
+                stuck.add(point.group());
+            }
+        };
+        try {
+            return threads.watch(
+                    "reads a snapshot of group " + point.group(),
+                    whenStuck,
+                    () -> receiver.application.read(in, point));
+        } catch (Throwable thrown) {
+            LOG.log(
+                    Level.ERROR,
+                    "group " + point.group() + ": the leader's snapshot cannot be read; the leader sends it again",
+                    thrown);
+            throw thrown instanceof IOException e
+                    ? e
+                    : new IOException("the application cannot read the snapshot: " + thrown, thrown);
+        }
     }
 
     private <S> void handOver(GroupLoop<S, ?, ?> loop, Arrived<S> arrived) throws IOException {

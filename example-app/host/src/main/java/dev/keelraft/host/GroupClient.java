@@ -1,7 +1,10 @@
 package dev.keelraft.host;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.keelraft.Status;
 import dev.keelraft.host.MemberChanges.Wish;
+import dev.keelraft.model.NodeId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -14,29 +17,46 @@ import java.util.function.Function;
  * <p>Each future completes in time: with an answer, or with a {@link RequestFailedException}, whose {@link RequestFailure} says whether a
  * command may have been executed. It may complete on the host's thread, so do not block in a dependent stage.
  *
+ * <p>A wrong argument causes an {@link IllegalArgumentException} or a {@link NullPointerException} at the call, and has no effect. A time-out
+ * may be as long as you like; one of zero or less is over with the next tick.
+ *
  * @param <S> the state
  * @param <C> a command
  * @param <R> the result of a command
  */
 public final class GroupClient<S, C, R> {
+    private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(5);
+
     private final GroupLoop<S, C, R> loop;
     private final Application<S, C, R> application;
     private final HostLoop host;
-    private final Inbox inbox;
+    private final Reception reception;
+    private final int maxEntryBytes;
 
-    GroupClient(GroupLoop<S, C, R> loop, Application<S, C, R> application) {
+    GroupClient(GroupLoop<S, C, R> loop, Application<S, C, R> application, Reception reception, int maxEntryBytes) {
         this.loop = loop;
         this.application = application;
         this.host = loop.host();
-        this.inbox = host.inbox();
+        this.reception = reception;
+        this.maxEntryBytes = maxEntryBytes;
     }
 
-    /** Proposes a command, on any member. The future completes when this member has applied the command. */
+    /**
+     * Proposes a command, on any member. The future completes when this member has applied the command.
+     *
+     * @param command counts as it is now, if {@link Application#copyOf} copies it
+     */
     public CompletableFuture<R> propose(C command, Duration timeout) {
-        CompletableFuture<R> answer = new CompletableFuture<>();
+        requireNonNull(command, "command");
+        long deadline = reception.deadline(timeout);
         long bytes = application.sizeOf(command);
-        long deadline = System.nanoTime() + timeout.toNanos();
-        submit(answer, bytes, () -> loop.writes().add(command, bytes, deadline, answer));
+        // The size is an estimate, so the encoded command may still fit. The kernel decides about all others.
+        if (bytes > Math.max(2L * maxEntryBytes, Writes.MAX_OUT_BYTES)) {
+            return CompletableFuture.failedFuture(Writes.tooLarge(bytes, maxEntryBytes));
+        }
+        C copy = application.copyOf(command);
+        CompletableFuture<R> answer = reception.future(deadline);
+        submit(answer, Math.min(bytes, maxEntryBytes), () -> loop.writes().add(copy, bytes, deadline, answer));
         return answer;
     }
 
@@ -44,24 +64,27 @@ public final class GroupClient<S, C, R> {
      * Reads the state linearizably, on any member: the state has the effects of every command whose result any client had when this method
      * was called.
      *
-     * @param query runs on the host's thread, so it should be short
+     * @param query runs on the host's thread, so it should be short. The future fails with whatever it throws
      */
     public <T> CompletableFuture<T> read(Function<S, T> query, Duration timeout) {
+        requireNonNull(query, "query");
+        long deadline = reception.deadline(timeout);
         CompletableFuture<S> state = new CompletableFuture<>();
-        CompletableFuture<T> answer = new CompletableFuture<>();
+        CompletableFuture<T> answer = reception.future(deadline);
         // Before the request is sent: otherwise the query could run on the caller's thread.
         var unused = state.whenComplete((value, failure) -> {
             if (failure != null) {
                 answer.completeExceptionally(failure);
                 return;
             }
+            Worker.clearInterrupt();
             try {
                 answer.complete(query.apply(value));
-            } catch (RuntimeException e) {
-                answer.completeExceptionally(e);
+            } catch (Throwable thrown) {
+                answer.completeExceptionally(thrown);
             }
         });
-        read(state, timeout);
+        submit(state, 0, () -> loop.reads().add(deadline, state));
         return answer;
     }
 
@@ -69,24 +92,22 @@ public final class GroupClient<S, C, R> {
      * Returns the state as {@link #read} sees it. Only for an application whose state is a value that does not change.
      */
     public CompletableFuture<S> linearizableState(Duration timeout) {
-        CompletableFuture<S> state = new CompletableFuture<>();
-        read(state, timeout);
+        long deadline = reception.deadline(timeout);
+        CompletableFuture<S> state = reception.future(deadline);
+        submit(state, 0, () -> loop.reads().add(deadline, state));
         return state;
     }
 
-    private void read(CompletableFuture<S> state, Duration timeout) {
-        long deadline = System.nanoTime() + timeout.toNanos();
-        submit(state, 0, () -> loop.reads().add(deadline, state));
-    }
-
     private void submit(CompletableFuture<?> answer, long bytes, Runnable request) {
-        Runnable stopped = () -> answer.completeExceptionally(new RequestFailedException(RequestFailure.STOPPED));
+        Inbox inbox = host.inbox();
+        Runnable stopped = () -> answer.completeExceptionally(loop.stopped());
         Inbox.Task task = Inbox.Task.of(
                 () -> {
+                    if (!loop.hasEnded()) {
+                        host.serve(loop, request);
+                    }
                     if (loop.hasEnded()) {
                         stopped.run();
-                    } else {
-                        host.serve(loop, request);
                     }
                 },
                 stopped);
@@ -139,6 +160,10 @@ public final class GroupClient<S, C, R> {
      * @param address see {@link #add}
      */
     public CompletableFuture<List<GroupMember>> replace(long old, long next, String address, Duration timeout) {
+        if (NodeId.check(old) == next) {
+            throw new IllegalArgumentException(
+                    "member " + Long.toUnsignedString(old) + " cannot replace itself: choose a new id");
+        }
         return change(new Wish(next, MemberChanges.Goal.VOTER, old, address, List.of()), true, timeout);
     }
 
@@ -150,6 +175,11 @@ public final class GroupClient<S, C, R> {
      * @param address where the others reach a member that is to be added; otherwise empty
      */
     public CompletableFuture<?> take(Move move, String address, Duration timeout) {
+        requireNonNull(address, "address");
+        if (requireNonNull(move, "move").group() != loop.group()) {
+            throw new IllegalArgumentException(
+                    "the move is for group " + move.group() + ", and this is group " + loop.group());
+        }
         return switch (move.kind()) {
             case TRANSFER_LEADERSHIP -> transferLeadership(move.member(), timeout);
             case ADD_LEARNER -> take(move, MemberChanges.Goal.LEARNER, address, timeout);
@@ -167,8 +197,9 @@ public final class GroupClient<S, C, R> {
      * {@link RequestFailure#CHANGE_REFUSED} if the member has no vote, or if this member does not lead.
      */
     public CompletableFuture<?> transferLeadership(long member, Duration timeout) {
-        CompletableFuture<Void> done = new CompletableFuture<>();
-        long deadline = System.nanoTime() + timeout.toNanos();
+        NodeId.check(member);
+        long deadline = reception.deadline(timeout);
+        CompletableFuture<Void> done = reception.future(deadline);
         submit(done, 0, () -> loop.transferLeadership(member, deadline, done));
         return done;
     }
@@ -179,8 +210,10 @@ public final class GroupClient<S, C, R> {
     }
 
     private CompletableFuture<List<GroupMember>> change(Wish wish, boolean isPatient, Duration timeout) {
-        CompletableFuture<List<GroupMember>> done = new CompletableFuture<>();
-        long deadline = System.nanoTime() + timeout.toNanos();
+        NodeId.check(wish.member());
+        reception.checkAddress(wish.address());
+        long deadline = reception.deadline(timeout);
+        CompletableFuture<List<GroupMember>> done = reception.future(deadline);
         submit(done, 0, () -> loop.memberChanges().add(wish, isPatient, deadline, done));
         return done;
     }
@@ -200,7 +233,7 @@ public final class GroupClient<S, C, R> {
      * #status} it takes a turn of the host's thread.
      */
     public CompletableFuture<Status> kernelStatus() {
-        CompletableFuture<Status> answer = new CompletableFuture<>();
+        CompletableFuture<Status> answer = reception.future(reception.deadline(STATUS_TIMEOUT));
         submit(answer, 0, () -> answer.complete(loop.node().status()));
         return answer;
     }
@@ -223,6 +256,6 @@ public final class GroupClient<S, C, R> {
      * the host go on.
      */
     public CompletableFuture<Optional<Throwable>> ended() {
-        return loop.ended().copy();
+        return reception.copyOf(loop.ended());
     }
 }

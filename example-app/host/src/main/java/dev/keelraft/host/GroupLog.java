@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /** The part of the log that belongs to one group. {@link LogThread} does what this class asks for, in the same order. */
 final class GroupLog {
@@ -35,15 +36,15 @@ final class GroupLog {
     /** The Readys that were appended since the last sync, in their order. */
     private final List<Ready> appended = new ArrayList<>();
 
-    private long newestSnapshot;
+    private Stored newestSnapshot;
 
     /**
      * Opens the part of a group.
      *
      * @param inbox of the host's thread that the group belongs to
-     * @param newestSnapshot the index of the newest snapshot that the log refers to
+     * @param newestSnapshot the newest snapshot that the log refers to
      */
-    GroupLog(LogThread thread, Inbox inbox, long id, long newestSnapshot, Listener listener, Observer observer) {
+    GroupLog(LogThread thread, Inbox inbox, long id, Stored newestSnapshot, Listener listener, Observer observer) {
         this.thread = thread;
         this.inbox = inbox;
         this.id = id;
@@ -78,6 +79,11 @@ final class GroupLog {
     /** Releases the log up to the newest snapshot, and then calls {@link Listener#saved}. */
     void release(Stored newest) {
         thread.release(this, newest);
+    }
+
+    /** Returns what completes with the newest snapshot, when everything that the group has asked for so far is durable. */
+    CompletableFuture<Stored> settle() {
+        return thread.settle(this);
     }
 
     /** Deletes a file that the kernel did not want. */
@@ -118,11 +124,11 @@ final class GroupLog {
         return appended;
     }
 
-    long newestSnapshot() {
+    Stored newestSnapshot() {
         return newestSnapshot;
     }
 
-    void newestSnapshot(long index) {
-        newestSnapshot = index;
+    void newestSnapshot(Stored stored) {
+        newestSnapshot = stored;
     }
 }

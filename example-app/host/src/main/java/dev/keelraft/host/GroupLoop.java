@@ -1,5 +1,7 @@
 package dev.keelraft.host;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.keelraft.ConfChangeResult;
 import dev.keelraft.ProposalResult;
 import dev.keelraft.RawNode;
@@ -26,6 +28,7 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -99,7 +102,15 @@ final class GroupLoop<S, C, R>
     private final Parts parts;
     private final long id;
     private final Timing timing;
-    private final RawNode node;
+
+    /** Changes only when this member {@linkplain #follow(Founding.Decision) founds the group}, before it has handed anything out. */
+    private RawNode node;
+
+    private @Nullable Founding founding;
+
+    /** The end of the log at the start. */
+    private final long startIndex;
+
     private final WalStorage storage;
     private final AppliedState<S, R> applied;
     private final Applier<S, R> applier;
@@ -171,6 +182,8 @@ final class GroupLoop<S, C, R>
     private long calmIndex;
 
     private boolean ended;
+    private @Nullable Throwable failure;
+    private @Nullable CompletableFuture<Stored> settled;
     private volatile GroupStatus status;
     private final AtomicLong installedSnapshots = new AtomicLong();
     private final CompletableFuture<Optional<Throwable>> end = new CompletableFuture<>();
@@ -182,7 +195,7 @@ final class GroupLoop<S, C, R>
 
     /** Makes the class that takes snapshots, which needs the log of the group. */
     interface SnapshotsOf {
-        Snapshots open(GroupLog log);
+        Snapshots open(GroupLog log, LongSupplier safeCompactIndex);
     }
 
     /** Connects the parts. Nothing happens before {@link HostLoop} calls. */
@@ -200,15 +213,16 @@ final class GroupLoop<S, C, R>
         this.timing = parts.timing;
         this.node = node;
         this.storage = storage;
+        this.startIndex = storage.lastIndex();
         this.applied = applied;
         this.applier = new Applier<>(this, applied, timing.tickNanos(), parts.nanoTime, parts.ownThreads);
         this.founders = Map.copyOf(founders);
         this.disk = parts.host.disk();
         this.log = log.open(this);
-        this.snapshots = snapshots.open(this.log);
+        this.snapshots = snapshots.open(this.log, () -> node().safeCompactIndex());
         this.splits = new Splits(parts.newGroups, this::runLater);
         this.handOvers = new HandOvers(
-                node,
+                this::node,
                 parts.transport,
                 task -> parts.host.offer(this, task, 0),
                 parts.group,
@@ -275,6 +289,65 @@ final class GroupLoop<S, C, R>
         return applied.index() == storage.lastIndex() ? applied.term() : 0;
     }
 
+    // Founding
+
+    /** Lets this founder take no part before it has asked the others. Only before {@link HostLoop} calls. */
+    void askFirst(Founding asking) {
+        founding = asking;
+    }
+
+    /** Returns what this founder waits for; empty if it takes part. */
+    Optional<Founding> founding() {
+        return Optional.ofNullable(founding);
+    }
+
+    /** Does what the answers of the other founders demand. */
+    void follow(Founding.Decision decision) {
+        Founding asked = requireNonNull(founding);
+        if (decision == Founding.Decision.FOUND) {
+            node = asked.found(storage);
+            // No member leads a new group, so one founder need not wait for that long.
+            if (Orphans.chosen(parts.group, asked.founders()) == id) {
+                leadFirst();
+            }
+        }
+        founding = decision == Founding.Decision.WAIT ? asked : null;
+    }
+
+    /** Answers the question of a founder without data, also if the group has ended. */
+    void answerFounder(Message question) {
+        List<Long> voters = founding != null
+                ? founding.founders()
+                : ended ? List.of() : node.status().confState().voters();
+        parts.transport.send(parts.group, Founding.answer(question, knowledgeOf(question, voters), voters));
+    }
+
+    private Founding.Answer knowledgeOf(Message question, List<Long> voters) {
+        long last = storage.lastIndex();
+        // The first leader has term 2.
+        if (leader == NodeId.NONE && storage.snapshot().isNone() && (last == 0 || storage.term(last) <= 1)) {
+            boolean founds = founding != null || (!voters.isEmpty() && (last == 0 || !isReplaying()));
+            return founds ? Founding.Answer.FOUNDS : Founding.Answer.NO_DATA;
+        }
+        if (applier.isAway() || applied.index() == 0) {
+            return Founding.Answer.HAS_DATA;
+        }
+        long asker = question.from();
+        long known = applied.confState().incarnation(asker);
+        known = known != 0
+                ? known
+                : applied.members().getOrDefault(asker, new MemberInfo("", 0)).incarnation();
+        if ((known != 0 && known != Founding.incarnationOf(question)) || applied.hasTakenPart(asker)) {
+            return Founding.Answer.KNOWS_YOU;
+        }
+        if (isReplaying()) {
+            return Founding.Answer.HAS_DATA;
+        }
+        return members.stream().anyMatch(member -> member.id() == asker)
+                ? Founding.Answer.AWAITS_YOU
+                : Founding.Answer.WITHOUT_YOU;
+    }
+
     // For the host's loop
 
     /** Begins: the transport hears of the members. */
@@ -310,6 +383,7 @@ final class GroupLoop<S, C, R>
         writes.tick(nowNanos);
         reads.tick(nowNanos, status.leader() == NodeId.NONE ? RequestFailure.NO_LEADER : RequestFailure.TIMEOUT);
         memberChanges.tick(nowNanos);
+        storeMovedAddress(nowNanos);
         snapshots.tick();
         splits.tick();
         applier.tick();
@@ -317,11 +391,28 @@ final class GroupLoop<S, C, R>
         calmIndex = storage.lastIndex();
     }
 
+    /* The leader stores the new addresses of the others, and the others that of the leader. */
+    private void storeMovedAddress(long nowNanos) {
+        if (parts.host.moved().isEmpty() || !hasLeader() || !memberChanges.hasNoRequests()) {
+            return;
+        }
+        for (GroupMember member : members) {
+            Optional<String> address = parts.host.moved().addressOf(member.id());
+            if ((leader == id || leader == member.id())
+                    && address.isPresent()
+                    && !address.get().equals(member.address())) {
+                MemberChanges.Wish wish = new MemberChanges.Wish(member.id(), MemberChanges.Goal.MOVED, address.get());
+                memberChanges.add(wish, true, nowNanos + timing.election().toNanos(), new CompletableFuture<>());
+                return;
+            }
+        }
+    }
+
     // Rest
 
     /** Returns whether a client of this member waits for the group. */
     boolean isAwaited() {
-        return !writes.isIdle() || !reads.isIdle();
+        return !writes.isIdle() || !reads.isIdle() || (founding != null && !memberChanges.hasNoRequests());
     }
 
     /** Returns about how many requests wait for the group. This member knows the commands of other members only from its log. */
@@ -467,11 +558,35 @@ final class GroupLoop<S, C, R>
             return;
         }
         ended = true;
-        writes.stop();
-        reads.stop();
-        handOvers.stop();
-        memberChanges.stop();
+        this.failure = failure.orElse(null);
+        snapshots.stop();
+        if (failure.isPresent()) {
+            settled = log.settle().thenCombine(applier.executed(), (newest, executed) -> newest);
+        }
+        RequestFailedException why = stopped();
+        writes.stop(why);
+        reads.stop(why);
+        handOvers.stop(why);
+        memberChanges.stop(why);
         end.complete(failure);
+    }
+
+    @Override
+    public void fail(Throwable thrown) {
+        parts.host.fail(this, thrown);
+    }
+
+    /** Returns the answer to requests after the end. */
+    RequestFailedException stopped() {
+        return failure == null
+                ? new RequestFailedException(RequestFailure.STOPPED)
+                : new RequestFailedException(
+                        RequestFailure.STOPPED, "group " + parts.group + " has ended here: " + failure);
+    }
+
+    /** Returns what completes with the newest snapshot, when a group that has failed touches neither its log nor its state any more. */
+    CompletableFuture<Stored> settled() {
+        return settled == null ? new CompletableFuture<>() : settled;
     }
 
     /** Returns whether the group has ended. */
@@ -643,8 +758,11 @@ final class GroupLoop<S, C, R>
     public void apply(Entry entry, Optional<Outcome<S, R>> outcome) {
         if (entry.type().isConfChange()) {
             ConfChangeResult changed = node.applyConfChange(entry);
-            applied.reconfigure(
-                    entry, changed.confState(), changed.isApplied() ? ConfChange.decode(entry) : Optional.empty());
+            Optional<ConfChange> change = changed.isApplied() ? ConfChange.decode(entry) : Optional.empty();
+            applied.reconfigure(entry, changed.confState(), change);
+            if (entry.index() > startIndex) {
+                change.ifPresent(this::noteAddress);
+            }
             membersChanged();
         } else if (outcome.isEmpty()) {
             applied.moveTo(entry);
@@ -655,6 +773,13 @@ final class GroupLoop<S, C, R>
             parts.host.served(this);
         }
         snapshots.applied(entry);
+    }
+
+    private void noteAddress(ConfChange change) {
+        if (change.context().length > 0) {
+            String address = new String(change.context(), StandardCharsets.UTF_8);
+            change.changes().forEach(each -> parts.host.moved().changed(each.nodeId(), address));
+        }
     }
 
     private void split(Entry entry, SplitOff<S> splitOff) {
@@ -787,12 +912,13 @@ final class GroupLoop<S, C, R>
      */
     void step(Arrived<S> snapshot) {
         // On a full disk the snapshot would have to wait for room, together with everything after it.
-        if (!disk.isFull()) {
+        boolean isRefused = disk.isFull() || founding != null;
+        if (!isRefused) {
             arrived = snapshot;
             node.step(snapshot.message());
             work();
         }
-        if (disk.isFull() || arrived != null) {
+        if (isRefused || arrived != null) {
             arrived = null;
             log.dismiss(snapshot.stored().file());
         }
@@ -833,13 +959,24 @@ final class GroupLoop<S, C, R>
         if (isConfChange(data)) {
             Entry entry = new Entry(0, 0, EntryType.CONF_CHANGE_V2, Arrays.copyOfRange(data, 1, data.length));
             return ConfChange.decode(entry)
+                    .filter(this::hasUsableAddress)
                     .map(this::proposeHere)
-                    .orElseThrow(() -> new IllegalArgumentException("the change of the members cannot be decoded"));
+                    .orElseGet(() -> new ProposalResult(ProposalResult.Outcome.CONF_CHANGE_INVALID, 0, 0, leader));
         }
         // A leader without room refuses the commands of its own clients too.
         return disk.isFull()
                 ? new ProposalResult(ProposalResult.Outcome.NO_LEADER, 0, 0, NodeId.NONE)
                 : node.propose(data);
+    }
+
+    /* A member of an earlier release forwards any address. */
+    private boolean hasUsableAddress(ConfChange change) {
+        try {
+            Reception.checkAddress(parts.transport, new String(change.context(), StandardCharsets.UTF_8));
+            return true;
+        } catch (RuntimeException e) {
+            return false;
+        }
     }
 
     /** Hands the leadership over, because this member is about to stop: see {@link HandOvers#leave}. */

@@ -1,5 +1,7 @@
 package dev.keelraft.host;
 
+import static java.util.Objects.requireNonNull;
+
 import java.util.List;
 
 /**
@@ -13,4 +15,9 @@ import java.util.List;
  * @param isDiskFull whether the member accepts no commands because its disk is full
  */
 public record GroupStatus(
-        long term, long leader, long commitIndex, long appliedIndex, List<GroupMember> members, boolean isDiskFull) {}
+        long term, long leader, long commitIndex, long appliedIndex, List<GroupMember> members, boolean isDiskFull) {
+    /** Copies the list. */
+    public GroupStatus {
+        members = List.copyOf(requireNonNull(members, "members"));
+    }
+}

@@ -13,6 +13,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +35,7 @@ final class HandOvers {
         void run(Runnable task);
     }
 
-    private final RawNode node;
+    private final Supplier<RawNode> node;
     private final Transport transport;
     private final Later later;
     private final long group;
@@ -62,7 +63,14 @@ final class HandOvers {
      * @param pauseTicks the time between two questions: an election time-out
      * @param patience how long an answer may take
      */
-    HandOvers(RawNode node, Transport transport, Later later, long group, long id, int pauseTicks, Duration patience) {
+    HandOvers(
+            Supplier<RawNode> node,
+            Transport transport,
+            Later later,
+            long group,
+            long id,
+            int pauseTicks,
+            Duration patience) {
         this.node = node;
         this.transport = transport;
         this.later = later;
@@ -100,7 +108,7 @@ final class HandOvers {
             done.complete(null);
             return;
         }
-        TransferResult result = leads ? node.transferLeadership(member) : TransferResult.NO_LEADER;
+        TransferResult result = leads ? node.get().transferLeadership(member) : TransferResult.NO_LEADER;
         switch (result) {
             case STARTED, IN_PROGRESS -> gifts.add(new Gift(member, deadlineNanos, done));
             case ALREADY_LEADS, FORWARDED, NOT_A_VOTER, NO_LEADER -> fail(done, RequestFailure.CHANGE_REFUSED);
@@ -112,13 +120,13 @@ final class HandOvers {
     }
 
     /** Ends the requests of clients, because the member stops. */
-    void stop() {
-        gifts.forEach(gift -> fail(gift.done, RequestFailure.STOPPED));
+    void stop(RequestFailedException why) {
+        gifts.forEach(gift -> gift.done.completeExceptionally(why));
         gifts.clear();
     }
 
     private Stream<Status.Peer> successors() {
-        Status now = node.status();
+        Status now = node.get().status();
         return now.peers().stream()
                 .filter(peer -> peer.id() != id
                         && now.confState().voters().contains(peer.id())
@@ -127,7 +135,7 @@ final class HandOvers {
 
     private void handOverTo(long member) {
         LOG.log(Level.INFO, "group " + group + ": leadership goes to " + Long.toHexString(member));
-        node.transferLeadership(member);
+        node.get().transferLeadership(member);
     }
 
     /** Returns whether no hand-over is under way. */

@@ -1,8 +1,12 @@
 package dev.keelraft.host;
 
+import static java.util.Objects.requireNonNull;
+
+import java.util.List;
+
 /**
  * Hears what a host does, to feed counters and durations to a metrics library. The host calls the methods on its own threads, one at a
- * time for each group, so they must return at once.
+ * time for each group, so they must return at once. What a method throws is logged, and ends nothing.
  */
 public interface HostListener {
     /** Hears nothing. */
@@ -10,43 +14,7 @@ public interface HostListener {
 
     /** Returns a listener that tells two others, in this order. */
     static HostListener both(HostListener first, HostListener second) {
-        return new HostListener() {
-            @Override
-            public void synced(int groups, long nanos) {
-                first.synced(groups, nanos);
-                second.synced(groups, nanos);
-            }
-
-            @Override
-            public void leaderChanged(long group, long term, long leader) {
-                first.leaderChanged(group, term, leader);
-                second.leaderChanged(group, term, leader);
-            }
-
-            @Override
-            public void applied(long group, int entries) {
-                first.applied(group, entries);
-                second.applied(group, entries);
-            }
-
-            @Override
-            public void commandsSlow(long group, boolean slow) {
-                first.commandsSlow(group, slow);
-                second.commandsSlow(group, slow);
-            }
-
-            @Override
-            public void snapshotWritten(long group, long bytes, long nanos) {
-                first.snapshotWritten(group, bytes, nanos);
-                second.snapshotWritten(group, bytes, nanos);
-            }
-
-            @Override
-            public void snapshotInstalled(long group, long bytes) {
-                first.snapshotInstalled(group, bytes);
-                second.snapshotInstalled(group, bytes);
-            }
-        };
+        return new Listeners(List.of(requireNonNull(first, "first"), requireNonNull(second, "second")), new UserCode());
     }
 
     /**
@@ -78,4 +46,12 @@ public interface HostListener {
 
     /** This member has replaced the state of a group by a snapshot of the leader. */
     default void snapshotInstalled(long group, long bytes) {}
+
+    /**
+     * A thread of the host has not got further for five election time-outs, usually because code of the user does not return. The host has
+     * logged this too. The call comes once, on another thread.
+     *
+     * @param stack where the thread is
+     */
+    default void threadStuck(Thread thread, List<StackTraceElement> stack) {}
 }

@@ -31,6 +31,7 @@ final class HostLoop {
     private final Inbox inbox;
     private final LogThread log;
     private final AddressBook addresses;
+    private final MovedMembers moved;
     private final Timing timing;
     private final RestingGroups groups;
     private final int logSegments;
@@ -46,6 +47,8 @@ final class HostLoop {
 
     /** The groups that take part from one of the next turns on. */
     private final Queue<GroupLoop<?, ?, ?>> arrived = new ConcurrentLinkedQueue<>();
+
+    private final Foundings foundings = new Foundings(this::takePart);
 
     private List<GroupMember> lastMembers = List.of();
 
@@ -69,6 +72,7 @@ final class HostLoop {
             Inbox inbox,
             LogThread log,
             AddressBook addresses,
+            MovedMembers moved,
             Timing timing,
             RestingGroups groups,
             int logSegments,
@@ -76,6 +80,7 @@ final class HostLoop {
         this.inbox = inbox;
         this.log = log;
         this.addresses = addresses;
+        this.moved = moved;
         this.timing = timing;
         this.groups = groups;
         this.logSegments = logSegments;
@@ -89,6 +94,7 @@ final class HostLoop {
         this.inbox = first.inbox.another();
         this.log = first.log;
         this.addresses = first.addresses;
+        this.moved = first.moved;
         this.timing = first.timing;
         this.groups = first.groups.another();
         this.logSegments = first.logSegments;
@@ -111,9 +117,12 @@ final class HostLoop {
     void run() {
         try {
             begin(System.nanoTime());
+            Worker worker = Worker.current();
             while (!stopping) {
                 failWithLog();
+                worker.works();
                 turn(System.nanoTime());
+                worker.waits();
                 inbox.await(isDue() ? 0 : nextTurn() - System.nanoTime());
             }
         } finally {
@@ -174,6 +183,7 @@ final class HostLoop {
     void end() {
         stopping = true;
         groups.all().forEach(group -> group.end(Optional.empty()));
+        foundings.all().forEach(group -> group.end(Optional.empty()));
         endArrived();
     }
 
@@ -187,9 +197,14 @@ final class HostLoop {
     void add(GroupLoop<?, ?, ?> group) {
         if (!group.hasBegun && !group.hasEnded()) {
             group.hasBegun = true;
-            groups.add(group);
             proceed(group, group::begin);
+            group.founding().ifPresentOrElse(founding -> foundings.add(group, founding), () -> takePart(group));
         }
+    }
+
+    private void takePart(GroupLoop<?, ?, ?> group) {
+        groups.add(group);
+        touch(group);
     }
 
     /**
@@ -236,6 +251,11 @@ final class HostLoop {
         return addresses;
     }
 
+    /** Returns the members that are no longer at their stored addresses. */
+    MovedMembers moved() {
+        return moved;
+    }
+
     /** Returns an equal list. Most groups have the same members, and need no list of their own. */
     List<GroupMember> shared(List<GroupMember> members) {
         if (!members.isEmpty() && !members.equals(lastMembers)) {
@@ -263,6 +283,9 @@ final class HostLoop {
     /** Runs the request of a client. Its group need not wait for its turn to begin. */
     void serve(GroupLoop<?, ?, ?> group, Runnable request) {
         add(group);
+        if (group.founding().isPresent()) {
+            foundings.awaits(group);
+        }
         served(group);
         groups.prepareForClient(group);
         run(group, request);
@@ -284,6 +307,25 @@ final class HostLoop {
     /** Gives a group a message. The last answers to the heartbeats of a leader that rests by now wake nobody. */
     void receive(GroupLoop<?, ?, ?> group, Message message) {
         add(group);
+        if (Founding.isOurs(message) && Founding.isQuestion(message)) {
+            answerFounder(group, message);
+        }
+        if (group.founding().isPresent()) {
+            foundings.heard(group, message);
+        } else if (!Founding.isOurs(message)) {
+            step(group, message);
+        }
+    }
+
+    private void answerFounder(GroupLoop<?, ?, ?> group, Message question) {
+        try {
+            group.answerFounder(question);
+        } catch (Throwable thrown) {
+            fail(group, thrown);
+        }
+    }
+
+    private void step(GroupLoop<?, ?, ?> group, Message message) {
         if (!group.rest.isResting || message.type() != MessageType.HEARTBEAT_RESPONSE) {
             groups.prepareFor(group, message.type());
             proceed(group, () -> group.step(message));
@@ -305,18 +347,34 @@ final class HostLoop {
 
     /** Runs something that gives a group no work. If it fails, the group ends. */
     void guard(GroupLoop<?, ?, ?> group, Runnable task) {
+        // The host may have been closed by code of the user on this very thread.
+        if (stopping) {
+            group.end(Optional.empty());
+        }
         if (group.hasEnded()) {
             return;
         }
         try {
             task.run();
-        } catch (RuntimeException e) {
-            onFailure.accept(e);
-            LOG.log(Level.ERROR, "group " + group.group() + " stops on this member: " + e.getMessage(), e);
-            group.end(Optional.of(e));
-            // The host forgets it with the next tick, also if it rests.
-            groups.disturb(group);
+        } catch (Throwable thrown) {
+            fail(group, thrown);
         }
+    }
+
+    /** Ends a group because something was thrown. If the JVM may be damaged, it ends the host by throwing that again. */
+    void fail(GroupLoop<?, ?, ?> group, Throwable thrown) {
+        if (UserCode.isFatal(thrown)) {
+            throw (Error) thrown;
+        }
+        if (stopping || group.hasEnded()) {
+            group.end(Optional.empty());
+            return;
+        }
+        onFailure.accept(thrown);
+        LOG.log(Level.ERROR, "group " + group.group() + " stops on this member: " + thrown.getMessage(), thrown);
+        group.end(Optional.of(thrown));
+        // The host forgets it with the next tick, also if it rests.
+        groups.disturb(group);
     }
 
     private void takeTasks(int max) {
@@ -334,9 +392,11 @@ final class HostLoop {
         if (isFirst) {
             disk.tick();
             addresses.tick();
+            moved.tick();
             log.tick();
         }
         oldSegments.tick();
+        foundings.tick(now);
         for (GroupLoop<?, ?, ?> group : groups.tick(addresses.members())) {
             run(group, () -> group.tick(now));
         }

@@ -1,12 +1,8 @@
 package dev.keelraft.host;
 
 import java.util.Iterator;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -22,14 +18,12 @@ final class HostLoops implements Iterable<HostLoop> {
 
     private final HostLoop first;
     private final int most;
-    private final ThreadFactory factory;
+    private final HostThreads threads;
     private final Consumer<Throwable> onFailure;
     private final Runnable whenEnded;
 
     /** By their numbers, from 0. */
     private final Map<Integer, HostLoop> loops = new ConcurrentHashMap<>();
-
-    private final List<Thread> threads = new CopyOnWriteArrayList<>();
 
     /** The place of the first group. The places of all groups count from there. */
     private int origin = -1;
@@ -45,10 +39,10 @@ final class HostLoops implements Iterable<HostLoop> {
      * @param onFailure hears, on the thread that has failed, what all groups of the thread have ended with
      * @param whenEnded runs once, on the last thread that ends
      */
-    HostLoops(HostLoop first, int most, ThreadFactory factory, Consumer<Throwable> onFailure, Runnable whenEnded) {
+    HostLoops(HostLoop first, int most, HostThreads threads, Consumer<Throwable> onFailure, Runnable whenEnded) {
         this.first = first;
         this.most = most;
-        this.factory = factory;
+        this.threads = threads;
         this.onFailure = onFailure;
         this.whenEnded = whenEnded;
         loops.put(0, first);
@@ -79,8 +73,8 @@ final class HostLoops implements Iterable<HostLoop> {
             return first;
         }
         HostLoop added = first.another();
-        loops.put(number, added);
         start(added);
+        loops.put(number, added);
         return added;
     }
 
@@ -91,10 +85,8 @@ final class HostLoops implements Iterable<HostLoop> {
     }
 
     private void start(HostLoop loop) {
+        threads.start(HostThreads.Job.LOOP, () -> run(loop));
         running++;
-        Thread thread = factory.newThread(() -> run(loop));
-        threads.add(thread);
-        thread.start();
     }
 
     private void run(HostLoop loop) {
@@ -119,19 +111,6 @@ final class HostLoops implements Iterable<HostLoop> {
     synchronized void stop() {
         isStopping = true;
         loops.values().forEach(HostLoop::stop);
-    }
-
-    /** Waits until all threads have ended; returns false if that takes longer than some seconds. */
-    boolean await(long seconds) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
-        for (Thread thread : threads) {
-            try {
-                thread.join(Math.max(1, TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime())));
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-        }
-        return threads.stream().noneMatch(Thread::isAlive);
     }
 
     @Override

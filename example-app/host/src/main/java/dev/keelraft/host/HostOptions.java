@@ -1,11 +1,15 @@
 package dev.keelraft.host;
 
+import static java.util.Objects.requireNonNull;
+
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
 
 /** The settings of a {@link RaftHost}. */
 public final class HostOptions {
@@ -15,12 +19,15 @@ public final class HostOptions {
     private final long snapshotLogBytes;
     private final Duration requestTimeout;
     private final int loopThreads;
-    private final ThreadFactory threads;
+    private final Optional<ThreadFactory> threads;
     private final Consumer<Throwable> onFailure;
     private final HostListener listener;
     private final Optional<Runnable> wakeUp;
     private final LongConsumer onNewGroup;
     private final RestingGroups.Limits limits;
+    private final RandomGenerator random;
+    private final LongSupplier clock;
+    private final boolean requiresAllFounders;
 
     private HostOptions(Builder builder) {
         this.tick = builder.tick;
@@ -35,6 +42,9 @@ public final class HostOptions {
         this.wakeUp = builder.wakeUp;
         this.onNewGroup = builder.onNewGroup;
         this.limits = builder.limits;
+        this.random = builder.random;
+        this.clock = builder.clock;
+        this.requiresAllFounders = builder.requiresAllFounders;
     }
 
     /** Returns the settings that suit most hosts. */
@@ -62,6 +72,9 @@ public final class HostOptions {
         builder.wakeUp = wakeUp;
         builder.onNewGroup = onNewGroup;
         builder.limits = limits;
+        builder.random = random;
+        builder.clock = clock;
+        builder.requiresAllFounders = requiresAllFounders;
         return builder;
     }
 
@@ -95,7 +108,7 @@ public final class HostOptions {
         return isTurnedByHand() ? 1 : loopThreads;
     }
 
-    ThreadFactory threads() {
+    Optional<ThreadFactory> threads() {
         return threads;
     }
 
@@ -115,6 +128,18 @@ public final class HostOptions {
         return limits;
     }
 
+    boolean requiresAllFounders() {
+        return requiresAllFounders;
+    }
+
+    LongSupplier clock() {
+        return clock;
+    }
+
+    RandomGenerator random() {
+        return random;
+    }
+
     boolean isTurnedByHand() {
         return wakeUp.isPresent();
     }
@@ -126,25 +151,33 @@ public final class HostOptions {
 
     /** Collects settings. */
     public static final class Builder {
+        private static final int MAX_ELECTION_TICKS = 10_000_000;
+
+        /** An entry must fit into the inbox of a follower. */
+        private static final int MAX_ENTRY_BYTES = 128 << 20;
+
         private Duration tick = Duration.ofMillis(100);
         private int electionTicks = 10;
         private int maxEntryBytes = 1 << 20;
         private long snapshotLogBytes = 64L << 20;
         private Duration requestTimeout = Duration.ofSeconds(5);
         private int loopThreads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
-        private ThreadFactory threads = new DaemonThreads();
+        private Optional<ThreadFactory> threads = Optional.empty();
         private Consumer<Throwable> onFailure = failure -> {};
         private HostListener listener = HostListener.NONE;
         private Optional<Runnable> wakeUp = Optional.empty();
         private LongConsumer onNewGroup = group -> {};
         private RestingGroups.Limits limits = RestingGroups.Limits.USUAL;
+        private RandomGenerator random = new SecureRandom();
+        private LongSupplier clock = System::nanoTime;
+        private boolean requiresAllFounders;
 
         private Builder() {}
 
         /** Sets the time between two heartbeats of a leader: 100 ms if this is not called. */
         public Builder tick(Duration duration) {
-            if (duration.isNegative() || duration.isZero()) {
-                throw new IllegalArgumentException("a tick must be longer than 0: " + duration);
+            if (positive("a tick", duration).compareTo(Duration.ofDays(1)) > 0) {
+                throw new IllegalArgumentException("a tick must not be longer than a day: " + duration);
             }
             tick = duration;
             return this;
@@ -152,13 +185,16 @@ public final class HostOptions {
 
         /** Sets the shortest election time-out: 10 ticks if this is not called. */
         public Builder electionTicks(int ticks) {
-            electionTicks = ticks;
+            electionTicks = (int) within("electionTicks", ticks, 2, MAX_ELECTION_TICKS);
             return this;
         }
 
-        /** Sets how many bytes an encoded command may have: 1 MiB if this is not called. */
+        /**
+         * Sets how many bytes an encoded command may have: 1 MiB if this is not called. Larger commands fail with {@link
+         * RequestFailure#TOO_LARGE}. So do those above 128 MiB, or above {@link Transport#maxMessageBytes}, whatever the setting.
+         */
         public Builder maxEntryBytes(int bytes) {
-            maxEntryBytes = bytes;
+            maxEntryBytes = Math.min((int) within("maxEntryBytes", bytes, 1, Integer.MAX_VALUE), MAX_ENTRY_BYTES);
             return this;
         }
 
@@ -167,13 +203,13 @@ public final class HostOptions {
          * entries after the last snapshot again, so a lower value makes restarts faster, and the host writes more snapshots.
          */
         public Builder snapshotLogBytes(long bytes) {
-            snapshotLogBytes = bytes;
+            snapshotLogBytes = within("snapshotLogBytes", bytes, 0, Long.MAX_VALUE);
             return this;
         }
 
         /** Sets how long a request waits if the caller names no time: 5 s if this is not called. */
         public Builder requestTimeout(Duration duration) {
-            requestTimeout = duration;
+            requestTimeout = positive("requestTimeout", duration);
             return this;
         }
 
@@ -189,9 +225,9 @@ public final class HostOptions {
             return this;
         }
 
-        /** Sets where the host gets its threads from. They must be new threads, not those of a pool. */
+        /** Sets where the host gets its threads from. They must be new threads, not those of a pool. If the factory fails, the host logs that and makes its own. */
         public Builder threads(ThreadFactory factory) {
-            threads = factory;
+            threads = Optional.of(requireNonNull(factory, "factory"));
             return this;
         }
 
@@ -200,7 +236,7 @@ public final class HostOptions {
          * else, as little may work after an {@link OutOfMemoryError}.
          */
         public Builder onFailure(Consumer<Throwable> consumer) {
-            onFailure = consumer;
+            onFailure = requireNonNull(consumer, "consumer");
             return this;
         }
 
@@ -210,13 +246,13 @@ public final class HostOptions {
          * @param action called by any thread when there is work for the next turn; it should only wake up the thread that turns the host
          */
         public Builder turnedByHand(Runnable action) {
-            wakeUp = Optional.of(action);
+            wakeUp = Optional.of(requireNonNull(action, "action"));
             return this;
         }
 
         /** Sets what hears of syncs, leaders and snapshots, for metrics. */
         public Builder listener(HostListener hostListener) {
-            listener = hostListener;
+            listener = requireNonNull(hostListener, "hostListener");
             return this;
         }
 
@@ -235,7 +271,17 @@ public final class HostOptions {
          * @param consumer runs on a thread of the host that may wait for a disk
          */
         public Builder onNewGroup(LongConsumer consumer) {
-            onNewGroup = consumer;
+            onNewGroup = requireNonNull(consumer, "consumer");
+            return this;
+        }
+
+        /**
+         * Sets whether a new group waits for all of its founders: false if this is not called, and then a majority is enough. A majority that
+         * has lost its disks, and cannot reach the member that still has the data, would found the group a second time. With this setting, it
+         * waits for that member.
+         */
+        public Builder requireAllFounders(boolean required) {
+            requiresAllFounders = required;
             return this;
         }
 
@@ -245,20 +291,43 @@ public final class HostOptions {
             return this;
         }
 
-        /** Returns the settings. */
+        /** Sets what the host reads in place of {@link System#nanoTime}. */
+        Builder clock(LongSupplier nanoTime) {
+            clock = nanoTime;
+            return this;
+        }
+
+        /** Sets where the host draws its random numbers. Several threads may use it at a time. */
+        Builder random(RandomGenerator source) {
+            random = source;
+            return this;
+        }
+
+        /**
+         * Returns the settings.
+         *
+         * @throws IllegalArgumentException if the election time-out is longer than a year
+         */
         public HostOptions build() {
+            if (tick.multipliedBy(electionTicks).toDays() > 365) {
+                throw new IllegalArgumentException(
+                        "electionTicks " + electionTicks + " of " + tick + " are more than a year");
+            }
             return new HostOptions(this);
         }
-    }
 
-    private static final class DaemonThreads implements ThreadFactory {
-        private final AtomicInteger count = new AtomicInteger();
+        private static Duration positive(String name, Duration duration) {
+            if (requireNonNull(duration, name).isNegative() || duration.isZero()) {
+                throw new IllegalArgumentException(name + " must be longer than 0: " + duration);
+            }
+            return duration;
+        }
 
-        @Override
-        public Thread newThread(Runnable task) {
-            Thread thread = new Thread(task, "keel-host-" + count.incrementAndGet());
-            thread.setDaemon(true);
-            return thread;
+        private static long within(String name, long value, long least, long most) {
+            if (value < least || value > most) {
+                throw new IllegalArgumentException(name + " must be from " + least + " to " + most + ": " + value);
+            }
+            return value;
         }
     }
 }

@@ -139,6 +139,8 @@ final class Inbox {
         // A thread that adds a task from here on sees that it must wake the owner up. An earlier task is in the queue.
         idle = true;
         if (queue.isEmpty() && nanos > 0) {
+            // An interrupt that code of the user has left would end each wait at once.
+            Thread.interrupted();
             LockSupport.parkNanos(this, nanos);
         }
         idle = false;
@@ -163,7 +165,7 @@ final class Inbox {
 
     /**
      * Takes no more tasks, and abandons those that are there. The host's thread calls this when it ends. A task that is added at the
-     * same moment may be neither run nor abandoned, so clients need a deadline of their own.
+     * same moment may be neither run nor abandoned; {@link Deadlines} answers its client.
      */
     void close() {
         closed = true;

@@ -189,6 +189,17 @@ final class LogThread {
         submit(() -> saveNow(group, stored, prepared, releaseIndex));
     }
 
+    CompletableFuture<Stored> settle(GroupLog group) {
+        CompletableFuture<Stored> settled = new CompletableFuture<>();
+        submit(() -> {
+            confirm();
+            wal.sync();
+            settled.complete(group.newestSnapshot());
+            return true;
+        });
+        return settled;
+    }
+
     void dismiss(GroupLog group, SnapshotFile file) {
         submit(() -> {
             release(group.id(), file);
@@ -327,11 +338,9 @@ final class LogThread {
             while (!stopping) {
                 awaitJob();
                 while (!runPending() && !stopping) {
-                    TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
+                    pause();
                 }
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         } catch (RuntimeException | Error e) {
             // Not by a task for the inbox, which could need memory that there is not.
             failure = e;
@@ -349,15 +358,24 @@ final class LogThread {
         LockSupport.unpark(sleeper);
     }
 
-    private void awaitJob() throws InterruptedException {
+    private void awaitJob() {
+        Worker.current().waits();
         sleeper = Thread.currentThread();
         while (jobs.isEmpty()) {
+            // Only stop() ends this thread.
+            Thread.interrupted();
             LockSupport.park(this);
-            if (Thread.interrupted()) {
-                throw new InterruptedException();
-            }
         }
         sleeper = null;
+        Worker.current().works();
+    }
+
+    private void pause() {
+        try {
+            TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
+        } catch (InterruptedException e) {
+            // Only stop() ends this thread.
+        }
     }
 
     /**
@@ -366,9 +384,11 @@ final class LogThread {
      * @return false if there is no room for the next job, which must be tried again after a pause
      */
     boolean runPending() {
-        while (runNext()) {
+        Worker worker = Worker.current();
+        do {
+            worker.works();
             // The jobs that arrive meanwhile share the next sync.
-        }
+        } while (runNext());
         // In this order: a client that hears of its command may send the next one at once.
         lookAhead();
         confirm();
@@ -412,7 +432,7 @@ final class LogThread {
         }
         confirmLater(group, ready);
         confirm();
-        group.newestSnapshot(ready.snapshot().index());
+        group.newestSnapshot(new Stored(ready.snapshot(), prepared.file()));
         // After the sync, a restart cannot need an older snapshot, nor the entries before this one.
         wal.release(group.id(), ready.snapshot().index());
         release(group.id(), prepared.file());
@@ -490,11 +510,11 @@ final class LogThread {
         boolean saved = false;
         try {
             // A leader may have sent a newer snapshot meanwhile.
-            if (stored.snapshot().index() > group.newestSnapshot()) {
+            if (stored.snapshot().index() > group.newestSnapshot().snapshot().index()) {
                 group.observer().saves(stored.snapshot(), releaseIndex);
                 wal.saveSnapshot(group.id(), stored.snapshot(), prepared);
                 group.observer().synced();
-                group.newestSnapshot(stored.snapshot().index());
+                group.newestSnapshot(stored);
                 saved = true;
                 wal.release(group.id(), releaseIndex);
             }

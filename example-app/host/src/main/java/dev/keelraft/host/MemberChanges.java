@@ -25,6 +25,9 @@ import java.util.function.Consumer;
  * step. A new voter is a learner first, and becomes a voter when it has caught up. The other members never wait for an empty one.
  */
 final class MemberChanges {
+    /** A goal needs four steps at most. Without this limit, a state that forgets addresses would fill the log. */
+    private static final int MOST_STEPS = 32;
+
     /** What a member is to be. */
     enum Goal {
         VOTER,
@@ -81,6 +84,9 @@ final class MemberChanges {
         /** Whether the group has had the member since the request began. */
         private boolean wasMember;
 
+        /** How many changes of the members were applied while a step of this request was out. */
+        private int steps;
+
         Request(Wish wish, boolean isPatient, long deadlineNanos, CompletableFuture<List<GroupMember>> done) {
             this.wish = wish;
             this.isPatient = isPatient;
@@ -134,6 +140,11 @@ final class MemberChanges {
         advance();
     }
 
+    /** Returns whether no caller waits for a change. */
+    boolean hasNoRequests() {
+        return requests.isEmpty();
+    }
+
     /** Returns whether there is no change to make. */
     boolean isIdle() {
         return requests.isEmpty()
@@ -143,6 +154,9 @@ final class MemberChanges {
 
     /** Notes that the members may have changed. The next call of {@link #applied} or {@link #tick} continues. */
     void changed() {
+        if (isOut && !requests.isEmpty()) {
+            requests.element().steps++;
+        }
         isOut = false;
         hasChanged = true;
         mayLackIncarnation = true;
@@ -188,8 +202,8 @@ final class MemberChanges {
     }
 
     /** Fails all requests, because the member stops. */
-    void stop() {
-        requests.forEach(request -> fail(request, RequestFailure.STOPPED));
+    void stop(RequestFailedException why) {
+        requests.forEach(request -> request.done.completeExceptionally(why));
         requests.clear();
     }
 
@@ -229,6 +243,14 @@ final class MemberChanges {
                 fail(request, request.isProposed ? RequestFailure.TIMEOUT : RequestFailure.CHANGE_REFUSED);
                 continue;
             }
+            if (request.steps > MOST_STEPS) {
+                requests.remove();
+                request.done.completeExceptionally(
+                        new RequestFailedException(
+                                RequestFailure.TIMEOUT,
+                                "the changes have no effect: Application.members must return the address that withMember has got"));
+                continue;
+            }
             request.isProposed = true;
             propose(next.get(), result -> refused(request, result));
             return;
@@ -263,7 +285,7 @@ final class MemberChanges {
     private void refused(Request request, ProposalResult result) {
         isOut = false;
         request.isProposed = false;
-        boolean isInvalid = result.outcome() == Outcome.CONF_CHANGE_INVALID;
+        boolean isInvalid = result.outcome() == Outcome.CONF_CHANGE_INVALID || result.outcome() == Outcome.TOO_LARGE;
         if (result.outcome() == Outcome.CONF_CHANGE_PENDING) {
             request.refusedTicks = Math.max(1, request.refusedTicks);
         }

@@ -1,5 +1,7 @@
 package dev.keelraft.host;
 
+import static java.util.Objects.requireNonNull;
+
 import java.util.List;
 
 /**
@@ -23,8 +25,9 @@ public record Move(long group, Kind kind, long member, List<GroupMember> members
         REMOVE
     }
 
-    /** Copies the list. */
+    /** Checks the kind, and copies the list. */
     public Move {
-        members = List.copyOf(members);
+        requireNonNull(kind, "kind");
+        members = List.copyOf(requireNonNull(members, "members"));
     }
 }

@@ -1,8 +1,9 @@
 package dev.keelraft.host;
 
 import dev.keelraft.host.SnapshotFiles.Stored;
+import dev.keelraft.model.Message;
+import dev.keelraft.model.MessageType;
 import dev.keelraft.model.Snapshot;
-import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.HashMap;
@@ -124,7 +125,7 @@ final class NewGroups {
                     tell(group);
                 }
             });
-        } catch (IOException | RuntimeException | Error e) {
+        } catch (Throwable e) {
             // Errors too: the memory may be too small for this now, and sufficient the next time.
             LOG.log(Level.ERROR, "group " + group + " was split off, and cannot be stored yet", e);
             release(group);
@@ -137,7 +138,7 @@ final class NewGroups {
             background.execute(() -> {
                 try {
                     application.accept(group);
-                } catch (RuntimeException e) {
+                } catch (Throwable e) {
                     LOG.log(Level.ERROR, "the application has not started group " + group, e);
                 }
             });
@@ -157,7 +158,8 @@ final class NewGroups {
      */
     synchronized void claim(long group) {
         if (!claimed.add(group)) {
-            throw new IllegalStateException("group " + group + " is already beginning on this member");
+            throw new IllegalStateException(
+                    "group " + group + " is already beginning on this member, or is being deleted");
         }
         unknown.remove(group);
     }
@@ -172,8 +174,11 @@ final class NewGroups {
         return led.remove(group);
     }
 
-    /** Notes a message of a leader for a group that this member does not run. */
-    void heard(long group) {
+    /** Notes a message for a group that this member does not run. Only those of a leader count. */
+    void heard(long group, Message message) {
+        if (message.type() != MessageType.APPEND && message.type() != MessageType.HEARTBEAT) {
+            return;
+        }
         synchronized (this) {
             long now = nanoTime.getAsLong();
             if (unknown.size() >= MOST_UNKNOWN) {

@@ -1,6 +1,9 @@
 package dev.keelraft.host;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.keelraft.host.Move.Kind;
+import dev.keelraft.model.NodeId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -63,6 +66,9 @@ public final class Placement {
             throw new IllegalArgumentException(
                     "replicas " + replicas + " and tolerance " + tolerance + " must both be 1 or more");
         }
+        requireNonNull(groups, "groups")
+                .forEach((id, status) -> requireNonNull(status, () -> "the status of group " + id));
+        requireNonNull(processes, "processes").forEach(id -> NodeId.check(requireNonNull(id, "the id of a process")));
         Placement placement = new Placement(groups, processes, replicas, tolerance);
         placement.moveMembers();
         placement.moveLeaders();

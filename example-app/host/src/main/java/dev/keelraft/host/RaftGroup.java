@@ -1,5 +1,7 @@
 package dev.keelraft.host;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.keelraft.host.StateMachineApplication.Proposal;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -15,6 +17,9 @@ import java.util.function.Function;
  * <p>Each future completes in time: with an answer, or with a {@link RequestFailedException}, whose {@link RequestFailure} says whether a
  * command may have been executed. It may complete on the host's thread, so do not block in a dependent stage.
  *
+ * <p>A wrong argument causes an {@link IllegalArgumentException} or a {@link NullPointerException} at the call, and has no effect. An array
+ * counts as it is at the call, and an answer belongs to the caller.
+ *
  * @param <M> the state machine
  */
 public final class RaftGroup<M extends StateMachine> {
@@ -22,10 +27,13 @@ public final class RaftGroup<M extends StateMachine> {
     private static final Duration MEMBER_TIMEOUT = Duration.ofMinutes(10);
 
     private final GroupClient<StateMachineApplication.Replica<M>, Proposal, byte[]> client;
+    private final Groups groups;
     private final Duration timeout;
 
-    RaftGroup(GroupClient<StateMachineApplication.Replica<M>, Proposal, byte[]> client, Duration timeout) {
+    RaftGroup(
+            GroupClient<StateMachineApplication.Replica<M>, Proposal, byte[]> client, Groups groups, Duration timeout) {
         this.client = client;
+        this.groups = groups;
         this.timeout = timeout;
     }
 
@@ -34,7 +42,7 @@ public final class RaftGroup<M extends StateMachine> {
      * the command. It does not matter which member leads.
      */
     public CompletableFuture<byte[]> propose(byte[] command) {
-        return client.propose(Proposal.of(command), timeout);
+        return client.propose(Proposal.of(requireNonNull(command, "command")), timeout);
     }
 
     /**
@@ -51,22 +59,36 @@ public final class RaftGroup<M extends StateMachine> {
      *
      * @param session what {@link #openSession} has returned
      * @param number names the command within the session: 1 or more, and higher than that of the client's command before. A client waits for
-     *     the answer to a command before it sends the next one
+     *     the answer to a command before it sends the next one. Another command under the same number fails with an {@link
+     *     IllegalArgumentException}
      */
     public CompletableFuture<byte[]> propose(long session, long number, byte[] command) {
-        return client.propose(Proposal.of(session, number, command), timeout)
-                .thenCompose(answer -> answer.length == 0
-                        ? CompletableFuture.failedFuture(new RequestFailedException(RequestFailure.SESSION_EXPIRED))
-                        : CompletableFuture.completedFuture(Arrays.copyOfRange(answer, 1, answer.length)));
+        requireNonNull(command, "command");
+        if (session < 1 || number < 0) {
+            throw new IllegalArgumentException("invalid session " + session + " or number " + number
+                    + ": a session comes from openSession, and the numbers of its commands count from 1");
+        }
+        return client.propose(Proposal.of(session, number, command), timeout).thenCompose(answer -> {
+            if (answer.length == 0) {
+                return CompletableFuture.failedFuture(new RequestFailedException(RequestFailure.SESSION_EXPIRED));
+            }
+            return answer[0] == StateMachineApplication.EXECUTED
+                    ? CompletableFuture.completedFuture(Arrays.copyOfRange(answer, 1, answer.length))
+                    : CompletableFuture.failedFuture(
+                            new IllegalArgumentException(
+                                    "session " + session + " has used the number " + number
+                                            + " for another command, so this one is not executed: give each command a higher number"));
+        });
     }
 
     /**
      * Reads linearizably: the query sees the effects of every command whose answer any client had when this method was called.
      *
      * @param query reads the state machine, and does not change it. It runs on the host's thread, so it should be short, and return
-     *     nothing that changes later
+     *     nothing that changes later. The future fails with whatever it throws
      */
     public <T> CompletableFuture<T> read(Function<M, T> query) {
+        requireNonNull(query, "query");
         return client.read(replica -> query.apply(replica.machine()), timeout);
     }
 
@@ -124,18 +146,38 @@ public final class RaftGroup<M extends StateMachine> {
      * hears of it, and starts the new group with {@link RaftHost#join(long, java.util.function.Supplier, java.util.Map)}. The member that leads
      * this group now tries to lead the new one. All members must run a version of this library that knows this method.
      *
-     * @param newGroup an id that no group has ever had, and not 0
+     * @param newGroup an id that no group has ever had, and not 0. If this member knows of such a group, the future fails with an {@link
+     *     IllegalArgumentException}. It cannot know of a split that another member asks for at the same time
      * @param part describes what to take, for {@link SplittableStateMachine#split}
      */
     public CompletableFuture<Boolean> split(long newGroup, byte[] part) {
-        if (newGroup == 0 || newGroup == client.group()) {
+        requireNonNull(part, "part");
+        if (Reception.checkGroup(newGroup) == 0 || newGroup == client.group()) {
             throw new IllegalArgumentException("the new group needs an id of its own: " + newGroup);
         }
-        return client.propose(Proposal.split(newGroup, part), timeout)
-                .thenCompose(answer -> answer.length == 0
-                        ? CompletableFuture.failedFuture(new UnsupportedOperationException(
-                                "the state machine is no SplittableStateMachine, so its group cannot be split"))
-                        : CompletableFuture.completedFuture(answer[0] != 0));
+        if (!groups.reserveSplit(newGroup)) {
+            return CompletableFuture.failedFuture(new IllegalArgumentException("group " + newGroup
+                    + " exists, has existed, or is being split off: the new group needs an id of its own"));
+        }
+        CompletableFuture<byte[]> split = client.propose(Proposal.split(newGroup, part), timeout);
+        return split.whenComplete((answer, failure) -> {
+                    // An id that is used now stays reserved: the new group may not be stored yet.
+                    if (failure != null || answer.length == 0 || answer[0] != StateMachineApplication.EXECUTED) {
+                        groups.releaseSplit(newGroup);
+                    }
+                })
+                .thenCompose(RaftGroup::isSplit);
+    }
+
+    private static CompletableFuture<Boolean> isSplit(byte[] answer) {
+        if (answer.length == 0) {
+            return CompletableFuture.failedFuture(new UnsupportedOperationException(
+                    "the state machine is no SplittableStateMachine, so its group cannot be split"));
+        }
+        return answer[0] == StateMachineApplication.MISUSED
+                ? CompletableFuture.failedFuture(new IllegalStateException(
+                        "SplittableStateMachine.split has returned the state machine itself, so no group has begun"))
+                : CompletableFuture.completedFuture(answer[0] == StateMachineApplication.EXECUTED);
     }
 
     /** Returns how many snapshots of leaders this member has installed since it started. */

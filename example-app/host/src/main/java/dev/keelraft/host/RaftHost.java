@@ -1,39 +1,33 @@
 package dev.keelraft.host;
 
-import dev.keelraft.Applied;
-import dev.keelraft.RaftConfig;
-import dev.keelraft.RawNode;
-import dev.keelraft.host.SnapshotFiles.Stored;
-import dev.keelraft.model.Snapshot;
-import dev.keelraft.wal.Recovered;
+import static java.util.Objects.requireNonNull;
+
+import dev.keelraft.host.HostThreads.Job;
+import dev.keelraft.model.NodeId;
 import dev.keelraft.wal.SnapshotFile;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalIdentity;
 import dev.keelraft.wal.WalOptions;
-import dev.keelraft.wal.WalStorage;
-import java.io.BufferedInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
-import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Random;
-import java.util.TreeSet;
+import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -41,14 +35,56 @@ import org.jspecify.annotations.Nullable;
  * Runs any number of groups in one process, with one log for all of them and one connection to each other process.
  *
  * <p>The host has one or more threads for the kernels and the states of the groups ({@link HostOptions#loopThreads}), one that writes the
- * log, and a few that write snapshots and read old entries. An application can do all this on a thread of its own: see {@link
+ * log, a watchdog, and a few that write snapshots and read old entries. An application can do all this on a thread of its own: see {@link
  * HostOptions.Builder#turnedByHand}.
  *
- * <p>A group that fails ends alone. If the log fails, the whole host ends: see {@link #ended}.
+ * <p>A group that fails ends alone, and can be started again. If the log fails, the whole host ends: see {@link #ended}.
+ *
+ * <h2>When code of the user fails</h2>
+ *
+ * <table>
+ *   <caption>Each place where the host calls code of the user</caption>
+ *   <tr><th>code<th>runs on<th>an exception or an {@code Error}<th>while it does not return
+ *   <tr><td>{@link StateMachine#apply}, {@link SplittableStateMachine#split}; {@code apply}, {@code members}, {@code withMember}, {@code
+ *       hasTakenPart} and {@code encodeRegistration} of an {@link Application}
+ *       <td>the group's thread<td>ends the group on this member. An {@code OutOfMemoryError} ends the host
+ *       <td>the groups of that thread stand still on this member
+ *   <tr><td>{@link Application#encode}, the query of a read<td>the group's thread<td>fails its own request<td>the same
+ *   <tr><td>{@link StateMachine#snapshot}<td>the group's thread<td>is logged; the host tries again later<td>the same
+ *   <tr><td>{@link SnapshotWriter}<td>a thread for snapshots<td>is logged; the host tries again later
+ *       <td>the log of this group grows; other groups get another thread
+ *   <tr><td>the supplier and {@link StateMachine#restore}, or {@link Application#read}, at a start<td>the caller's thread
+ *       <td>goes to the caller<td>the caller waits
+ *   <tr><td>the same for a leader's snapshot<td>a thread of the transport<td>is logged; the leader sends the snapshot again
+ *       <td>this group stays behind on this member
+ *   <tr><td>{@link Application#isCommand}, {@code sizeOf}, {@code copyOf}<td>any thread<td>fails its own request<td>that thread waits
+ *   <tr><td>a stage that depends on a future of the host<td>often the group's thread<td>fails that stage
+ *       <td>the groups of that thread stand still on this member
+ *   <tr><td>{@link HostListener}, {@code onFailure}, the action of {@code turnedByHand}<td>any thread of the host<td>is logged
+ *       <td>the groups that need that thread stand still on this member
+ *   <tr><td>{@code onNewGroup}<td>a thread for new groups<td>is logged<td>other new groups get another thread
+ *   <tr><td>the thread factory<td>any thread<td>is logged; the host makes its own threads<td>the thread that needs a new one waits
+ *   <tr><td>{@link Transport}<td>any thread<td>fails {@link #open} or the check of an argument; otherwise it is logged, and counts as a
+ *       failure of the network<td>the groups of that thread stand still on this member
+ * </table>
+ *
+ * <p>For all of them:
+ *
+ * <ul>
+ *   <li><b>Every future completes.</b> If its thread is stuck, a request fails with {@link RequestFailure#TIMEOUT} an election time-out after
+ *       its own time-out. The host logs a thread that is stuck, with its stack, and tells {@link HostListener#threadStuck}. A host that is
+ *       turned by hand has no thread that could do either.
+ *   <li><b>Calls back into the host</b> are allowed, also {@link #close}. But a thread that runs groups or the log must not wait for a future
+ *       of this host: {@code join} and {@code get} throw an {@link IllegalStateException} there at once.
+ *   <li><b>An interrupt</b> that the code leaves on a thread of the host has no effect.
+ *   <li><b>A stream</b> that the host has passed may be closed.
+ * </ul>
  */
 public final class RaftHost implements AutoCloseable {
     private static final Logger LOG = System.getLogger(RaftHost.class.getName());
-    private static final long CLOSE_SECONDS = 10;
+
+    /** How long the host waits for a thread before it takes the next step: it interrupts the thread, or goes on without it. */
+    private static final Duration PATIENCE = Duration.ofSeconds(5);
 
     /** For how many election time-outs a member that was removed from its last group can still be reached. */
     private static final int LEAVING_TIMEOUTS = 10;
@@ -56,54 +92,58 @@ public final class RaftHost implements AutoCloseable {
     /** For how many election time-outs others must have sent messages for a group before the application hears of it. */
     private static final int UNKNOWN_TIMEOUTS = 10;
 
-    private final long cluster;
-    private final long member;
+    /** The logs that were given to {@link #over}. Two hosts on one log would damage it. */
+    private static final Set<Wal> IN_USE = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
     private final Wal wal;
     private final Transport transport;
     private final HostOptions options;
-    private final SecureRandom random = new SecureRandom();
-
     private final Timing timing;
-
-    /** By the incarnation of this member. Groups share them, to save memory. */
-    private final Map<Long, RaftConfig> configs = new ConcurrentHashMap<>();
-
+    private final UserCode code = new UserCode();
+    private final HostThreads threads;
+    private final Background background;
+    private final Deadlines deadlines = new Deadlines();
+    private final Watchdog watchdog;
+    private final Reception reception;
     private final SnapshotFiles files;
     private final LogThread log;
     private final HostLoops loops;
     private final Entrance entrance;
-    private final Background background;
-    private final Executor snapshotWriter;
-    private final Executor logReader;
-    private final Executor slowCommands;
-    private final NewGroups newGroups;
+    private final Map<Long, GroupLoop<?, ?, ?>> running = new ConcurrentHashMap<>();
+    private final Groups groups;
 
-    /** Never started if the host is turned by hand, as those of {@link #loops}. */
-    private final Thread logThread;
+    /** Held during a turn of a host that is turned by hand. */
+    private final ReentrantLock turning = new ReentrantLock();
 
-    /** When the log may try again to write to a full disk, for a host that is turned by hand. */
+    /** When the log may try again to write to a full disk, and when the watchdog looks next, for a host that is turned by hand. */
     private long retryNanos;
 
-    private final Map<Long, GroupLoop<?, ?, ?>> groups = new ConcurrentHashMap<>();
+    private long lookNanos;
+    private boolean hasEndedLog;
+
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     private final CompletableFuture<Optional<Throwable>> ended = new CompletableFuture<>();
-    private final AtomicBoolean closed = new AtomicBoolean();
+    private final AtomicReference<@Nullable Thread> closer = new AtomicReference<>();
+    private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
 
     /**
      * Opens the log of a member, or creates it, and starts.
      *
      * @param directory the directory of the log; its parent must exist
      * @param cluster a number that all members share, and no other cluster has
-     * @param member the id of this member, the same in all of its groups
+     * @param member the id of this member, the same in all of its groups; not 0, -1 or -2
      * @param transport not started yet; the host closes it
      * @throws IOException if the transport cannot start
      * @throws dev.keelraft.wal.WalException if the log cannot be opened
      */
     public static RaftHost open(Path directory, long cluster, long member, Transport transport, HostOptions options)
             throws IOException {
-        Background background = new Background(options);
+        requireNonNull(directory, "directory");
+        check(member, transport, options);
+        HostThreads threads = new HostThreads(options.threads());
+        Background background = new Background(threads, options.isTurnedByHand());
         WalIdentity identity = new WalIdentity(cluster, member);
-        WalOptions walOptions = WalOptions.defaults().onItsOwnThread().withPreparer(background.uninterruptedExecutor());
+        WalOptions walOptions = WalOptions.defaults().onItsOwnThread().withPreparer(background.inTurn(Job.SEGMENTS));
         Wal wal = null;
         try {
             wal = Wal.exists(directory)
@@ -111,20 +151,22 @@ public final class RaftHost implements AutoCloseable {
                     : Wal.create(directory, identity, walOptions);
             // A host without threads prepares its next segment now. Otherwise its first turn would be long.
             background.runNext();
-            return start(wal, cluster, member, transport, options, background);
-        } catch (IOException | RuntimeException | Error e) {
+            return new RaftHost(wal, cluster, member, transport, options, threads, background).start();
+        } catch (Throwable thrown) {
             if (wal != null) {
                 wal.close();
             }
-            background.close(CLOSE_SECONDS);
-            throw e;
+            background.close();
+            threads.await(EnumSet.allOf(Job.class), PATIENCE);
+            throw thrown;
         }
     }
 
     /**
      * Starts over a log that the application has opened.
      *
-     * @param wal opened with {@link WalOptions#onItsOwnThread}. The host closes it, unless this method fails
+     * @param wal opened with {@link WalOptions#onItsOwnThread}, for this cluster and member, and used by no other host. The host closes it,
+     *     unless this method fails
      * @param cluster see {@link #open}
      * @param member see {@link #open}
      * @param transport see {@link #open}
@@ -132,74 +174,138 @@ public final class RaftHost implements AutoCloseable {
      */
     public static RaftHost over(Wal wal, long cluster, long member, Transport transport, HostOptions options)
             throws IOException {
-        return start(wal, cluster, member, transport, options, new Background(options));
+        requireNonNull(wal, "wal");
+        check(member, transport, options);
+        if (wal.identity().memberId() != member || !(wal.isOnItsOwnThread() || options.isTurnedByHand())) {
+            throw new IllegalArgumentException("the log must be that of member " + Long.toUnsignedString(member)
+                    + ", and be opened with WalOptions.onItsOwnThread; it is that of " + wal.identity());
+        }
+        if (!IN_USE.add(wal)) {
+            throw new IllegalArgumentException("another host uses the log already");
+        }
+        HostThreads threads = new HostThreads(options.threads());
+        try {
+            return new RaftHost(
+                            wal,
+                            cluster,
+                            member,
+                            transport,
+                            options,
+                            threads,
+                            new Background(threads, options.isTurnedByHand()))
+                    .start();
+        } catch (Throwable thrown) {
+            IN_USE.remove(wal);
+            throw thrown;
+        }
     }
 
-    private static RaftHost start(
-            Wal wal, long cluster, long member, Transport transport, HostOptions options, Background background)
-            throws IOException {
-        RaftHost host = new RaftHost(wal, cluster, member, transport, options, background);
-        try {
-            transport.start(host.entrance);
-        } catch (IOException | RuntimeException | Error e) {
-            background.close(CLOSE_SECONDS);
-            transport.close();
-            throw e;
-        }
-        if (options.isTurnedByHand()) {
-            host.loops.first().begin(System.nanoTime());
-        } else {
-            host.logThread.start();
-            host.loops.start();
-        }
-        return host;
+    private static void check(long member, Transport transport, HostOptions options) {
+        requireNonNull(options, "options");
+        requireNonNull(transport, "transport").checkMember(NodeId.check(member));
     }
 
     private RaftHost(
-            Wal wal, long cluster, long member, Transport transport, HostOptions options, Background background) {
+            Wal wal,
+            long cluster,
+            long member,
+            Transport given,
+            HostOptions options,
+            HostThreads threads,
+            Background background) {
         this.wal = wal;
-        this.cluster = cluster;
-        this.member = member;
-        this.transport = transport;
         this.options = options;
+        this.threads = threads;
         this.background = background;
-        Inbox inbox = options.wakeUp().map(Inbox::new).orElseGet(Inbox::new);
+        transport = new GuardedTransport(given, code);
+        timing = Timing.of(options.tick(), Groups.configOf(member, 0, options, transport));
+        HostListener listener = code.guard(options.listener());
+        reception = new Reception(threads, deadlines, transport, options.clock(), timing.election());
+        watchdog = new Watchdog(
+                threads,
+                deadlines,
+                listener,
+                background.sideBySide(Job.LATE_ANSWERS),
+                options.clock(),
+                timing.election());
         files = new SnapshotFiles(wal.snapshotDirectory(), wal.recovered().bootCount());
         files.begin(referencedSnapshots(wal));
-        log = new LogThread(wal, files, !options.isTurnedByHand(), options.listener());
-        AddressBook addresses = new AddressBook(transport::members, member, LEAVING_TIMEOUTS * options.electionTicks());
-        timing = Timing.of(options.tick(), configOf(0));
-        RestingGroups groupsOfLoop = new RestingGroups(
+        log = new LogThread(wal, files, !options.isTurnedByHand(), listener);
+        loops = new HostLoops(firstLoop(member), options.loopThreads(), threads, this::fail, this::end);
+        NewGroups newGroups = new NewGroups(
+                log,
+                files,
+                background.inTurn(Job.NEW_GROUPS),
+                running::containsKey,
+                options.onNewGroup(),
+                UNKNOWN_TIMEOUTS * timing.election().toNanos(),
+                options.clock());
+        entrance = new Entrance(
+                loops, files, wal::prepare, Entrance.PATIENCE, options.clock(), threads, (group, message) -> {
+                    if (!Founding.isOurs(message)) {
+                        newGroups.heard(group, message);
+                    } else if (Founding.isQuestion(message)) {
+                        transport.send(
+                                group, Founding.answer(message, Founding.answerWithoutGroup(wal, group), List.of()));
+                    }
+                });
+        groups = new Groups(
+                new Groups.Shared(
+                        cluster,
+                        member,
+                        wal,
+                        transport,
+                        options,
+                        timing,
+                        files,
+                        log,
+                        loops,
+                        entrance,
+                        newGroups,
+                        reception,
+                        background.inTurn(Job.SNAPSHOTS),
+                        background.inTurn(Job.OLD_ENTRIES),
+                        background.sideBySide(Job.SLOW_COMMANDS)),
+                running,
+                future -> await(future, PATIENCE.toNanos()));
+    }
+
+    private HostLoop firstLoop(long member) {
+        Inbox inbox = options.wakeUp()
+                .map(action -> new Inbox(() -> code.run("the action of turnedByHand", action)))
+                .orElseGet(Inbox::new);
+        MovedMembers moved = new MovedMembers(transport, Math.max(1, options.electionTicks() / 2));
+        AddressBook addresses = new AddressBook(moved::stored, member, LEAVING_TIMEOUTS * options.electionTicks());
+        RestingGroups resting = new RestingGroups(
                 member,
-                random.nextLong(),
+                options.random().nextLong(),
                 options.electionTicks(),
                 message -> transport.send(Neighbours.GROUP, message),
                 options.limits());
-        ThreadFactory threads = options.isTurnedByHand() ? Thread::new : options.threads();
-        loops = new HostLoops(
-                new HostLoop(inbox, log, addresses, timing, groupsOfLoop, logSegments(options), options.onFailure()),
-                options.loopThreads(),
-                threads,
-                this::fail,
-                this::end);
-        snapshotWriter = background.executor();
-        newGroups = new NewGroups(
-                log,
-                files,
-                background.executor(),
-                groups::containsKey,
-                options.onNewGroup(),
-                UNKNOWN_TIMEOUTS * timing.election().toNanos(),
-                System::nanoTime);
-        entrance = new Entrance(loops, files, wal::prepare, Entrance.PATIENCE, System::nanoTime, newGroups::heard);
-        logReader = background.executor();
-        slowCommands = background.slowCommands();
-        logThread = threads.newThread(log::run);
+        return new HostLoop(inbox, log, addresses, moved, timing, resting, logSegments(options), this::report);
+    }
+
+    private RaftHost start() throws IOException {
+        try {
+            transport.start(entrance);
+        } catch (Throwable thrown) {
+            transport.close();
+            throw thrown;
+        }
+        if (options.isTurnedByHand()) {
+            lookNanos = options.clock().getAsLong();
+            loops.first().begin(lookNanos);
+        } else {
+            threads.start(Job.WATCHDOG, watchdog::run);
+            threads.start(Job.LOG, log::run);
+            loops.start();
+        }
+        return this;
     }
 
     /* A group may have twice the bytes that make a snapshot due, and some more while it is written. */
     private static int logSegments(HostOptions options) {
-        long bytes = 4 * options.snapshotLogBytes();
+        long bytes = 4 * Math.min(options.snapshotLogBytes(), Long.MAX_VALUE / 4);
         return (int) Math.min(
                 Integer.MAX_VALUE / 2, 4 + bytes / WalOptions.defaults().segmentBytes());
     }
@@ -210,28 +316,29 @@ public final class RaftHost implements AutoCloseable {
         return referenced;
     }
 
-    private RaftConfig configOf(long incarnation) {
-        return RaftConfig.builder(member, new Random(random.nextLong()))
-                .incarnation(incarnation)
-                .electionTicks(options.electionTicks())
-                .asyncStorageWrites(true)
-                .maxEntryBytes(options.maxEntryBytes())
-                .build();
-    }
-
     /**
      * Starts a replicated state machine on this member, or continues it where it was. This member is one of the founders of the group; a
      * member that is added later calls {@link #join(long, Supplier, Map)}.
      *
-     * @param id the id of the group; each group once
-     * @param machines makes a new state machine. The host calls it when the group starts, and for each snapshot that it receives
-     * @param founders the addresses of the first members, by their ids; the same on all of them. After the first start, the group itself
+     * <p><b>A group is founded once.</b> A founder without data first asks the other founders. If none that it can reach has data of the
+     * group, a majority founds it: see {@link HostOptions.Builder#requireAllFounders}. Otherwise the founder gets the data from the leader,
+     * or, if it has had data before, {@linkplain RaftGroup#ended ends} with a {@link MemberDataLostException}.
+     *
+     * <p><b>Members may have moved.</b> If a member does not answer at the address that the group has stored, but at the one in {@code
+     * founders}, the group uses and stores that one. This needs {@link Transport#probe}, which the TCP transport has.
+     *
+     * @param id the id of the group. A group that has ended can be started again
+     * @param machines makes a new, empty state machine at each call. The host calls it when the group starts, and for each snapshot that it
+     *     receives
+     * @param founders the addresses of the first members, by their ids; the same ids on all of them. After the first start, the group itself
      *     knows its members
      * @throws IOException if the newest snapshot cannot be read
+     * @throws IllegalStateException if the group runs already. On a host that has stopped, the call either throws this, or returns a
+     *     group that has ended
      */
     public <M extends StateMachine> RaftGroup<M> group(long id, Supplier<M> machines, Map<Long, String> founders)
             throws IOException {
-        return start(id, machines, founders, false);
+        return groups.start(id, machines, founders, false);
     }
 
     /**
@@ -245,114 +352,19 @@ public final class RaftHost implements AutoCloseable {
      */
     public <M extends StateMachine> RaftGroup<M> join(long id, Supplier<M> machines, Map<Long, String> members)
             throws IOException {
-        return start(id, machines, members, true);
-    }
-
-    private <M extends StateMachine> RaftGroup<M> start(
-            long id, Supplier<M> machines, Map<Long, String> members, boolean joins) throws IOException {
-        long incarnation = wal.recovered(id).incarnation().getMostSignificantBits();
-        MemberInfo self = new MemberInfo(members.getOrDefault(member, ""), incarnation);
-        StateMachineApplication<M> application = new StateMachineApplication<>(machines, member, self);
-        return new RaftGroup<>(start(id, application, members, joins, incarnation), options.requestTimeout());
+        return groups.start(id, machines, members, true);
     }
 
     /** Starts an application with its own formats, as {@link #group(long, Supplier, Map)} does for a state machine. */
     public <S, C, R> GroupClient<S, C, R> group(long id, Application<S, C, R> application, Map<Long, String> founders)
             throws IOException {
-        return start(id, application, founders, false, 0);
+        return groups.start(id, application, founders, false);
     }
 
     /** Lets an application with its own formats join, as {@link #join(long, Supplier, Map)} does for a state machine. */
     public <S, C, R> GroupClient<S, C, R> join(long id, Application<S, C, R> application, Map<Long, String> members)
             throws IOException {
-        return start(id, application, members, true, 0);
-    }
-
-    private <S, C, R> GroupClient<S, C, R> start(
-            long id, Application<S, C, R> application, Map<Long, String> members, boolean joins, long incarnation)
-            throws IOException {
-        newGroups.claim(id);
-        try {
-            return startClaimed(id, application, members, joins, incarnation);
-        } finally {
-            newGroups.release(id);
-        }
-    }
-
-    private <S, C, R> GroupClient<S, C, R> startClaimed(
-            long id, Application<S, C, R> application, Map<Long, String> members, boolean joins, long incarnation)
-            throws IOException {
-        GroupLoop<?, ?, ?> known = groups.get(id);
-        if (known != null && !known.ended().isDone()) {
-            throw new IllegalStateException("group " + id + " runs on this member already");
-        }
-        if (wal.isRemoved(id)) {
-            if (!joins) {
-                throw new IllegalStateException(
-                        "group " + id + " was deleted on this member. It can only join the group again");
-            }
-            wal.recreate(id);
-        }
-        Recovered recovered = wal.recovered(id);
-        WalStorage storage = wal.storage(id);
-        AppliedState<S, R> applied = stateOf(cluster, id, application, recovered, files, Observer.NONE);
-        RaftConfig config = configs.computeIfAbsent(incarnation, this::configOf);
-        boolean isFounded = storage.isNew() && !joins;
-        List<Long> founders = isFounded ? List.copyOf(new TreeSet<>(members.keySet())) : List.of();
-        RawNode node = storage.isNew()
-                ? newNode(config, storage, founders, joins)
-                : RawNode.restart(config, storage, new Applied(applied.index(), applied.confState()));
-        Stored newest = new Stored(recovered.snapshot(), recovered.snapshotFile());
-        HostLoop loop = loops.of(id);
-        GroupLoop<S, C, R> group = new GroupLoop<>(
-                new GroupLoop.Parts(
-                        cluster,
-                        id,
-                        member,
-                        incarnation,
-                        transport,
-                        loop,
-                        timing,
-                        random,
-                        System::nanoTime,
-                        slowCommands,
-                        newGroups),
-                application,
-                node,
-                storage,
-                applied,
-                members,
-                listener ->
-                        new GroupLog(log, loop.inbox(), id, newest.snapshot().index(), listener, Observer.NONE),
-                groupLog -> new Snapshots(
-                        id,
-                        groupLog,
-                        files,
-                        newest,
-                        options.snapshotLogBytes(),
-                        node::safeCompactIndex,
-                        snapshotWriter,
-                        loop.inbox()));
-        storage.readInBackground(logReader, () -> loop.inbox().add(() -> loop.run(group, node::entriesFetched)));
-        // Nobody leads a new group, so one founder need not wait for that long.
-        if (newGroups.wasLed(id) || (isFounded && Orphans.chosen(id, founders) == member)) {
-            group.leadFirst();
-        }
-        groups.put(id, group);
-        entrance.add(group, application, cluster);
-        loop.addLater(group);
-        return new GroupClient<>(group, application);
-    }
-
-    private static RawNode newNode(RaftConfig config, WalStorage storage, List<Long> founders, boolean joins) {
-        if (joins) {
-            return RawNode.join(config, storage);
-        }
-        if (!founders.contains(config.id())) {
-            throw new IllegalArgumentException("this member is " + config.id() + ", and the founders are " + founders
-                    + ". A member that is not one of them joins.");
-        }
-        return RawNode.bootstrap(config, storage, founders);
+        return groups.start(id, application, members, true);
     }
 
     /**
@@ -376,142 +388,141 @@ public final class RaftHost implements AutoCloseable {
      *     method again
      */
     public CompletableFuture<Void> delete(long id) {
-        CompletableFuture<Void> done = new CompletableFuture<>();
-        GroupLoop<?, ?, ?> group = groups.remove(id);
-        Runnable stopped = () -> done.completeExceptionally(new IllegalStateException("the member stops"));
-        HostLoop loop = group == null ? loops.first() : group.host();
-        boolean added = loop.inbox().add(Inbox.Task.of(() -> delete(id, group, done), stopped));
-        if (!added) {
-            stopped.run();
-        }
-        return done;
-    }
-
-    private void delete(long id, @Nullable GroupLoop<?, ?, ?> group, CompletableFuture<Void> done) {
-        entrance.remove(id);
-        if (group == null) {
-            log.delete(id, done);
-            return;
-        }
-        // In this way the host forgets the group also if it rests.
-        group.host().run(group, () -> group.end(Optional.of(new MemberRemovedException(member, id))));
-        group.host().addresses().update(id, Map.of());
-        // A new state machine of this group must not meet a command of this one.
-        var unused = group.lastCommand().thenRun(() -> log.delete(id, done));
-    }
-
-    /** Returns the state at the newest snapshot that the log refers to. */
-    static <S, R> AppliedState<S, R> stateOf(
-            long cluster,
-            long group,
-            Application<S, ?, R> application,
-            Recovered recovered,
-            SnapshotFiles files,
-            Observer observer)
-            throws IOException {
-        Snapshot snapshot = recovered.snapshot();
-        S state;
-        if (snapshot.isNone()) {
-            state = application.initialState();
-        } else {
-            try (InputStream in = new BufferedInputStream(files.read(recovered.snapshotFile()))) {
-                state = application.read(in, SnapshotPoint.of(cluster, group, snapshot));
-            }
-        }
-        return new AppliedState<>(application, cluster, group, observer, state, snapshot);
+        return groups.delete(id);
     }
 
     /**
      * Does what is due, in a host that is {@linkplain HostOptions.Builder#turnedByHand turned by hand}. The call takes as long as the disk
-     * needs to sync. Only one thread at a time may call this method, {@link #handOver} and {@link #close}.
+     * needs to sync. Calls of several threads run one after the other. Futures complete only during turns, so do not wait for one on the
+     * thread that turns the host.
      *
      * @return after how many nanoseconds to call this method again, if the host asks for no earlier call; 0 if there is more to do
-     * @throws IllegalStateException if the host has threads of its own
+     * @throws IllegalStateException if the host has threads of its own, or if the caller runs within a turn
      */
     public long turn() {
         if (!options.isTurnedByHand()) {
             throw new IllegalStateException("this host has threads of its own: use HostOptions.Builder.turnedByHand");
         }
-        if (ended.isDone()) {
-            return Long.MAX_VALUE;
+        if (turning.isHeldByCurrentThread()) {
+            throw new IllegalStateException("RaftHost.turn was called from within a turn");
         }
+        turning.lock();
+        Worker worker = new Worker(threads, "turns", false);
+        Worker before = worker.enter();
+        try {
+            return turnOnce();
+        } finally {
+            worker.leave(before);
+            turning.unlock();
+        }
+    }
+
+    private long turnOnce() {
         HostLoop loop = loops.first();
         try {
-            if (loop.isStopping()) {
-                endTurns();
-                return Long.MAX_VALUE;
+            if (!loop.isStopping()) {
+                work(loop);
             }
-            loop.turn(System.nanoTime());
-            long now = System.nanoTime();
-            if (!log.isBlocked() || now - retryNanos >= 0) {
-                log.runPending();
-                retryNanos = now + TimeUnit.MILLISECONDS.toNanos(LogThread.RETRY_MILLIS);
-            }
-            background.runNext();
         } catch (Throwable thrown) {
             fail(thrown);
-            endTurns();
+            loop.stop();
+        }
+        if (loop.isStopping()) {
+            if (!loop.inbox().isClosed()) {
+                loop.end();
+                loop.close();
+                end();
+            }
             return Long.MAX_VALUE;
         }
         boolean hasMore = loop.isDue() || background.hasNext() || !loop.inbox().rest();
-        return hasMore ? 0 : Math.max(0, loop.nextTurn() - System.nanoTime());
+        return hasMore ? 0 : Math.max(0, loop.nextTurn() - options.clock().getAsLong());
     }
 
-    private void endTurns() {
-        loops.first().end();
-        loops.first().close();
-        end();
+    private void work(HostLoop loop) {
+        loop.turn(options.clock().getAsLong());
+        long now = options.clock().getAsLong();
+        if (!log.isBlocked() || now - retryNanos >= 0) {
+            log.runPending();
+            retryNanos = now + TimeUnit.MILLISECONDS.toNanos(LogThread.RETRY_MILLIS);
+        }
+        if (now - lookNanos >= 0) {
+            lookNanos = now + timing.tickNanos();
+            watchdog.look();
+        }
+        background.runNext();
     }
 
-    /* A failed log ends all threads, and only the first one reports it. */
+    /* A failed log ends all threads, and only the first one reports it. A thread that has closed the host meets the closed log afterwards. */
     private void fail(Throwable thrown) {
-        if (failure.compareAndSet(null, thrown)) {
-            options.onFailure().accept(thrown);
+        if (!closed.isDone() && failure.compareAndSet(null, thrown)) {
+            report(thrown);
             LOG.log(Level.ERROR, "the host stops: " + thrown.getMessage(), thrown);
         }
     }
 
-    private void end() {
+    private void report(Throwable thrown) {
         try {
-            endLog();
-        } catch (RuntimeException e) {
-            LOG.log(Level.ERROR, "the log was not closed cleanly", e);
-            failure.compareAndSet(null, e);
-        } finally {
-            ended.complete(Optional.ofNullable(failure.get()));
+            options.onFailure().accept(thrown);
+        } catch (Throwable inConsumer) {
+            code.failed("the consumer of onFailure", inConsumer);
         }
     }
 
-    /* The log may be closed only when no thread writes or reads it. */
-    private void endLog() {
+    private void end() {
+        endLog();
+        deadlines.close();
+        ended.complete(Optional.ofNullable(failure.get()));
+    }
+
+    /* The log may be closed only when no thread writes it. */
+    private synchronized void endLog() {
+        if (hasEndedLog) {
+            return;
+        }
+        hasEndedLog = true;
         log.stop();
+        files.close();
+        if (!awaitThreads(EnumSet.of(Job.LOG))) {
+            LOG.log(Level.ERROR, "the log stays open, because its disk or a listener does not respond");
+            return;
+        }
         try {
-            logThread.join(TimeUnit.SECONDS.toMillis(CLOSE_SECONDS / 2));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-        if (logThread.isAlive()) {
-            LOG.log(Level.ERROR, "the log stays open, because its disk does not respond");
-        } else {
             wal.close();
+        } catch (RuntimeException e) {
+            LOG.log(Level.ERROR, "the log was not closed cleanly", e);
+            failure.compareAndSet(null, e);
         }
+    }
+
+    /** Waits for threads that have been told to end, and interrupts those that do not. Returns whether all have ended. */
+    private boolean awaitThreads(Set<Job> jobs) {
+        if (threads.await(jobs, PATIENCE)) {
+            return true;
+        }
+        threads.interrupt(jobs);
+        boolean haveEnded = threads.await(jobs, PATIENCE);
+        threads.running(jobs)
+                .forEach(thread -> LOG.log(Level.ERROR, "a thread of the host does not end", Watchdog.stackOf(thread)));
+        return haveEnded;
     }
 
     /**
      * Completes when the host has stopped: empty if it was {@linkplain #close closed}, otherwise with what has failed. After a failure,
-     * {@link #close} must still be called, by another thread than the one that completes this future.
+     * {@link #close} must still be called.
      */
     public CompletableFuture<Optional<Throwable>> ended() {
-        return ended.copy();
+        return reception.copyOf(ended);
     }
 
     /**
      * Hands over the leadership of all groups, and returns when others lead, or after an election time-out at the latest. {@link #close}
-     * calls it. An application that has clients of its own calls it before, so that it can serve them until others lead.
+     * calls it. An application that has clients of its own calls it before, so that it can serve them until others lead. On a thread that
+     * runs groups or the log, it begins the hand-over and returns at once.
      */
     public void handOver() {
-        Map<GroupLoop<?, ?, ?>, CompletableFuture<Boolean>> all = new HashMap<>();
-        groups.values().forEach(group -> all.put(group, new CompletableFuture<>()));
+        Map<GroupLoop<?, ?, ?>, CompletableFuture<Boolean>> all = new LinkedHashMap<>();
+        running.values().forEach(group -> all.put(group, new CompletableFuture<>()));
         Runnable none = () -> all.values().forEach(done -> done.complete(false));
         // One task for all groups of a thread, as there may be more than the inbox has room for.
         for (HostLoop loop : loops) {
@@ -521,17 +532,11 @@ public final class RaftHost implements AutoCloseable {
             }
         }
         CompletableFuture<Void> done = CompletableFuture.allOf(all.values().toArray(new CompletableFuture<?>[0]));
-        long nanos = options.tick().toNanos() * options.electionTicks();
-        if (options.isTurnedByHand()) {
-            turnUntil(done, System.nanoTime() + nanos);
-            return;
-        }
-        try {
-            done.get(nanos, TimeUnit.NANOSECONDS);
-        } catch (TimeoutException | ExecutionException e) {
-            LOG.log(Level.INFO, "no other member has taken over in time");
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        if (threads.mayWait()) {
+            await(done, timing.election().toNanos());
+            if (!done.isDone() && !ended.isDone()) {
+                LOG.log(Level.INFO, "no other member has taken over in time");
+            }
         }
     }
 
@@ -549,28 +554,68 @@ public final class RaftHost implements AutoCloseable {
         });
     }
 
-    private void turnUntil(CompletableFuture<Void> done, long deadline) {
-        while (!done.isDone() && !ended.isDone() && deadline - System.nanoTime() > 0) {
-            LockSupport.parkNanos(Math.min(turn(), TimeUnit.MILLISECONDS.toNanos(1)));
+    /** Waits for the work of the host, or does that work, whatever interrupts the caller. Within a turn it returns at once. */
+    private void await(CompletableFuture<?> done, long nanos) {
+        if (!options.isTurnedByHand()) {
+            HostThreads.await(done, nanos);
+            return;
+        }
+        long deadline = System.nanoTime() + nanos;
+        while (!turning.isHeldByCurrentThread()
+                && !done.isDone()
+                && !ended.isDone()
+                && deadline - System.nanoTime() > 0) {
+            long pause = turn();
+            LockSupport.parkNanos(done.isDone() ? 0 : Math.min(pause, TimeUnit.MILLISECONDS.toNanos(1)));
         }
     }
 
-    /** Hands over, answers all clients, and closes the log and the transport. Returns after some seconds at most. */
+    /**
+     * Hands over, answers all clients, and closes the log and the transport. When it returns, the directory, the port and all files are free,
+     * and the threads of the host have ended. This holds for every call on any thread, also an interrupted one, which stays interrupted. If
+     * the caller is a thread of the host, that one ends when its work returns, and hands nothing over.
+     *
+     * <p>Code of the user that does not return is interrupted after five seconds. After five more, it is logged and left behind.
+     */
     @Override
     public void close() {
-        if (!closed.compareAndSet(false, true)) {
+        threads.closing();
+        if (!closer.compareAndSet(null, Thread.currentThread())) {
+            if (closer.get() != Thread.currentThread() && !turning.isHeldByCurrentThread()) {
+                closed.join();
+            }
             return;
         }
-        handOver();
+        boolean wasInterrupted = Thread.interrupted();
+        try {
+            closeOnce();
+        } finally {
+            closed.complete(true);
+            if (wasInterrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+        // Only if a thread of the host is the caller, or is stuck, are there futures left.
+        deadlines.close();
+        running.values().forEach(group -> group.ended().complete(Optional.empty()));
+        ended.complete(Optional.ofNullable(failure.get()));
+    }
+
+    private void closeOnce() {
+        if (threads.mayWait() && !loops.first().isStopping()) {
+            handOver();
+        }
         stop();
-        if (options.isTurnedByHand()) {
+        if (options.isTurnedByHand() && !turning.isHeldByCurrentThread()) {
             turn();
         }
-        if (!loops.await(CLOSE_SECONDS)) {
-            LOG.log(Level.ERROR, "a thread of the host does not end, so the log stays open");
-        }
+        awaitThreads(EnumSet.of(Job.LOOP));
+        endLog();
         transport.close();
-        background.close(CLOSE_SECONDS);
+        watchdog.stop();
+        background.close();
+        threads.interrupt(EnumSet.of(Job.SNAPSHOTS, Job.NEW_GROUPS));
+        awaitThreads(EnumSet.complementOf(EnumSet.of(Job.LOOP, Job.LOG)));
     }
 
     /** Ends all groups soon, without handing anything over. The application must still call {@link #close}. Any thread. */

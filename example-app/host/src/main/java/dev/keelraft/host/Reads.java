@@ -211,13 +211,13 @@ final class Reads<S> {
     }
 
     /** Fails all reads, because the member stops. */
-    void stop() {
+    void stop(RequestFailedException why) {
         List<Read<S>> all = new ArrayList<>(waiting);
         all.addAll(asked);
         confirmed.forEach(batch -> all.addAll(batch.reads));
         waiting.clear();
         asked.clear();
         confirmed.clear();
-        all.forEach(read -> read.fail(RequestFailure.STOPPED));
+        all.forEach(read -> read.future.completeExceptionally(why));
     }
 }

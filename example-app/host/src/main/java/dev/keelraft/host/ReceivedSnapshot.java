@@ -8,6 +8,7 @@ import dev.keelraft.model.Snapshot;
 import dev.keelraft.wal.PreparedSnapshot;
 import dev.keelraft.wal.SnapshotFile;
 import java.io.BufferedInputStream;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -119,14 +120,14 @@ final class ReceivedSnapshot<S> implements SnapshotSink {
             channel.force(true);
             channel.close();
             S state;
-            try (InputStream in = new BufferedInputStream(Files.newInputStream(files.unfinished(name)))) {
+            try (InputStream in = new BufferedInputStream(watched(Files.newInputStream(files.unfinished(name))))) {
                 state = loader.read(in, snapshot);
             }
             files.finish(group, name);
             SnapshotFile file = new SnapshotFile(name, bytes, descriptor.crc32c());
             PreparedSnapshot prepared = preparation.prepare(file);
             destination.take(new Arrived<>(message, new Stored(snapshot, file), prepared, state));
-        } catch (IOException | RuntimeException | Error e) {
+        } catch (Throwable e) {
             // Errors too: the state may be too large for the memory that is left.
             channel.close();
             files.discard(group, name);
@@ -134,6 +135,17 @@ final class ReceivedSnapshot<S> implements SnapshotSink {
         } finally {
             end.run();
         }
+    }
+
+    /** Tells the watchdog that the reader gets further. */
+    private static InputStream watched(InputStream file) {
+        return new FilterInputStream(file) {
+            @Override
+            public int read(byte[] into, int offset, int length) throws IOException {
+                Worker.current().works();
+                return in.read(into, offset, length);
+            }
+        };
     }
 
     private void check() throws IOException {

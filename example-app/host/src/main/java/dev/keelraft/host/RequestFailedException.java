@@ -1,6 +1,6 @@
 package dev.keelraft.host;
 
-/** Completes the future of a request that has failed. It is an answer and not a defect, so it has no stack trace. */
+/** Completes the future of a request that has failed. It is an answer and not a defect, so it has no stack trace and no cause. */
 public final class RequestFailedException extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -9,6 +9,16 @@ public final class RequestFailedException extends Exception {
     /** Fails for a reason. */
     public RequestFailedException(RequestFailure failure) {
         super(failure.text(), null, false, false);
+        this.failure = failure;
+    }
+
+    /**
+     * Fails for a reason of which more is known.
+     *
+     * @param detail follows the text of the reason in the message
+     */
+    public RequestFailedException(RequestFailure failure, String detail) {
+        super(failure.text() + ": " + detail, null, false, false);
         this.failure = failure;
     }
 

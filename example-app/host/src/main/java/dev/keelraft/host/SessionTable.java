@@ -1,5 +1,7 @@
 package dev.keelraft.host;
 
+import static java.util.Objects.requireNonNull;
+
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
@@ -42,6 +44,8 @@ final class SessionTable {
 
     /** How many bytes of results a session keeps before it refuses commands. */
     static final long MAX_RESULT_BYTES = 64L << 20;
+
+    private static final long FINGERPRINT = -1;
 
     private static final class Session {
         final TreeMap<Long, byte[]> results = new TreeMap<>();
@@ -174,6 +178,23 @@ final class SessionTable {
         Session session = Objects.requireNonNull(sessions.get(name.session()));
         session.lastUsed = index;
         session.keep(name.sequence(), result);
+    }
+
+    /**
+     * Keeps the fingerprint of a client's command until its next one. It is stored as a result below all numbers, so the next command
+     * acknowledges it, also on a member of release 0.2.0.
+     */
+    void keepFingerprint(CommandName name, int fingerprint) {
+        requireNonNull(sessions.get(name.session()))
+                .keep(
+                        FINGERPRINT,
+                        ByteBuffer.allocate(Integer.BYTES).putInt(fingerprint).array());
+    }
+
+    /** Returns whether a client's last command had another fingerprint. */
+    boolean isOtherCommand(CommandName name, int fingerprint) {
+        byte[] kept = requireNonNull(sessions.get(name.session())).results.get(FINGERPRINT);
+        return kept != null && ByteBuffer.wrap(kept).getInt() != fingerprint;
     }
 
     /** Returns a writer of the table as it is now. */

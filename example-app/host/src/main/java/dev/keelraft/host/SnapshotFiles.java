@@ -3,13 +3,12 @@ package dev.keelraft.host;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.wal.PreparedSnapshot;
 import dev.keelraft.wal.SnapshotFile;
-import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.channels.Channels;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
@@ -39,7 +38,6 @@ import java.util.zip.CheckedOutputStream;
 final class SnapshotFiles {
     private static final Logger LOG = System.getLogger(SnapshotFiles.class.getName());
     private static final String UNFINISHED = ".tmp";
-    private static final int BUFFER_BYTES = 64 << 10;
 
     private final Path directory;
     private final long bootCount;
@@ -50,6 +48,9 @@ final class SnapshotFiles {
 
     /** The complete files of each group. */
     private final Map<Long, Set<String>> complete = new ConcurrentHashMap<>();
+
+    private final Set<FileChannel> writing = ConcurrentHashMap.newKeySet();
+    private volatile boolean isClosed;
 
     /**
      * Keeps the files of one run of a member.
@@ -83,24 +84,46 @@ final class SnapshotFiles {
         CRC32C crc = new CRC32C();
         try {
             long bytes;
-            try (FileChannel channel =
-                    FileChannel.open(unfinished, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-                OutputStream out = new BufferedOutputStream(
-                        new CheckedOutputStream(Channels.newOutputStream(new SyncingChannel(channel)), crc),
-                        BUFFER_BYTES);
+            FileChannel channel = FileChannel.open(unfinished, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+            writing.add(channel);
+            try (channel) {
+                if (isClosed) {
+                    throw new ClosedChannelException();
+                }
+                SnapshotOutput out = new SnapshotOutput(
+                        new CheckedOutputStream(Channels.newOutputStream(new SyncingChannel(channel)), crc));
                 writer.writeTo(out);
-                out.flush();
+                out.finish();
                 bytes = channel.position();
                 channel.force(true);
+            } finally {
+                writing.remove(channel);
             }
             SnapshotFile file = new SnapshotFile(name, bytes, (int) crc.getValue());
             finish(group, name);
             byte[] descriptor = new SnapshotDescriptor(bytes, file.crc32c()).encode();
             return new Stored(new Snapshot(point.index(), point.term(), point.confState(), descriptor), file);
-        } catch (IOException | RuntimeException | Error e) {
+        } catch (Throwable thrown) {
             discard(group, name);
-            throw e;
+            throw thrown;
         }
+    }
+
+    /** Closes the files that are being written, and lets later ones fail: the directory is about to be another host's. */
+    void close() {
+        isClosed = true;
+        for (FileChannel channel : writing) {
+            try {
+                channel.close();
+            } catch (IOException e) {
+                // The file is not needed.
+            }
+        }
+    }
+
+    /** Returns whether {@link #close} was called. */
+    boolean isClosed() {
+        return isClosed;
     }
 
     /** Reserves a new name. */

@@ -9,7 +9,8 @@ public interface SnapshotWriter {
     /**
      * Writes the state.
      *
-     * @param out buffered by the host, and closed by it
+     * @param out buffered by the host. Closing it does no harm. Flush or close each stream that you put around it: the host cannot see
+     *     bytes that are left there
      * @throws IOException if {@code out} throws it
      */
     void writeTo(OutputStream out) throws IOException;

@@ -7,7 +7,6 @@ import dev.keelraft.wal.PreparedSnapshot;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.util.Arrays;
 import java.util.List;
@@ -75,6 +74,7 @@ final class Snapshots {
     private int pauseTicks;
 
     private boolean writing;
+    private boolean isStopped;
 
     /** Whether the group keeps old segments, and must release its whole log. */
     private boolean mustRelease;
@@ -180,6 +180,11 @@ final class Snapshots {
         return !writing && !mustRelease && pauseTicks == 0;
     }
 
+    /** Stores no more snapshots, because the group has ended. */
+    void stop() {
+        isStopped = true;
+    }
+
     /** Lets a tick pass. */
     void tick() {
         pauseTicks = Math.max(0, pauseTicks - 1);
@@ -197,16 +202,13 @@ final class Snapshots {
                             + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin) + " ms");
             log.hostListener().snapshotWritten(group, stored.file().bytes(), System.nanoTime() - begin);
             inbox.add(() -> written(stored, prepared, old, unneeded));
-        } catch (ClosedByInterruptException e) {
-            LOG.log(Level.DEBUG, "group " + group + ": the host stops before a snapshot is written");
-            inbox.add(this::failed);
-        } catch (IOException | RuntimeException | Error e) {
+        } catch (Throwable thrown) {
             // Errors too: the memory may be too small for this now, and sufficient the next time.
             LOG.log(
-                    Level.ERROR,
+                    files.isClosed() ? Level.DEBUG : Level.ERROR,
                     "group " + group + ": no snapshot could be written at index " + point.index()
                             + "; the log grows until one can",
-                    e);
+                    thrown);
             inbox.add(this::failed);
         }
     }
@@ -216,6 +218,11 @@ final class Snapshots {
      * the next leader.
      */
     private void written(Stored stored, PreparedSnapshot prepared, long old, long unneeded) {
+        if (isStopped) {
+            // The group may have been deleted, or started again.
+            log.dismiss(stored.file());
+            return;
+        }
         long safe = Math.max(safeCompactIndex.getAsLong(), old);
         log.saveSnapshot(
                 stored,

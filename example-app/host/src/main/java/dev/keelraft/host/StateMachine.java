@@ -10,15 +10,18 @@ import java.io.InputStream;
  * <p>The host calls an object from one thread at a time. Commands must be deterministic: no clock, no random numbers, no reads of
  * anything outside. Decide such things before the command is proposed, and put them into it.
  *
- * <p>The host executes each command once, also when it had to propose the command several times.
+ * <p>The host executes each command once, also when it had to propose the command several times. <b>A state machine must begin empty:</b>
+ * after a restart, a new object gets the last snapshot, and then the later commands again.
+ *
+ * <p>{@link RaftHost} says what a failure of each method does.
  */
 public interface StateMachine {
     /**
      * Executes a command.
      *
      * @param index the place of the command in the log. It grows with every command
-     * @param command what a client has proposed; not to be changed
-     * @return the answer for the client. All members must return the same bytes. The host keeps them until the client has them
+     * @param command what a client has proposed, in an array that the state machine may keep
+     * @return the answer for the client. All members must return the same bytes. The host copies them; null counts as no bytes
      * @throws RuntimeException only for a defect. The group then ends on this member, and on all others that throw it too. Answer
      *     what a client may get wrong with bytes that say so
      */
@@ -31,7 +34,7 @@ public interface StateMachine {
     SnapshotWriter snapshot();
 
     /**
-     * Reads a state that {@link #snapshot} has written. The host calls this on a new object only, before any command.
+     * Reads a state that {@link #snapshot} has written. The host calls this on a new object only, before any command. It may close the stream.
      *
      * @param in the bytes of the writer, to their end
      * @throws IOException if they cannot be read

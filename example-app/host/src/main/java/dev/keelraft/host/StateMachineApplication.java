@@ -1,5 +1,7 @@
 package dev.keelraft.host;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.keelraft.model.ConfState;
 import dev.keelraft.proto.ConfStateCodec;
 import dev.keelraft.proto.DecodeLimits;
@@ -12,9 +14,12 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Replicates a {@link StateMachine}, with a {@link SessionTable} beside it.
@@ -54,7 +59,10 @@ final class StateMachineApplication<M extends StateMachine>
     private static final int CLIENT_BYTES = 2 * Long.BYTES;
 
     /** Begins the answer to a client's command that was executed. Otherwise there is no answer. */
-    private static final byte EXECUTED = 1;
+    static final byte EXECUTED = 1;
+
+    /** The answer to another command under a number that the client has used, and to a split that has returned no new object. */
+    static final byte MISUSED = 2;
 
     private static final long MAGIC = 0x4b45454c_484f5354L; // "KEELHOST"
     private static final int VERSION = 1;
@@ -63,6 +71,9 @@ final class StateMachineApplication<M extends StateMachine>
     private final Supplier<M> machines;
     private final long member;
     private final MemberInfo self;
+
+    /** The last state machine that the supplier has made. */
+    private volatile @Nullable Object lastMade;
 
     /**
      * Describes the application of one member.
@@ -107,10 +118,26 @@ final class StateMachineApplication<M extends StateMachine>
         }
     }
 
+    /** Notes a state machine of an earlier run of the group. */
+    void hasUsed(Object machine) {
+        lastMade = machine;
+    }
+
+    /* An object that has executed commands would execute them again, or be restored while it executes others. */
+    private M newMachine() {
+        M machine = requireNonNull(machines.get(), "the supplier of state machines has returned null");
+        if (machine == lastMade) {
+            throw new IllegalStateException(
+                    "the supplier of state machines has returned the same object again: it must make a new one at each call");
+        }
+        lastMade = machine;
+        return machine;
+    }
+
     @Override
     public Replica<M> initialState() {
         return new Replica<>(
-                machines.get(),
+                newMachine(),
                 new SessionTable(SessionTable.MAX_PROCESSES),
                 new SessionTable(SessionTable.MAX_CLIENTS),
                 new TreeMap<>());
@@ -146,6 +173,11 @@ final class StateMachineApplication<M extends StateMachine>
                 .putLong(name.session())
                 .putLong(name.sequence())
                 .putLong(name.acknowledgedBelow());
+    }
+
+    @Override
+    public Proposal copyOf(Proposal proposal) {
+        return new Proposal(proposal.kind, proposal.client, proposal.number, proposal.command.clone());
     }
 
     @Override
@@ -191,7 +223,9 @@ final class StateMachineApplication<M extends StateMachine>
         if (verdict.mustExecute()) {
             if (kind == SPLIT && state.machine instanceof SplittableStateMachine<?> splittable) {
                 splitOff = split(state, splittable, in);
-                result = new byte[] {(byte) (splitOff.isPresent() ? 1 : 0)};
+                boolean isItself = splitOff.isPresent() && splitOff.get().state().machine == state.machine;
+                result = new byte[] {isItself ? MISUSED : splitOff.isPresent() ? EXECUTED : 0};
+                splitOff = isItself ? Optional.empty() : splitOff;
             } else {
                 result = execute(state, index, kind, in);
             }
@@ -215,7 +249,7 @@ final class StateMachineApplication<M extends StateMachine>
         long group = in.getLong();
         // The type parameter of the interface is the class that implements it.
         @SuppressWarnings("unchecked")
-        Optional<M> part = (Optional<M>) splittable.split(rest(in));
+        Optional<M> part = (Optional<M>) Objects.requireNonNullElse(splittable.split(rest(in)), Optional.empty());
         TreeMap<Long, MemberInfo> members = new TreeMap<>();
         state.members.forEach((id, known) -> members.put(id, new MemberInfo(known.address(), 0)));
         return part.map(machine -> new SplitOff<>(
@@ -231,7 +265,7 @@ final class StateMachineApplication<M extends StateMachine>
             }
             case CLIENT_COMMAND -> executeOnce(state, index, in);
             case SPLIT -> new byte[0]; // This state machine cannot be split.
-            default -> state.machine.apply(index, rest(in));
+            default -> answerOf(state, index, in).clone();
         };
     }
 
@@ -242,15 +276,26 @@ final class StateMachineApplication<M extends StateMachine>
         CommandName name = new CommandName(client, number, number);
         SessionTable.Verdict verdict = state.clients.verdict(name);
         byte[] result = verdict.result();
+        CRC32C fingerprint = new CRC32C();
+        fingerprint.update(in.duplicate());
+        if (result != null && state.clients.isOtherCommand(name, (int) fingerprint.getValue())) {
+            return new byte[] {MISUSED};
+        }
         if (verdict.mustExecute()) {
-            byte[] answer = state.machine.apply(index, rest(in));
+            byte[] answer = answerOf(state, index, in);
             result = ByteBuffer.allocate(1 + answer.length)
                     .put(EXECUTED)
                     .put(answer)
                     .array();
             state.clients.executed(name, index, result);
+            state.clients.keepFingerprint(name, (int) fingerprint.getValue());
         }
         return result == null ? new byte[0] : result;
+    }
+
+    private byte[] answerOf(Replica<M> state, long index, ByteBuffer command) {
+        byte[] answer = state.machine.apply(index, rest(command));
+        return answer == null ? new byte[0] : answer;
     }
 
     private static byte[] rest(ByteBuffer in) {
@@ -288,10 +333,10 @@ final class StateMachineApplication<M extends StateMachine>
 
     @Override
     public SnapshotWriter snapshot(Replica<M> state, SnapshotPoint point) {
-        SnapshotWriter machine = state.machine.snapshot();
+        SnapshotWriter machine = requireNonNull(state.machine.snapshot(), "StateMachine.snapshot has returned null");
         SnapshotWriter sessions = state.sessions.snapshot();
         SnapshotWriter clients = state.clients.snapshot();
-        Map<Long, MemberInfo> known = Map.copyOf(state.members);
+        Map<Long, MemberInfo> known = new TreeMap<>(state.members);
         return stream -> {
             DataOutputStream out = new DataOutputStream(stream);
             out.writeLong(MAGIC);
@@ -347,7 +392,7 @@ final class StateMachineApplication<M extends StateMachine>
         }
         SessionTable sessions = SessionTable.read(in, SessionTable.MAX_PROCESSES);
         SessionTable clients = SessionTable.read(in, SessionTable.MAX_CLIENTS);
-        M machine = machines.get();
+        M machine = newMachine();
         machine.restore(in);
         return new Replica<>(machine, sessions, clients, known);
     }

@@ -14,6 +14,9 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>All methods but {@link #start} and {@link #close} may be called by any thread, also before the start and after the close,
  * and return at once.
+ *
+ * <p>The host logs what a transport throws, and goes on as if the network had failed. A call that does not return stops the groups of the
+ * calling thread on this member: see {@link RaftHost}.
  */
 public interface Transport extends AutoCloseable {
     /**
@@ -23,6 +26,35 @@ public interface Transport extends AutoCloseable {
      * @throws IOException if the transport cannot listen at its address
      */
     void start(TransportHandler handler) throws IOException;
+
+    /**
+     * Checks that the host of a member can use this transport. If not, the host neither starts nor closes it. By default it checks nothing.
+     *
+     * @throws IllegalArgumentException if it was made for another member, or was started before
+     */
+    default void checkMember(long member) {}
+
+    /**
+     * Checks the form of an address before it gets into the log. By default it accepts all.
+     *
+     * @throws IllegalArgumentException if {@link #members} would refuse the address; the text goes to the caller
+     */
+    default void checkAddress(String address) {}
+
+    /** Returns how many bytes an encoded message may have. The host accepts no command that would not fit. By default there is no limit. */
+    default int maxMessageBytes() {
+        return Integer.MAX_VALUE;
+    }
+
+    /**
+     * Tries whether a member answers at an address, without using the connection. With this, the host finds members that have moved: see
+     * {@link RaftHost#group(long, java.util.function.Supplier, Map)}. By default the answer is false, and the stored addresses count.
+     *
+     * @return always completes, after a few seconds at most
+     */
+    default CompletableFuture<Boolean> probe(long member, String address) {
+        return CompletableFuture.completedFuture(false);
+    }
 
     /**
      * Replaces the addresses of the other members. Connections to members whose address is unchanged stay open. Members that

@@ -4,7 +4,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
@@ -39,7 +38,7 @@ final class Writes<C, R> {
     /** How many commands may be pending. A session keeps twice as many results. */
     static final int MAX_PENDING = 8192;
 
-    /** How many bytes the pending commands may have. */
+    /** How many bytes the pending commands may have. One command alone may have more. */
     static final long MAX_PENDING_BYTES = 64L << 20;
 
     /** How many bytes of commands may be out if the host has other groups. One command may exceed this. */
@@ -234,7 +233,7 @@ final class Writes<C, R> {
      */
     void add(C command, long bytes, long deadlineNanos, CompletableFuture<R> future) {
         Write<C, R> write = new Write<>(command, bytes, deadlineNanos, future);
-        if (size() >= MAX_PENDING || pendingBytes + write.bytes > MAX_PENDING_BYTES) {
+        if (size() >= MAX_PENDING || (pendingBytes > 0 && pendingBytes + write.bytes > MAX_PENDING_BYTES)) {
             fail(write, RequestFailure.TOO_MANY_REQUESTS);
             return;
         }
@@ -330,13 +329,28 @@ final class Writes<C, R> {
             write.isOut = false;
             return;
         }
+        byte[] data;
+        try {
+            data = encode(write);
+        } catch (Throwable thrown) {
+            if (write.isRegistration() || UserCode.isFatal(thrown)) {
+                throw thrown;
+            }
+            remove(write);
+            write.future.completeExceptionally(
+                    write.mayBeExecuted
+                            ? new RequestFailedException(
+                                    RequestFailure.TIMEOUT, "the command cannot be encoded again: " + thrown)
+                            : thrown);
+            return;
+        }
         int attempt = ++write.attempt;
         write.isOut = true;
         write.isInLog = false;
         write.ticks = 0;
         boolean before = write.mayBeExecuted;
         write.mayBeExecuted = true;
-        proposer.propose(encode(write), answer -> {
+        proposer.propose(data, answer -> {
             if (write.attempt != attempt || pending.get(write.sequence) != write) {
                 return;
             }
@@ -351,9 +365,20 @@ final class Writes<C, R> {
                     notAccepted(write, answer);
                 }
                 case UNKNOWN -> write.isOut = false;
-                case TOO_LARGE -> end(write, RequestFailure.TOO_LARGE);
+                case TOO_LARGE -> {
+                    // An earlier leader may have had a higher limit. Then the command goes on to wait.
+                    if (!before && !write.isRegistration()) {
+                        end(write, RequestFailure.TOO_LARGE);
+                    }
+                }
             }
         });
+    }
+
+    /** Returns the failure of a command that no log accepts. */
+    static RequestFailedException tooLarge(long bytes, int maxEntryBytes) {
+        return new RequestFailedException(
+                RequestFailure.TOO_LARGE, "it has " + bytes + " bytes, and an entry may have " + maxEntryBytes);
     }
 
     private byte[] encode(Write<C, R> write) {
@@ -390,7 +415,13 @@ final class Writes<C, R> {
         switch (outcome.kind()) {
             case EXECUTED -> {
                 remove(write);
-                write.future.complete(Objects.requireNonNull(outcome.result()));
+                R result = outcome.result();
+                if (result == null) {
+                    write.future.completeExceptionally(new NullPointerException(
+                            "Application.apply has executed the command, and returned no result"));
+                } else {
+                    write.future.complete(copyOf(result));
+                }
             }
             case REGISTERED -> {
                 remove(write);
@@ -401,6 +432,12 @@ final class Writes<C, R> {
             case NOT_EXECUTED -> end(write, RequestFailure.TIMEOUT);
         }
         proposeWaiting();
+    }
+
+    /* The session keeps the result for later copies of the command, and the caller may change its array. */
+    @SuppressWarnings("unchecked") // A copy has the type of its original.
+    private R copyOf(R result) {
+        return result instanceof byte[] bytes ? (R) bytes.clone() : result;
     }
 
     /** Opens a new session, as the application has forgotten the old one, and with it which commands it has executed. */
@@ -414,11 +451,12 @@ final class Writes<C, R> {
     }
 
     /** Fails all commands, because the member stops. */
-    void stop() {
+    void stop(RequestFailedException why) {
         List<Write<C, R>> all = new ArrayList<>(pending.values());
         all.addAll(waiting);
         for (Write<C, R> write : all) {
-            end(write, RequestFailure.STOPPED);
+            remove(write);
+            write.future.completeExceptionally(why);
         }
     }
 

@@ -3,9 +3,12 @@ package dev.keelraft.host;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
+import dev.keelraft.wal.WalFailed;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,7 +20,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -36,7 +38,6 @@ class HostLoopsTest {
 
     private final LocalNetwork network = new LocalNetwork();
     private final AtomicInteger threads = new AtomicInteger();
-    private final AtomicBoolean logFails = new AtomicBoolean();
     private final AtomicInteger failures = new AtomicInteger();
     private final Set<Long> slowGroups = ConcurrentHashMap.newKeySet();
     private final List<RaftHost> hosts = new ArrayList<>();
@@ -62,13 +63,6 @@ class HostLoopsTest {
                     @Override
                     public void commandsSlow(long group, boolean slow) {
                         slowGroups.add(group);
-                    }
-
-                    @Override
-                    public void synced(int groups, long nanos) {
-                        if (logFails.get()) {
-                            throw new IllegalStateException("the log is broken");
-                        }
                     }
                 })
                 .onFailure(failure -> failures.incrementAndGet())
@@ -214,10 +208,16 @@ class HostLoopsTest {
             groups.add(group);
             ends.add(group.ended());
         }
-        logFails.set(true);
-        var unused = groups.get(0).propose(new byte[1]);
+        Files.delete(directory.resolve("m1/raft/LOCK"));
+        Await.that("the log notices that its lock is gone", () -> {
+            groups.get(0)
+                    .propose(new byte[1])
+                    .exceptionally(failure -> new byte[0])
+                    .join();
+            return host.ended().isDone();
+        });
         ends.forEach(CompletableFuture::join);
-        assertThat(host.ended().join()).containsInstanceOf(IllegalStateException.class);
+        assertThat(host.ended().join()).containsInstanceOf(WalFailed.class);
         assertThat(failures).hasValue(1);
         assertThat(host.group(100, Where::new, ALONE).ended().join())
                 .as("too late")

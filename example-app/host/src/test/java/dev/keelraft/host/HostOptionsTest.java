@@ -18,7 +18,7 @@ class HostOptionsTest {
         assertThat(options.requestTimeout()).isEqualTo(Duration.ofSeconds(5));
         assertThat(options.loopThreads())
                 .isEqualTo(Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
-        assertThat(options.threads().newThread(() -> {}).isDaemon()).isTrue();
+        assertThat(options.threads()).isEmpty();
     }
 
     @Test

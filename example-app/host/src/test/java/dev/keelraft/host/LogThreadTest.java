@@ -37,7 +37,7 @@ class LogThreadTest {
             @Override
             public void saved(Stored stored, boolean saved) {}
         };
-        return new GroupLog(log, new Inbox(), id, 0, listener, Observer.NONE);
+        return new GroupLog(log, new Inbox(), id, SingleMember.NO_SNAPSHOT, listener, Observer.NONE);
     }
 
     private static Ready commit(long index) {

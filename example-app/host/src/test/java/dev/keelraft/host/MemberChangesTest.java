@@ -190,7 +190,7 @@ class MemberChangesTest {
         changes.tick(1000);
         assertThat(SingleMember.errorOf(late)).isEqualTo(RequestFailure.TIMEOUT);
         CompletableFuture<List<GroupMember>> stopped = ask(4, Goal.LEARNER, "d", true);
-        changes.stop();
+        changes.stop(new RequestFailedException(RequestFailure.STOPPED));
         assertThat(SingleMember.errorOf(stopped)).isEqualTo(RequestFailure.STOPPED);
     }
 

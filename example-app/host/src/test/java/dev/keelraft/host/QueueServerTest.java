@@ -58,24 +58,13 @@ class QueueServerTest {
 
     private void run(int member, List<Integer> named, String... more) throws IOException {
         List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                // Surefire gives the class path to the JVM of the tests under a name of its own.
-                System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
-                QueueServer.class.getName(),
                 Integer.toString(member),
                 directory.resolve("data" + member).toString(),
                 Integer.toString(clientPort(member)),
                 named.stream().map(each -> each + "=" + peer(each)).collect(Collectors.joining(","))));
         command.addAll(List.of(more));
         members.put(
-                member,
-                new ProcessBuilder(command)
-                        .redirectErrorStream(true)
-                        .redirectOutput(ProcessBuilder.Redirect.appendTo(
-                                directory.resolve("log" + member).toFile()))
-                        .start());
+                member, JavaProcess.start(QueueServer.class, List.of(), command, directory.resolve("log" + member)));
     }
 
     /** Sends a line until a member answers it, as clients do. */

@@ -7,8 +7,8 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /** Turns the log of hosts off while the tests of a class run, because disks fail a thousand times there. */
-final class QuietHosts implements BeforeAllCallback, AfterAllCallback {
-    private static final Logger HOSTS = Logger.getLogger(HostLoop.class.getPackageName());
+public final class QuietHosts implements BeforeAllCallback, AfterAllCallback {
+    private static final Logger HOSTS = Logger.getLogger(RaftHost.class.getPackageName());
 
     @Override
     public void beforeAll(ExtensionContext context) {

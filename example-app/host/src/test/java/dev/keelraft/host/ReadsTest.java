@@ -258,7 +258,7 @@ class ReadsTest {
         CompletableFuture<String> asked = add();
         reads.ask();
         CompletableFuture<String> waiting = add();
-        reads.stop();
+        reads.stop(new RequestFailedException(RequestFailure.STOPPED));
         assertThat(errorOf(asked)).isEqualTo(RequestFailure.STOPPED);
         assertThat(errorOf(waiting)).isEqualTo(RequestFailure.STOPPED);
     }

@@ -192,8 +192,22 @@ public final class SimulatedHost<S, C, R> implements Host {
                 timing.election().toNanos(),
                 () -> nanos);
         host = new HostLoop(
-                inbox, log, new AddressBook(addresses -> {}, 0, 100), timing, resting(), 2, SimulatedHost::fail);
-        entrance = new Entrance(List.of(host), files, wal::prepare, Entrance.PATIENCE, () -> nanos, newGroups::heard);
+                inbox,
+                log,
+                new AddressBook(addresses -> {}, 0, 100),
+                new MovedMembers(new NoTransport() {}, 100),
+                timing,
+                resting(),
+                2,
+                SimulatedHost::fail);
+        entrance = new Entrance(
+                List.of(host),
+                files,
+                wal::prepare,
+                Entrance.PATIENCE,
+                () -> nanos,
+                new HostThreads(Optional.empty()),
+                newGroups::heard);
         transport = new SimulatedTransport(site, entrance, this::receive, clients);
         for (long id = 0; id < clients.groups(); id++) {
             add(id);
@@ -251,9 +265,10 @@ public final class SimulatedHost<S, C, R> implements Host {
     private Member<S, C, R> start(long id, Observer observer) {
         Recovered recovered = wal.recovered(id);
         WalStorage storage = wal.storage(id);
+        Stored newest = new Stored(recovered.snapshot(), recovered.snapshotFile());
         AppliedState<S, R> applied;
         try {
-            applied = RaftHost.stateOf(CLUSTER, id, application, recovered, files, observer);
+            applied = Groups.stateOf(CLUSTER, id, application, newest, files, observer);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -261,7 +276,6 @@ public final class SimulatedHost<S, C, R> implements Host {
             observer.installed(recovered.snapshot());
         }
         RawNode node = start(id, storage, applied);
-        Stored newest = new Stored(recovered.snapshot(), recovered.snapshotFile());
         long logBytes = 40L * site.snapshotEntries();
         GroupLoop<S, C, R> loop = new GroupLoop<>(
                 new GroupLoop.Parts(
@@ -281,9 +295,9 @@ public final class SimulatedHost<S, C, R> implements Host {
                 storage,
                 applied,
                 Map.of(),
-                listener -> new GroupLog(log, inbox, id, newest.snapshot().index(), listener, observer),
-                groupLog -> new Snapshots(
-                        id, groupLog, files, newest, logBytes, node::safeCompactIndex, this::inBackground, inbox));
+                listener -> new GroupLog(log, inbox, id, newest, listener, observer),
+                (groupLog, safe) ->
+                        new Snapshots(id, groupLog, files, newest, logBytes, safe, this::inBackground, inbox));
         storage.readInBackground(this::inBackground, () -> inbox.add(() -> host.run(loop, node::entriesFetched)));
         return new Member<>(node, loop);
     }

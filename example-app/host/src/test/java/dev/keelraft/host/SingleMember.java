@@ -73,6 +73,7 @@ final class SingleMember implements AutoCloseable {
     private final Timing timing;
     private final Random random;
     private final Inbox inbox = new Inbox();
+    private final HostThreads threads = new HostThreads(Optional.empty());
     private final SnapshotFiles files;
     private final Entrance entrance;
     private final Wal wal;
@@ -135,14 +136,22 @@ final class SingleMember implements AutoCloseable {
                 timing.electionTicks(),
                 message -> transport.send(Neighbours.GROUP, message),
                 limits);
-        host = new HostLoop(inbox, log, new AddressBook(addresses -> {}, 0, 100), timing, groups, NEVER, failure -> {});
+        host = new HostLoop(
+                inbox,
+                log,
+                new AddressBook(addresses -> {}, 0, 100),
+                new MovedMembers(transport, 100),
+                timing,
+                groups,
+                NEVER,
+                failure -> {});
         loops.add(host);
         this.voters = voters;
         this.transport = transport;
         this.timing = timing;
         this.random = random;
         group = groupOf(GROUP);
-        client = new GroupClient<>(group, APPLICATION);
+        client = clientOf(group);
         entrance = newEntrance(Entrance.PATIENCE);
         host.add(group);
         host.begin(now);
@@ -201,8 +210,14 @@ final class SingleMember implements AutoCloseable {
 
     /** Returns another entrance, at which a received snapshot waits for some time. */
     final Entrance newEntrance(Duration patience) {
-        Entrance another =
-                new Entrance(loops, files, MemoryLogDisk::unprepared, patience, () -> nanoTime.getAsLong(), any -> {});
+        Entrance another = new Entrance(
+                loops,
+                files,
+                MemoryLogDisk::unprepared,
+                patience,
+                () -> nanoTime.getAsLong(),
+                threads,
+                (any, message) -> {});
         another.add(group, APPLICATION, CLUSTER);
         return another;
     }
@@ -219,7 +234,12 @@ final class SingleMember implements AutoCloseable {
         GroupLoop<Replica<Store>, Proposal, byte[]> added = groupOf(id);
         added.host().add(added);
         entrance.add(added, APPLICATION, CLUSTER);
-        return new GroupClient<>(added, APPLICATION);
+        return clientOf(added);
+    }
+
+    private GroupClient<Replica<Store>, Proposal, byte[]> clientOf(GroupLoop<Replica<Store>, Proposal, byte[]> loop) {
+        Reception reception = new Reception(threads, new Deadlines(), transport, System::nanoTime, Duration.ZERO);
+        return new GroupClient<>(loop, APPLICATION, reception, 1 << 20);
     }
 
     private GroupLoop<Replica<Store>, Proposal, byte[]> groupOf(long group) {
@@ -262,8 +282,8 @@ final class SingleMember implements AutoCloseable {
                 storage,
                 applied,
                 Map.of(),
-                listener -> new GroupLog(log, loop.inbox(), group, 0, listener, Observer.NONE),
-                groupLog -> new Snapshots(
+                listener -> new GroupLog(log, loop.inbox(), group, NO_SNAPSHOT, listener, Observer.NONE),
+                (groupLog, safe) -> new Snapshots(
                         group, groupLog, files, NO_SNAPSHOT, Long.MAX_VALUE, () -> 0, Runnable::run, loop.inbox()));
     }
 

@@ -80,7 +80,7 @@ class SnapshotsTest {
             thread = new LogThread(wal, files, HostListener.NONE);
             Stored newest =
                     new Stored(wal.recovered().snapshot(), wal.recovered().snapshotFile());
-            log = new GroupLog(thread, inbox, GROUP, newest.snapshot().index(), this, Observer.NONE);
+            log = new GroupLog(thread, inbox, GROUP, newest, this, Observer.NONE);
             snapshots = new Snapshots(GROUP, log, files, newest, logBytes, safe, background, inbox);
         }
 
@@ -334,9 +334,8 @@ class SnapshotsTest {
         apply(parts, 4);
         LoggedErrors errors = new LoggedErrors(Snapshots.class);
         open.push(errors::close);
-        Thread.currentThread().interrupt();
+        parts.files.close();
         Objects.requireNonNull(background.poll()).run();
-        assertThat(Thread.interrupted()).isTrue();
         assertThat(errors.messages()).isEmpty();
     }
 

@@ -12,13 +12,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -98,31 +95,17 @@ class SplitTest {
         return Objects.requireNonNull(running.get(group));
     }
 
-    /** Asks again if nothing was executed: on a busy machine, a group may have no leader for some time. */
-    private static <T> T answer(Supplier<CompletableFuture<T>> request) {
-        return Await.value("an answer", () -> {
-            try {
-                return Optional.of(request.get().join());
-            } catch (CompletionException e) {
-                if (e.getCause() instanceof RequestFailedException failed
-                        && !failed.failure().mayBeExecuted()) {
-                    return Optional.empty();
-                }
-                throw e;
-            }
-        });
-    }
-
     private static long put(RaftGroup<Store> group, String key) {
-        return Store.writesIn(answer(() -> group.propose(Store.put(key, 100))));
+        return Store.writesIn(TcpMembers.done(() -> group.propose(Store.put(key, 100))));
     }
 
     private static boolean split(RaftGroup<Store> group) {
-        return answer(() -> group.split(NEW, "l".getBytes(UTF_8)));
+        return TcpMembers.done(() -> group.split(NEW, "l".getBytes(UTF_8)));
     }
 
     private static String keysOf(RaftGroup<Store> group) {
-        return answer(() -> group.read(store -> String.join(" ", store.writes().keySet())));
+        return TcpMembers.done(
+                () -> group.read(store -> String.join(" ", store.writes().keySet())));
     }
 
     private long leader(long group) {
@@ -152,6 +135,26 @@ class SplitTest {
         assertThat(keysOf(on(3, NEW))).isEqualTo("lemon plum");
     }
 
+    @Test
+    void a_split_takes_the_part_as_it_was_at_the_call_and_never_goes_to_an_id_that_is_used() {
+        for (String key : new String[] {"apple", "kiwi", "lemon"}) {
+            put(on(1, OLD), key);
+        }
+        TcpMembers.done(() -> {
+            byte[] part = {'l'};
+            CompletableFuture<Boolean> split = on(1, OLD).split(NEW, part);
+            part[0] = 'a';
+            return split;
+        });
+
+        for (long member : THREE.keySet()) {
+            assertThat(keysOf(on(member, NEW))).isEqualTo("lemon");
+            assertThatThrownBy(on(member, OLD).split(NEW, new byte[] {'k'})::join)
+                    .hasMessageContaining("needs an id of its own");
+        }
+        assertThat(keysOf(on(1, OLD))).isEqualTo("apple kiwi");
+    }
+
     /* An election time-out has more time than the test waits. */
     @Test
     void who_leads_the_old_group_leads_the_new_one_at_once() throws IOException {
@@ -167,12 +170,12 @@ class SplitTest {
 
     @Test
     void a_command_that_is_repeated_at_the_new_group_is_not_executed_again() {
-        long session = answer(() -> on(1, OLD).openSession());
-        byte[] first = answer(() -> on(1, OLD).propose(session, 1, Store.put("plum", 1)));
+        long session = TcpMembers.done(() -> on(1, OLD).openSession());
+        byte[] first = TcpMembers.done(() -> on(1, OLD).propose(session, 1, Store.put("plum", 1)));
         split(on(1, OLD));
-        assertThat(answer(() -> on(2, NEW).propose(session, 1, Store.put("plum", 1))))
+        assertThat(TcpMembers.done(() -> on(2, NEW).propose(session, 1, Store.put("plum", 1))))
                 .isEqualTo(first);
-        byte[] second = answer(() -> on(3, NEW).propose(session, 2, Store.put("plum", 1)));
+        byte[] second = TcpMembers.done(() -> on(3, NEW).propose(session, 2, Store.put("plum", 1)));
         assertThat(Store.writesIn(second)).isEqualTo(2);
     }
 

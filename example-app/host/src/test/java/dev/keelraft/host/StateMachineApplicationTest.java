@@ -10,6 +10,7 @@ import dev.keelraft.model.ConfState;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -86,6 +87,39 @@ class StateMachineApplicationTest {
             assertThat(outcome.result()).isEqualTo(new byte[] {0, 0, 0, 0, 0, 0, 0, 1});
         }
         assertThat(state.machine().writes()).containsEntry("a", 1L);
+    }
+
+    @Test
+    void a_copy_of_a_command_gets_the_first_answer_although_the_state_machine_uses_its_array_again() {
+        byte[] reused = new byte[1];
+        var application = new StateMachineApplication<StateMachine>(
+                () -> new StateMachine() {
+                    @Override
+                    public byte[] apply(long index, byte[] command) {
+                        reused[0] = command[0];
+                        return reused;
+                    }
+
+                    @Override
+                    public SnapshotWriter snapshot() {
+                        return out -> {};
+                    }
+
+                    @Override
+                    public void restore(InputStream in) {}
+                },
+                9,
+                new MemberInfo("", 0));
+        Replica<StateMachine> replica = application.initialState();
+        replica = application
+                .apply(replica, 1, application.encodeRegistration(new CommandName(7, 1, 1), 0))
+                .state();
+        byte[] first = application.encode(Proposal.of(new byte[] {1}), new CommandName(7, 2, 2));
+        replica = application.apply(replica, 2, first).state();
+        byte[] second = application.encode(Proposal.of(new byte[] {2}), new CommandName(7, 3, 2));
+        replica = application.apply(replica, 3, second).state();
+
+        assertThat(application.apply(replica, 4, first).result()).containsExactly(1);
     }
 
     @Test

@@ -72,6 +72,9 @@ class TurnedByHandTest {
                 wait = Math.min(wait, host.turn());
             }
             LockSupport.parkNanos(wait);
+            assertThat(Thread.currentThread().isInterrupted())
+                    .as("the time of the test is over")
+                    .isFalse();
         }
     }
 
@@ -142,22 +145,19 @@ class TurnedByHandTest {
     @Test
     void an_error_in_a_turn_ends_the_host_and_answers_all_clients() throws IOException {
         List<Throwable> failures = new ArrayList<>();
-        RaftGroup<Store> group = start(
+        RaftHost host = RaftHost.open(
+                parent.resolve("data"),
+                SingleMember.CLUSTER,
                 1,
-                Map.of(1L, "a"),
-                byHand().onFailure(failures::add)
-                        .listener(new HostListener() {
-                            @Override
-                            public void synced(int groups, long nanos) {
-                                if (wakeUps.get() < 0) {
-                                    throw new IllegalStateException("the log is broken");
-                                }
-                            }
-                        })
-                        .build());
-        turnUntil(() -> group.status().leader() == 1);
-        wakeUps.set(Integer.MIN_VALUE);
-        CompletableFuture<byte[]> answer = group.propose(Store.put("k", 5));
+                network.of(1),
+                byHand().onFailure(failures::add).build());
+        hosts.put(1L, host);
+        Scripted.Script script = new Scripted.Script();
+        RaftGroup<Scripted> group = host.group(GROUP, script::machine, Map.of(1L, "a"));
+        script.inApply = () -> {
+            throw new OutOfMemoryError("planted");
+        };
+        CompletableFuture<byte[]> answer = group.propose(new byte[] {1});
         turnUntil(host(1).ended()::isDone);
         assertThat(errorOf(answer)).isEqualTo(RequestFailure.STOPPED);
         assertThat(failures).hasSize(1);

@@ -158,6 +158,19 @@ class WritesTest {
     }
 
     @Test
+    void a_caller_that_changes_its_answer_does_not_change_what_the_session_keeps() {
+        CompletableFuture<byte[]> write = add("a");
+        register();
+        Command command = leader.last();
+        commit(command);
+        byte[] answer = write.join().clone();
+
+        Arrays.fill(write.join(), (byte) 0x55);
+
+        assertThat(leader.apply(command).result()).isEqualTo(answer);
+    }
+
+    @Test
     void nothing_is_proposed_before_the_session_is_open() {
         CompletableFuture<byte[]> write = add("a");
         assertThat(leader.proposals).isEmpty();
@@ -536,7 +549,7 @@ class WritesTest {
     @Test
     void a_stop_fails_all_writes() {
         CompletableFuture<byte[]> waiting = add("a");
-        writes.stop();
+        writes.stop(new RequestFailedException(RequestFailure.STOPPED));
         assertThat(errorOf(waiting)).isEqualTo(RequestFailure.STOPPED);
         assertThat(writes.size()).isZero();
     }

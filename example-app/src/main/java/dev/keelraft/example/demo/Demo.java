@@ -3,6 +3,7 @@ package dev.keelraft.example.demo;
 import com.google.protobuf.ByteString;
 import dev.keelraft.example.etcd.EtcdClient;
 import dev.keelraft.example.etcd.wire.StatusResponse;
+import dev.keelraft.example.files.Directories;
 import dev.keelraft.host.tcp.FreePorts;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;

@@ -304,6 +304,11 @@ public final class PeerTransport implements Transport {
         }
     }
 
+    @Override
+    public void checkAddress(String address) {
+        Arrays.stream(address.split(",", -1)).map(URI::create).forEach(Endpoint::of);
+    }
+
     /** Returns the peer with this id and address: the known peer object if the URLs have not changed. */
     private Peer peerAt(long id, String addresses) {
         List<URI> urls = Arrays.stream(addresses.split(",")).map(URI::create).toList();

@@ -1,5 +1,6 @@
 package dev.keelraft.example.server;
 
+import dev.keelraft.example.files.Directories;
 import dev.keelraft.example.net.Tls;
 import dev.keelraft.example.server.ServerFailure.Kind;
 import dev.keelraft.example.server.ServerOptions.ClusterState;
@@ -26,9 +27,10 @@ import java.util.concurrent.Executor;
  *
  * @param cluster the cluster and its members
  * @param isJoined see {@link ClusterFile#isJoined}
+ * @param isNew whether this start has created the files
  * @param wal the open log
  */
-record DataDirectory(Cluster cluster, boolean isJoined, Wal wal) {
+record DataDirectory(Cluster cluster, boolean isJoined, boolean isNew, Wal wal) {
     private static final int MIN_SEGMENT_BYTES = 1 << 20;
     private static final int MAX_SEGMENT_BYTES = 64 << 20;
     private static final int BLOCK_BYTES = 4096;
@@ -64,9 +66,6 @@ record DataDirectory(Cluster cluster, boolean isJoined, Wal wal) {
             cluster = same(found.get(), options);
         } else {
             cluster = isJoined ? RunningCluster.join(options, tls) : first(options);
-            if (!isJoined) {
-                RunningCluster.checkIsNew(cluster, options, tls);
-            }
         }
         ClusterFile file = found.orElseGet(() -> new ClusterFile(cluster, isJoined, Optional.empty()));
         if (found.isEmpty()) {
@@ -77,11 +76,17 @@ record DataDirectory(Cluster cluster, boolean isJoined, Wal wal) {
         Wal wal = hasLog ? Wal.open(directory, identity, walOptions) : Wal.create(directory, identity, walOptions);
         try {
             claim(directory, file, wal.recovered().incarnation());
-            return new DataDirectory(cluster, isJoined, wal);
+            return new DataDirectory(cluster, isJoined, found.isEmpty(), wal);
         } catch (IOException | ServerFailure | RuntimeException e) {
             wal.close();
             throw e;
         }
+    }
+
+    /** Deletes what a first start has created, because the member was not new after all. The log must be closed. */
+    static void undoFirstStart(Path directory) throws IOException {
+        Files.delete(ClusterFile.in(directory));
+        Directories.delete(directory.resolve("raft"));
     }
 
     /** Returns the failure of a member whose data is missing, although other members know it. */

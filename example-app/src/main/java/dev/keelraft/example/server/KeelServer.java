@@ -17,6 +17,7 @@ import dev.keelraft.example.server.Cluster.ClusterMember;
 import dev.keelraft.host.GroupClient;
 import dev.keelraft.host.HostListener;
 import dev.keelraft.host.HostOptions;
+import dev.keelraft.host.MemberDataLostException;
 import dev.keelraft.host.RaftHost;
 import dev.keelraft.wal.Recovered;
 import dev.keelraft.wal.Wal;
@@ -64,6 +65,7 @@ public final class KeelServer implements AutoCloseable {
     private final ServerOptions options;
     private final Certificates certificates;
     private final Cluster cluster;
+    private final boolean isFirstStart;
     private final ExecutorService segmentPreparer;
     private final ClientServers clients;
     private final PeerTransport peers;
@@ -136,6 +138,7 @@ public final class KeelServer implements AutoCloseable {
         this.options = options;
         this.certificates = certificates;
         this.cluster = data.cluster();
+        this.isFirstStart = data.isNew();
         this.segmentPreparer = segmentPreparer;
         logRecovered(data.wal().recovered());
         HostOptions hostOptions = HostOptions.builder()
@@ -349,6 +352,18 @@ public final class KeelServer implements AutoCloseable {
         monitors.close();
         segmentPreparer.shutdown();
         certificates.close();
+        if (isFirstStart && group.ended().getNow(Optional.empty()).orElse(null) instanceof MemberDataLostException) {
+            undoFirstStart();
+        }
         LOG.info("{} has stopped", options.name());
+    }
+
+    /* The operator mounts a disk there, or adds the member again with an empty directory. */
+    private void undoFirstStart() {
+        try {
+            DataDirectory.undoFirstStart(options.dataDirectory());
+        } catch (IOException e) {
+            LOG.warn("the new files in {} cannot be deleted: {}", options.dataDirectory(), e.toString());
+        }
     }
 }

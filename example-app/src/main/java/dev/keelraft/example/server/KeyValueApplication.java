@@ -167,6 +167,13 @@ final class KeyValueApplication implements Application<KeyValueState, Command.Bu
         return members;
     }
 
+    /* As in etcd, a member that has registered its name has taken part in its cluster. */
+    @Override
+    public boolean hasTakenPart(KeyValueState state, long member) {
+        return state.members().stream()
+                .anyMatch(known -> known.getId() == member && !known.getName().isEmpty());
+    }
+
     @Override
     public SnapshotWriter snapshot(KeyValueState state, SnapshotPoint point) {
         List<Revision> past = history.map(known -> known.upTo(state.revision())).orElse(List.of());

@@ -1,6 +1,5 @@
 package dev.keelraft.example.server;
 
-import dev.keelraft.example.net.Endpoint;
 import dev.keelraft.example.net.Tls;
 import dev.keelraft.example.peer.Introduction;
 import dev.keelraft.example.peer.wire.ClusterDescription;
@@ -8,8 +7,6 @@ import dev.keelraft.example.peer.wire.DescribedMember;
 import dev.keelraft.example.server.Cluster.ClusterMember;
 import dev.keelraft.example.server.ServerFailure.Kind;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,12 +17,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Asks running members about their cluster at the first start of a member. */
+/** Asks running members about their cluster at the first start of a member that joins. */
 final class RunningCluster {
     private static final Duration PATIENCE = Duration.ofSeconds(5);
-
-    /** A new cluster waits this long for each member that is unreachable, not only down. */
-    private static final Duration PATIENCE_OF_FOUNDERS = Duration.ofSeconds(1);
 
     private RunningCluster() {}
 
@@ -60,49 +54,6 @@ final class RunningCluster {
                 null);
     }
 
-    /**
-     * Checks that a founder without data is new. As in etcd, a member that has registered its name has taken part in its
-     * cluster.
-     *
-     * @throws ServerFailure if a running member of the same cluster knows this member
-     */
-    static void checkIsNew(Cluster cluster, ServerOptions options, Optional<Tls> tls) throws ServerFailure {
-        for (ClusterMember other : cluster.members()) {
-            if (other.id() == cluster.self()) {
-                continue;
-            }
-            for (URI url : other.peerUrls()) {
-                try {
-                    connect(url);
-                    ClusterDescription description = Introduction.ask(url, tls, true, PATIENCE_OF_FOUNDERS);
-                    if (description.getClusterId() == cluster.id()) {
-                        for (DescribedMember member : description.getMembersList()) {
-                            checkIsNew(member, cluster.self(), options);
-                        }
-                    }
-                } catch (IOException e) {
-                    // The other member has not started yet either, or is down.
-                }
-            }
-        }
-    }
-
-    /* Most founders start when the others do not listen yet. A call over gRPC would find that out too, but to load its classes takes a
-     * fifth of the time of a start. */
-    private static void connect(URI url) throws IOException {
-        Endpoint endpoint = Endpoint.of(url);
-        try (Socket socket = new Socket()) {
-            socket.connect(
-                    new InetSocketAddress(endpoint.host(), endpoint.port()), (int) PATIENCE_OF_FOUNDERS.toMillis());
-        }
-    }
-
-    private static void checkIsNew(DescribedMember member, long self, ServerOptions options) throws ServerFailure {
-        if (member.getId() == self && !member.getName().isEmpty()) {
-            throw DataDirectory.lost("the data in " + options.dataDirectory());
-        }
-    }
-
     private static Cluster clusterOf(ClusterDescription description, ServerOptions options) throws ServerFailure {
         Set<URI> own =
                 Set.copyOf(options.initialCluster().getOrDefault(options.name(), options.initialAdvertisePeerUrls()));
@@ -117,7 +68,10 @@ final class RunningCluster {
                             + options.name() + " --peer-urls=" + urls,
                     null);
         }
-        checkIsNew(self.get(), self.get().getId(), options);
+        if (!self.get().getName().isEmpty()) {
+            // As in etcd, a member that has registered its name has taken part in its cluster.
+            throw DataDirectory.lost("the data in " + options.dataDirectory());
+        }
         List<ClusterMember> members = new ArrayList<>();
         for (DescribedMember member : description.getMembersList()) {
             boolean isSelf = member.getId() == self.get().getId();

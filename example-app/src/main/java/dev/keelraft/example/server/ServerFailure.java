@@ -3,6 +3,7 @@ package dev.keelraft.example.server;
 import dev.keelraft.FailureCause;
 import dev.keelraft.RaftFailedException;
 import dev.keelraft.example.kv.SnapshotFormatException;
+import dev.keelraft.host.MemberDataLostException;
 import dev.keelraft.host.MemberRemovedException;
 import dev.keelraft.wal.WalCorrupt;
 import dev.keelraft.wal.WalFailed;
@@ -72,6 +73,9 @@ public final class ServerFailure extends Exception {
         String text = thrown.getMessage() == null
                 ? thrown.toString()
                 : CLASS_OF_CAUSE.matcher(thrown.getMessage()).replaceAll("");
+        if (thrown instanceof MemberDataLostException) {
+            return DataDirectory.lost("the data in the data directory");
+        }
         if (thrown instanceof MemberRemovedException) {
             return new ServerFailure(Kind.GROUP, text, thrown);
         }

@@ -1,10 +1,10 @@
 package dev.keelraft.example.shards;
 
 import dev.keelraft.example.demo.DemoCommand;
-import dev.keelraft.example.demo.Directories;
 import dev.keelraft.example.demo.Narration;
 import dev.keelraft.example.demo.Patience;
 import dev.keelraft.example.demo.ServerProcess;
+import dev.keelraft.example.files.Directories;
 import dev.keelraft.example.shards.wire.ControllerCommand;
 import dev.keelraft.example.shards.wire.Group;
 import dev.keelraft.host.tcp.FreePorts;

@@ -3,6 +3,7 @@ package dev.keelraft.example.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.keelraft.example.files.Directories;
 import dev.keelraft.testsupport.LongRun;
 import java.io.File;
 import java.io.IOException;

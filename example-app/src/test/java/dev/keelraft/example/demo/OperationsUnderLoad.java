@@ -3,6 +3,7 @@ package dev.keelraft.example.demo;
 import dev.keelraft.example.etcd.EtcdClient;
 import dev.keelraft.example.etcd.Etcdctl;
 import dev.keelraft.example.etcd.wire.StatusResponse;
+import dev.keelraft.example.files.Directories;
 import dev.keelraft.host.tcp.FreePorts;
 import dev.keelraft.testsupport.Await;
 import io.grpc.StatusRuntimeException;

@@ -3,7 +3,7 @@ package dev.keelraft.example.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.keelraft.example.demo.Directories;
+import dev.keelraft.example.files.Directories;
 import dev.keelraft.example.server.ServerFailure.Kind;
 import dev.keelraft.example.server.ServerOptions.ClusterState;
 import dev.keelraft.wal.SpareStatus;

@@ -201,10 +201,16 @@ class MemberChangesTest {
         server(member).close();
         Files.move(directory.resolve("m" + member), directory.resolve("lost"));
         for (ClusterState state : ClusterState.values()) {
-            assertThatThrownBy(() -> start(member, state, 1, 2, 3))
+            assertThatThrownBy(() -> {
+                        // A founder hears it from the others just after its start.
+                        try (KeelServer started = start(member, state, 1, 2, 3)) {
+                            throw started.ended().join().orElseThrow();
+                        }
+                    })
                     .as(state.toString())
                     .isInstanceOf(ServerFailure.class)
                     .hasMessageContaining("has already taken part in its cluster");
+            assertThat(directory.resolve("m" + member)).isEmptyDirectory();
         }
     }
 

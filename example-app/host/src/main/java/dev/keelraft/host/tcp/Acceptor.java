@@ -5,6 +5,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
@@ -20,7 +21,8 @@ final class Acceptor {
     private static final int BACKLOG = 128;
     private static final long FAILURE_PAUSE_MILLIS = 100;
 
-    private record Introduced(Connection connection, Hello hello) {}
+    /** A connection, and the addresses of its member that its certificate was compared with. */
+    private record Introduced(Connection connection, Hello hello, List<Address> checked) {}
 
     private final Context context;
     private final LongFunction<@Nullable Link> links;
@@ -115,19 +117,23 @@ final class Acceptor {
             return;
         }
         try (connection) {
-            use(connection, hello);
+            use(connection, hello, introduced.checked);
         } catch (IOException e) {
             // The member connects again.
         }
     }
 
-    private void use(Connection connection, Hello hello) throws IOException {
+    private void use(Connection connection, Hello hello, List<Address> checked) throws IOException {
+        if (hello.purpose() == Hello.PROBE) {
+            connection.greet(context.identity.hello(hello.from(), Hello.PROBE, 0));
+            return;
+        }
         Link link = links.apply(hello.from());
         if (link == null) {
             return;
         }
         try {
-            link.accepted(connection, hello);
+            link.accepted(connection, hello, checked);
         } catch (RefusedException e) {
             connection.refuse(e);
         }
@@ -151,8 +157,7 @@ final class Acceptor {
             Connection connection = context.sockets.accept(socket);
             try {
                 Hello hello = connection.hello();
-                check(connection, hello);
-                return new Introduced(connection, hello);
+                return new Introduced(connection, hello, check(connection, hello));
             } catch (RefusedException e) {
                 connection.refuse(e);
                 throw e;
@@ -173,15 +178,23 @@ final class Acceptor {
         return null;
     }
 
-    private void check(Connection connection, Hello hello) throws RefusedException {
+    private List<Address> check(Connection connection, Hello hello) throws RefusedException {
         hello.check(context.identity);
+        if (hello.purpose() == Hello.PROBE) {
+            // The other member may have moved too, and it learns nothing but who answers here.
+            return List.of();
+        }
         if (hello.purpose() != Hello.MESSAGES && hello.purpose() != Hello.SNAPSHOT) {
             throw new RefusedException("unknown purpose of a connection: " + hello.purpose());
         }
         context.sockets.checkMember(connection, hello.from());
-        if (links.apply(hello.from()) == null) {
+        Link link = links.apply(hello.from());
+        if (link == null) {
             throw new RefusedException("member " + Hello.name(hello.from()) + " is not a member that member "
                     + Hello.name(context.identity.member()) + " knows");
         }
+        List<Address> addresses = link.addresses();
+        context.sockets.checkHost(connection, addresses);
+        return addresses;
     }
 }

@@ -30,6 +30,7 @@ final class Context {
 
     private final CountDownLatch closed = new CountDownLatch(1);
     private volatile @Nullable TransportHandler handler;
+    private volatile @Nullable Thread timerThread;
 
     Context(long cluster, long self, TcpOptions options) {
         this.options = options;
@@ -38,8 +39,9 @@ final class Context {
                         options.snapshotTimeout.toMillis());
         sockets = new Sockets(options);
         threads = new Threads(options.threads);
-        timer = new ScheduledThreadPoolExecutor(1, task -> threads.create("timer", task));
+        timer = new ScheduledThreadPoolExecutor(1, task -> timerThread = threads.create("timer", task));
         timer.setRemoveOnCancelPolicy(true);
+        timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
     void start(TransportHandler newHandler) {
@@ -75,7 +77,12 @@ final class Context {
     long pauseMillis(int failures) {
         long millis = Math.min(PAUSE_MAX_MILLIS, PAUSE_MIN_MILLIS << Math.min(failures, 10));
         synchronized (options.jitter) {
-            return millis - options.jitter.nextLong(millis / 2);
+            try {
+                return millis - Math.floorMod(options.jitter.nextLong(), millis / 2);
+            } catch (Throwable thrown) {
+                log.warn("The source of random pauses has failed: " + thrown);
+                return millis;
+            }
         }
     }
 
@@ -95,9 +102,9 @@ final class Context {
     }
 
     /** Waits for the end of all threads, but not longer than {@code patience}, and ends the timer. */
-    void join(Duration patience) throws InterruptedException {
-        threads.join(patience);
+    void join(Duration patience) {
+        threads.join(patience, timerThread);
         timer.shutdown();
-        timer.awaitTermination(patience.toMillis(), TimeUnit.MILLISECONDS);
+        threads.join(patience, null);
     }
 }

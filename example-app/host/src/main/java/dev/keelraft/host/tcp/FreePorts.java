@@ -47,6 +47,9 @@ public final class FreePorts {
      * @throws IOException if there are not enough free ports
      */
     public static synchronized List<Integer> find(int count) throws IOException {
+        if (count < 0) {
+            throw new IllegalArgumentException("count must not be negative: " + count);
+        }
         List<Integer> ports = new ArrayList<>();
         for (int tried = 0; tried < COUNT && ports.size() < count; tried++) {
             int port = LOWEST + next;

@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
  *
  * @param versionMin the lowest version of the protocol that the process supports
  * @param version the highest version that the process supports. The two processes use the highest version that both support
- * @param purpose {@link #MESSAGES} or {@link #SNAPSHOT}
+ * @param purpose {@link #MESSAGES}, {@link #SNAPSHOT} or {@link #PROBE}
  * @param silenceMillis after how many milliseconds without a frame the process gives up the connection
  * @param cluster the id of the cluster
  * @param from the member that sends this
@@ -35,6 +35,9 @@ record Hello(
     static final byte MESSAGES = 1;
     /** The connection carries one snapshot. */
     static final byte SNAPSHOT = 2;
+
+    /** The connection ends after the two first frames: see {@link TcpTransport#probe}. Release 0.2.0 refuses it. */
+    static final byte PROBE = 3;
 
     /** The longest first frame of any version. Little, because the other process is unknown. */
     static final int BYTES_MAX = 4096;

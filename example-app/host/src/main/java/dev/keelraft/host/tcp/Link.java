@@ -321,14 +321,15 @@ final class Link {
     /**
      * Uses a connection that the member has opened, until the connection ends.
      *
+     * @param checked the addresses that the certificate was compared with. If the member has others by now, it must connect again
      * @throws RefusedException if there is another connection
      */
-    void accepted(Connection connection, Hello hello) throws IOException {
+    void accepted(Connection connection, Hello hello, List<Address> checked) throws IOException {
         if (decides) {
             long number;
             Runnable report;
             synchronized (this) {
-                if (closed) {
+                if (closed || !checked.equals(addresses)) {
                     return;
                 }
                 refuseIfLate(hello);
@@ -337,7 +338,7 @@ final class Link {
             }
             report.run();
             use(connection, hello, () -> connection.greet(context.identity.hello(member, Hello.MESSAGES, number)));
-        } else if (awaitStart(connection, hello)) {
+        } else if (awaitStart(connection, hello, checked)) {
             use(connection, hello, () -> {});
         }
     }
@@ -354,7 +355,7 @@ final class Link {
         }
     }
 
-    private boolean awaitStart(Connection connection, Hello hello) {
+    private boolean awaitStart(Connection connection, Hello hello, List<Address> checked) {
         long number;
         synchronized (this) {
             if (closed) {
@@ -380,6 +381,7 @@ final class Link {
                 promised = null;
                 notifyAll();
             }
+            started &= checked.equals(addresses);
             if (started && !closed) {
                 report = choose(connection, hello);
             }

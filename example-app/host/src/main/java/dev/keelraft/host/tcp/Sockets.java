@@ -5,6 +5,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.UnknownHostException;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -85,6 +86,13 @@ final class Sockets {
     void checkMember(Connection connection, long member) throws RefusedException {
         if (tls != null) {
             tls.checkMember(connection.socket, member);
+        }
+    }
+
+    /** Checks the certificate of the other process, if there is TLS; see {@link Tls#checkHost}. */
+    void checkHost(Connection connection, List<Address> addresses) throws RefusedException {
+        if (tls != null) {
+            tls.checkHost(connection.socket, addresses);
         }
     }
 

@@ -112,7 +112,7 @@ public final class TcpOptions {
 
         /** Sets how long one attempt to connect may take, 100 ms to 1 hour. Default: 2 seconds. */
         public Builder connectTimeout(Duration timeout) {
-            connectTimeout = timeout;
+            connectTimeout = Objects.requireNonNull(timeout, "timeout");
             return this;
         }
 
@@ -121,7 +121,7 @@ public final class TcpOptions {
          * or three times in this time. Default: 5 seconds.
          */
         public Builder silenceTimeout(Duration timeout) {
-            silenceTimeout = timeout;
+            silenceTimeout = Objects.requireNonNull(timeout, "timeout");
             return this;
         }
 
@@ -151,7 +151,7 @@ public final class TcpOptions {
          * this time, so that the sender can continue over a new connection. Default: 10 seconds.
          */
         public Builder snapshotTimeout(Duration timeout) {
-            snapshotTimeout = timeout;
+            snapshotTimeout = Objects.requireNonNull(timeout, "timeout");
             return this;
         }
 
@@ -175,8 +175,9 @@ public final class TcpOptions {
         }
 
         /**
-         * Sets whether the certificate of a member must contain the host name of its address. Addresses with an IP address are
-         * not checked. Default: true.
+         * Sets whether the certificate of a member must be for the host of its address, a name or an IP address, whichever of the two members
+         * connects. A process that gives an id which this member does not know yet has no address to compare: only {@link #certificateCheck}
+         * keeps it out. Default: true.
          */
         public Builder hostNameCheck(boolean checked) {
             hostNameCheck = checked;

@@ -1,10 +1,13 @@
 package dev.keelraft.host.tcp;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.keelraft.ProposalResult;
 import dev.keelraft.host.Transport;
 import dev.keelraft.host.TransportHandler;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
+import dev.keelraft.model.NodeId;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.time.Duration;
@@ -47,6 +50,9 @@ public final class TcpTransport implements Transport {
 
     private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(3);
 
+    /** A longer time-out counts as this one, so that no sum overflows. */
+    private static final Duration LONGEST_PROPOSAL = Duration.ofDays(365);
+
     private final Context context;
     private final Address address;
     private final Throttle throttle;
@@ -76,8 +82,8 @@ public final class TcpTransport implements Transport {
      * @throws IllegalArgumentException if the address has another form
      */
     public TcpTransport(long cluster, long self, String listen, TcpOptions options) {
-        address = Address.toListenAt(listen);
-        context = new Context(cluster, self, options);
+        address = Address.toListenAt(requireNonNull(listen, "listen"));
+        context = new Context(cluster, NodeId.check(self), requireNonNull(options, "options"));
         throttle = new Throttle(options.maxSnapshotBytesPerSecond);
         snapshots = new ThreadPoolExecutor(
                 options.maxSnapshotsSent,
@@ -96,6 +102,7 @@ public final class TcpTransport implements Transport {
      */
     @Override
     public synchronized void start(TransportHandler handler) throws IOException {
+        requireNonNull(handler, "handler");
         if (started || closed) {
             throw new IllegalStateException("a transport can be started once, and not after its end");
         }
@@ -141,6 +148,56 @@ public final class TcpTransport implements Transport {
         return context.counters;
     }
 
+    @Override
+    public synchronized void checkMember(long member) {
+        if (started || closed) {
+            throw new IllegalArgumentException("the transport was started or closed before: each host needs a new one");
+        }
+        if (member != context.identity.member()) {
+            throw new IllegalArgumentException("the transport is that of member "
+                    + Hello.name(context.identity.member()) + ", and the host is member " + Hello.name(member));
+        }
+    }
+
+    @Override
+    public void checkAddress(String text) {
+        var unused = Address.ofMember(requireNonNull(text, "address"));
+    }
+
+    @Override
+    public int maxMessageBytes() {
+        return context.options.maxMessageBytes;
+    }
+
+    @Override
+    public CompletableFuture<Boolean> probe(long member, String text) {
+        CompletableFuture<Boolean> answers = new CompletableFuture<>();
+        try {
+            List<Address> addresses = Address.ofMember(requireNonNull(text, "address"));
+            context.threads.start("probe", () -> {
+                try {
+                    answers.complete(addresses.stream().anyMatch(one -> answersAt(member, one)));
+                } finally {
+                    answers.complete(false);
+                }
+            });
+        } catch (IllegalArgumentException e) {
+            answers.complete(false);
+        }
+        return answers;
+    }
+
+    private boolean answersAt(long member, Address one) {
+        try (Connection connection = context.sockets.connect(one)) {
+            connection.greet(context.identity.hello(member, Hello.PROBE, 0));
+            Link.answer(context, connection, member);
+            return true;
+        } catch (IOException e) {
+            // Release 0.2.0 says this only if it is the member that was asked for.
+            return String.valueOf(e.getMessage()).endsWith("unknown purpose of a connection: " + Hello.PROBE);
+        }
+    }
+
     /**
      * {@inheritDoc}
      *
@@ -150,7 +207,10 @@ public final class TcpTransport implements Transport {
     @Override
     public synchronized void members(Map<Long, String> addresses) {
         Map<Long, List<Address>> parsed = new HashMap<>();
-        addresses.forEach((member, text) -> parsed.put(member, Address.ofMember(text)));
+        requireNonNull(addresses, "addresses")
+                .forEach((member, text) -> parsed.put(
+                        requireNonNull(member, "the id of a member"),
+                        Address.ofMember(requireNonNull(text, "address"))));
         parsed.remove(context.identity.member());
         removed.addAll(named);
         removed.removeAll(parsed.keySet());
@@ -185,7 +245,7 @@ public final class TcpTransport implements Transport {
      */
     @Override
     public void send(long group, Message message) {
-        if (message.type() == MessageType.INSTALL_SNAPSHOT) {
+        if (requireNonNull(message, "message").type() == MessageType.INSTALL_SNAPSHOT) {
             throw new IllegalArgumentException("send a snapshot with sendSnapshot: " + message);
         }
         Link link = links.get(message.to());
@@ -198,10 +258,14 @@ public final class TcpTransport implements Transport {
 
     @Override
     public CompletableFuture<ProposalResult> propose(long group, long member, byte[] data, Duration timeout) {
+        requireNonNull(data, "data");
+        Duration time = requireNonNull(timeout, "timeout").compareTo(LONGEST_PROPOSAL) > 0
+                ? LONGEST_PROPOSAL
+                : timeout.isNegative() ? Duration.ZERO : timeout;
         Link link = links.get(member);
         return link == null
                 ? Link.failed("member " + Hello.name(member) + " is unknown, or the transport is closed")
-                : link.propose(group, data, timeout);
+                : link.propose(group, data, time);
     }
 
     /**
@@ -211,7 +275,8 @@ public final class TcpTransport implements Transport {
      */
     @Override
     public void sendSnapshot(long group, Message message, FileChannel file) {
-        if (message.type() != MessageType.INSTALL_SNAPSHOT) {
+        requireNonNull(file, "file");
+        if (requireNonNull(message, "message").type() != MessageType.INSTALL_SNAPSHOT) {
             throw new IllegalArgumentException("not a snapshot: " + message);
         }
         SnapshotSender sender =
@@ -243,7 +308,8 @@ public final class TcpTransport implements Transport {
     /**
      * {@inheritDoc}
      *
-     * <p>Proposals fail, and snapshots that are being sent are reported as not accepted. Further calls do nothing.
+     * <p>Proposals fail, and snapshots that are being sent are reported as not accepted. Further calls do nothing. An interrupt does not end
+     * the wait for the threads, as the port is free only after them.
      */
     @Override
     public void close() {
@@ -265,11 +331,6 @@ public final class TcpTransport implements Transport {
         snapshots.shutdown();
         snapshots.getQueue().drainTo(waiting);
         waiting.forEach(sender -> ((SnapshotSender) sender).end(false));
-        try {
-            snapshots.awaitTermination(CLOSE_PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
-            context.join(CLOSE_PATIENCE);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        context.join(CLOSE_PATIENCE);
     }
 }

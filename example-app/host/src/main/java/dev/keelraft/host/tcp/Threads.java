@@ -2,16 +2,20 @@ package dev.keelraft.host.tcp;
 
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** Starts the threads of a transport, and waits for their end. */
 final class Threads {
     private static final System.Logger LOG = System.getLogger(TcpTransport.class.getName());
 
     private final ThreadFactory factory;
-    private final Set<Thread> running = ConcurrentHashMap.newKeySet();
+    private final Set<Thread> created = ConcurrentHashMap.newKeySet();
 
     Threads(ThreadFactory factory) {
         this.factory = factory;
@@ -24,35 +28,63 @@ final class Threads {
                 task.run();
             } catch (RuntimeException | Error e) {
                 LOG.log(Level.ERROR, "A thread of the transport has failed: " + name, e);
-            } finally {
-                running.remove(Thread.currentThread());
             }
         });
-        running.add(thread);
         try {
             thread.start();
         } catch (OutOfMemoryError e) { // the system allows no more threads
-            running.remove(thread);
+            created.remove(thread);
             throw e;
         }
     }
 
-    /** Creates a thread that {@link #join} does not wait for. */
+    /** Creates a thread, and does not start it. */
     Thread create(String name, Runnable task) {
-        Thread thread = factory.newThread(task);
+        Thread thread = ofFactory(task).orElseGet(() -> new Thread(task));
         thread.setName("keel-tcp-" + name);
         thread.setDaemon(true);
+        created.removeIf(other -> other.getState() == Thread.State.TERMINATED);
+        created.add(thread);
         return thread;
     }
 
-    /** Waits for the end of all threads, but not longer than {@code patience}. */
-    void join(Duration patience) throws InterruptedException {
+    private Optional<Thread> ofFactory(Runnable task) {
+        // A factory that starts the thread itself must not get the task done a second time.
+        CompletableFuture<Boolean> isUsed = new CompletableFuture<>();
+        try {
+            Thread thread = factory.newThread(() -> {
+                if (isUsed.join()) {
+                    task.run();
+                }
+            });
+            thread.setDaemon(true);
+            isUsed.complete(true);
+            return Optional.of(thread);
+        } catch (Throwable thrown) {
+            isUsed.complete(false);
+            LOG.log(Level.ERROR, "The thread factory has given no new thread, so the transport makes its own", thrown);
+            return Optional.empty();
+        }
+    }
+
+    /** Waits for the end of all other threads but one, not longer than {@code patience}, and whatever interrupts the caller. */
+    void join(Duration patience, @Nullable Thread except) {
+        boolean wasInterrupted = false;
         long end = System.nanoTime() + patience.toNanos();
-        for (Thread thread : running) {
-            long millis = (end - System.nanoTime()) / 1_000_000;
-            if (thread != Thread.currentThread() && millis > 0) {
-                thread.join(millis);
+        for (Thread thread : created) {
+            while (thread.isAlive()
+                    && thread != except
+                    && thread != Thread.currentThread()
+                    && end - System.nanoTime() > 0) {
+                try {
+                    TimeUnit.NANOSECONDS.timedJoin(thread, end - System.nanoTime());
+                } catch (InterruptedException e) {
+                    wasInterrupted = true;
+                }
             }
+        }
+        if (wasInterrupted) {
+            Thread.currentThread().interrupt();
         }
     }
 }

@@ -1,13 +1,15 @@
 package dev.keelraft.host.tcp;
 
+import static java.util.Objects.requireNonNull;
+
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.security.cert.X509Certificate;
+import java.util.List;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
-import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSocket;
 
@@ -26,16 +28,13 @@ final class Tls {
         this.options = options;
     }
 
-    /** Secures a connection that this process has opened, and checks the host name of the address if it has one. */
+    /** Secures a connection that this process has opened, and checks that the certificate is for the address. */
     Socket client(Socket raw, Address address) throws IOException {
         SSLSocket socket =
                 (SSLSocket) context().getSocketFactory().createSocket(raw, address.host(), address.port(), true);
-        if (options.hostNameCheck && address.hasName()) {
-            SSLParameters parameters = socket.getSSLParameters();
-            parameters.setEndpointIdentificationAlgorithm("HTTPS");
-            socket.setSSLParameters(parameters);
-        }
-        return shakeHands(socket);
+        shakeHands(socket);
+        checkHost(socket, List.of(address));
+        return socket;
     }
 
     /**
@@ -52,9 +51,9 @@ final class Tls {
 
     private SSLContext context() throws IOException {
         try {
-            return context.get();
-        } catch (RuntimeException e) {
-            throw new IOException("the supplier of the SSLContext has failed: " + e, e);
+            return requireNonNull(context.get(), "it has returned null");
+        } catch (Throwable thrown) {
+            throw new RefusedException("the supplier of the SSLContext has failed: " + thrown);
         }
     }
 
@@ -68,18 +67,41 @@ final class Tls {
         return socket;
     }
 
+    /** Checks that the certificate of the other process is for one of the addresses of its member. */
+    void checkHost(Socket socket, List<Address> addresses) throws RefusedException {
+        boolean hasCertificate = options.clientCertificates || ((SSLSocket) socket).getUseClientMode();
+        if (!options.hostNameCheck || !hasCertificate || addresses.isEmpty()) {
+            return;
+        }
+        X509Certificate certificate = certificateOf(socket);
+        if (addresses.stream().noneMatch(address -> CertificateNames.isFor(certificate, address))) {
+            throw new RefusedException("the certificate is for " + CertificateNames.hosts(certificate)
+                    + ", and the member has the addresses " + addresses
+                    + "; add the host to the certificate, or use certificateCheck and turn hostNameCheck off");
+        }
+    }
+
+    private static X509Certificate certificateOf(Socket socket) throws RefusedException {
+        try {
+            return (X509Certificate) ((SSLSocket) socket).getSession().getPeerCertificates()[0];
+        } catch (SSLPeerUnverifiedException e) {
+            throw new RefusedException("the other process has presented no certificate");
+        }
+    }
+
     /** Checks that the certificate of the other process belongs to the member that it pretends to be. */
     void checkMember(Socket socket, long member) throws RefusedException {
         if (options.certificateCheck == null) {
             return;
         }
-        X509Certificate certificate;
+        X509Certificate certificate = certificateOf(socket);
+        boolean belongs;
         try {
-            certificate = (X509Certificate) ((SSLSocket) socket).getSession().getPeerCertificates()[0];
-        } catch (SSLPeerUnverifiedException e) {
-            throw new RefusedException("member " + Hello.name(member) + " has presented no certificate");
+            belongs = options.certificateCheck.test(member, certificate);
+        } catch (Throwable thrown) {
+            throw new RefusedException("certificateCheck has failed for member " + Hello.name(member) + ": " + thrown);
         }
-        if (!options.certificateCheck.test(member, certificate)) {
+        if (!belongs) {
             throw new RefusedException("the certificate of \""
                     + certificate.getSubjectX500Principal().getName() + "\" does not belong to member "
                     + Hello.name(member));

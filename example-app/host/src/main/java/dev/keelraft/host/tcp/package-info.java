@@ -25,8 +25,9 @@
  * and without TLS, and fits clusters of up to about ten processes.
  *
  * <p><b>Security.</b> Without TLS, the first frames keep mistakes out, such as a member of another cluster, but not attackers. With
- * TLS, every process with a trusted certificate can be every member, unless
- * {@link dev.keelraft.host.tcp.TcpOptions.Builder#certificateCheck} binds certificates to members.
+ * TLS, the certificate of a known member must be for one of its addresses, in both directions. But a process with any trusted certificate can
+ * give an id that this member does not know, and is heard: a member that was away learns of new members in this way. {@link
+ * dev.keelraft.host.tcp.TcpOptions.Builder#certificateCheck} binds certificates to ids, and so does an authority that signs nothing else.
  *
  * <p><b>Names</b> are looked up at each attempt to connect. The JVM may remember an old answer: see the security property
  * {@code networkaddress.cache.ttl}.

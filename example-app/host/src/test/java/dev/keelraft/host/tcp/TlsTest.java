@@ -7,10 +7,13 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.keelraft.testsupport.Await;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.cert.X509Certificate;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -22,6 +25,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class TlsTest {
     private static final char[] PASSWORD = "changeit".toCharArray();
@@ -48,7 +53,8 @@ class TlsTest {
         assumeTrue(Files.isExecutable(keytool), "needs keytool to make certificates: " + keytool);
         first = certificate(keytool, "member-1", "localhost");
         second = certificate(keytool, "member-2", "localhost");
-        elsewhere = certificate(keytool, "member-2-elsewhere", "elsewhere.example.org");
+        elsewhere = certificate(
+                keytool, "member-2-elsewhere", "elsewhere.example.org,dns:*.example.com,ip:127.0.0.1,ip:::1");
     }
 
     private static KeyStore certificate(Path keytool, String name, String host) throws Exception {
@@ -196,6 +202,93 @@ class TlsTest {
                 tls(() -> context(first, elsewhere)).hostNameCheck(false).build(),
                 tls(() -> context(elsewhere, first)).hostNameCheck(false).build());
         assertConnected();
+    }
+
+    /** Only member 2 can connect, so member 1 sees its certificate only as that of a client. */
+    @ParameterizedTest
+    @CsvSource({"localhost, false", "127.0.0.2, false", "127.0.0.1, true"})
+    void the_certificate_of_a_member_that_connects_must_be_for_its_address(String host, boolean fits) throws Exception {
+        TcpTransport one = new TcpTransport(
+                TestHost.CLUSTER,
+                1,
+                "localhost:0",
+                tls(() -> context(first, elsewhere)).build());
+        a = one;
+        TcpTransport two = new TcpTransport(
+                TestHost.CLUSTER,
+                2,
+                "localhost:0",
+                tls(() -> context(elsewhere, first)).build());
+        b = two;
+        one.members(Map.of(2L, host + ":" + FreePorts.find(1).get(0)));
+        one.start(hostA);
+        two.members(Map.of(1L, "localhost:" + one.port()));
+        two.start(hostB);
+        if (fits) {
+            assertConnected();
+        } else {
+            assertRefused("Refused a connection", "the certificate is for [elsewhere.example.org", host);
+        }
+    }
+
+    @Test
+    void the_certificate_of_a_member_at_an_ip_address_must_have_that_address() throws Exception {
+        TcpTransport two = new TcpTransport(
+                TestHost.CLUSTER,
+                2,
+                "127.0.0.1:0",
+                tls(() -> context(second, first)).build());
+        b = two;
+        two.start(hostB);
+        TcpTransport one = new TcpTransport(
+                TestHost.CLUSTER,
+                1,
+                "127.0.0.1:0",
+                tls(() -> context(first, second)).build());
+        a = one;
+        one.start(hostA);
+
+        assertThat(one.probe(2, "127.0.0.1:" + two.port()).join()).isFalse();
+        assertThat(one.probe(2, "localhost:" + two.port()).join()).isTrue();
+        assertThat(one.probe(3, "localhost:" + two.port()).join())
+                .as("another member")
+                .isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "ELSEWHERE.example.org:1, true",
+        "elsewhere.example.org.:1, true",
+        "node_1.example.com:1, true",
+        "[0:0:0:0:0:0:0:1]:1, true",
+        "example.com:1, false",
+        "a.b.example.com:1, false",
+        ".example.com:1, false",
+        "member-2-elsewhere:1, false",
+        "[::2]:1, false"
+    })
+    void names_and_addresses_are_compared_as_usual(String address, boolean fits) throws Exception {
+        X509Certificate certificate = (X509Certificate) elsewhere.getCertificate("member-2-elsewhere");
+        assertThat(CertificateNames.isFor(certificate, Address.ofMember(address).get(0)))
+                .isEqualTo(fits);
+    }
+
+    /** The JDK refuses such a name, also if the certificate has it. The socket is connected already, so the name is not looked up. */
+    @Test
+    void a_name_with_an_underscore_is_accepted() throws Exception {
+        TcpTransport two = new TcpTransport(
+                TestHost.CLUSTER,
+                2,
+                "127.0.0.1:0",
+                tls(() -> context(elsewhere, first)).build());
+        b = two;
+        two.start(hostB);
+        Tls tls = new Tls(() -> context(first, elsewhere), TcpOptions.defaults());
+        try (Socket raw = new Socket(InetAddress.getLoopbackAddress(), two.port())) {
+            assertThat(tls.client(raw, new Address("node_1.example.com", two.port()))
+                            .isConnected())
+                    .isTrue();
+        }
     }
 
     @Test

@@ -1,4 +1,4 @@
-package dev.keelraft.example.demo;
+package dev.keelraft.example.files;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** Removes the directories of servers that were only started for a while. */
+/** Removes directories. */
 public final class Directories {
     private Directories() {}
 

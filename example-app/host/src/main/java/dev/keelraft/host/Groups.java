@@ -1,0 +1,334 @@
+package dev.keelraft.host;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.keelraft.Applied;
+import dev.keelraft.RaftConfig;
+import dev.keelraft.RawNode;
+import dev.keelraft.host.SnapshotFiles.Stored;
+import dev.keelraft.model.Snapshot;
+import dev.keelraft.wal.Recovered;
+import dev.keelraft.wal.Wal;
+import dev.keelraft.wal.WalStorage;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The groups that the application has started on a host: starts them, starts them again, and deletes them. Any thread may call all methods. */
+final class Groups {
+    /** What a message needs beside the data of one entry. */
+    private static final int MESSAGE_OVERHEAD_BYTES = 256;
+
+    private static final Duration DELETE_TIMEOUT = Duration.ofMinutes(10);
+
+    /** What all groups of a host share. */
+    record Shared(
+            long cluster,
+            long member,
+            Wal wal,
+            Transport transport,
+            HostOptions options,
+            Timing timing,
+            SnapshotFiles files,
+            LogThread log,
+            HostLoops loops,
+            Entrance entrance,
+            NewGroups newGroups,
+            Reception reception,
+            Executor snapshotWriter,
+            Executor logReader,
+            Executor slowCommands) {}
+
+    /** Waits for the work of the host. */
+    interface Waiting {
+        /** Returns when the future is done, or when that takes too long or the caller must not wait. */
+        void await(CompletableFuture<?> future);
+    }
+
+    private final Shared shared;
+    private final Map<Long, GroupLoop<?, ?, ?>> groups;
+    private final Waiting waiting;
+
+    /** By the incarnation of this member. Groups share them, to save memory. */
+    private final Map<Long, RaftConfig> configs = new ConcurrentHashMap<>();
+
+    private final Map<Long, CompletableFuture<Void>> deletions = new ConcurrentHashMap<>();
+
+    /** The ids for which this member has proposed a split that has no answer yet. */
+    private final Set<Long> splits = ConcurrentHashMap.newKeySet();
+
+    /** Keeps the groups in a map that is empty so far, and that others read too. */
+    Groups(Shared shared, Map<Long, GroupLoop<?, ?, ?>> groups, Waiting waiting) {
+        this.shared = shared;
+        this.groups = groups;
+        this.waiting = waiting;
+    }
+
+    /* An entry that the transport cannot carry would stay in the leader's log, and nothing after it could be committed. */
+    static RaftConfig configOf(long member, long incarnation, HostOptions options, Transport transport) {
+        int carried = transport.maxMessageBytes() - MESSAGE_OVERHEAD_BYTES;
+        return RaftConfig.builder(member, new Random(options.random().nextLong()))
+                .incarnation(incarnation)
+                .electionTicks(options.electionTicks())
+                .asyncStorageWrites(true)
+                .maxEntryBytes(Math.min(options.maxEntryBytes(), carried))
+                .maxMessageBytes(Math.min(1 << 20, carried / 2))
+                .build();
+    }
+
+    /** Starts a state machine. */
+    <M extends StateMachine> RaftGroup<M> start(long id, Supplier<M> machines, Map<Long, String> given, boolean joins)
+            throws IOException {
+        requireNonNull(machines, "machines");
+        Map<Long, String> members = shared.reception.checkMembers(given);
+        GroupClient<StateMachineApplication.Replica<M>, StateMachineApplication.Proposal, byte[]> client =
+                claimed(id, () -> {
+                    long incarnation = shared.wal.recovered(id).incarnation().getMostSignificantBits();
+                    MemberInfo self = new MemberInfo(members.getOrDefault(shared.member, ""), incarnation);
+                    StateMachineApplication<M> application =
+                            new StateMachineApplication<>(machines, shared.member, self);
+                    GroupLoop<?, ?, ?> earlier = groups.get(id);
+                    if (earlier != null && earlier.state() instanceof StateMachineApplication.Replica<?> used) {
+                        application.hasUsed(used.machine());
+                    }
+                    int least = application.encodeRegistration(new CommandName(0, 0, 0), 0).length;
+                    if (configOf(incarnation).maxEntryBytes() < least) {
+                        throw new IllegalArgumentException(
+                                "maxEntryBytes is too low: the host's own entries have " + least + " bytes");
+                    }
+                    return start(id, application, members, joins, incarnation);
+                });
+        return new RaftGroup<>(client, this, shared.options.requestTimeout());
+    }
+
+    /** Starts an application of the user. */
+    <S, C, R> GroupClient<S, C, R> start(
+            long id, Application<S, C, R> application, Map<Long, String> given, boolean joins) throws IOException {
+        requireNonNull(application, "application");
+        Map<Long, String> members = shared.reception.checkMembers(given);
+        return claimed(id, () -> start(id, new GuardedApplication<>(application), members, joins, 0));
+    }
+
+    private <T> T claimed(long id, HostThreads.Reading<T> start) throws IOException {
+        Reception.checkGroup(id);
+        shared.newGroups.claim(id);
+        try {
+            return start.read();
+        } catch (RuntimeException e) {
+            throw shared.loops.first().isStopping()
+                    ? new IllegalStateException("the host has stopped: open another one to start group " + id, e)
+                    : e;
+        } finally {
+            shared.newGroups.release(id);
+        }
+    }
+
+    private RaftConfig configOf(long incarnation) {
+        return configs.computeIfAbsent(
+                incarnation, any -> configOf(shared.member, incarnation, shared.options, shared.transport));
+    }
+
+    private <S, C, R> GroupClient<S, C, R> start(
+            long id, Application<S, C, R> application, Map<Long, String> members, boolean joins, long incarnation)
+            throws IOException {
+        Stored newest = newestSnapshot(id, joins);
+        WalStorage storage = shared.wal.storage(id);
+        boolean founds = storage.isNew() && !joins;
+        List<Long> founders = founds ? foundersOf(members) : List.of();
+        AppliedState<S, R> applied = stateOf(shared.cluster, id, application, newest, shared.files, Observer.NONE);
+        RaftConfig config = configOf(incarnation);
+        RawNode node = storage.isNew()
+                ? RawNode.join(config, storage)
+                : RawNode.restart(config, storage, new Applied(applied.index(), applied.confState()));
+        HostLoop loop = shared.loops.of(id);
+        GroupLoop.Parts parts = new GroupLoop.Parts(
+                shared.cluster,
+                id,
+                shared.member,
+                incarnation,
+                shared.transport,
+                loop,
+                shared.timing,
+                shared.options.random(),
+                shared.options.clock(),
+                shared.slowCommands,
+                shared.newGroups);
+        GroupLoop<S, C, R> group = new GroupLoop<>(
+                parts,
+                application,
+                node,
+                storage,
+                applied,
+                members,
+                listener -> new GroupLog(shared.log, loop.inbox(), id, newest, listener, Observer.NONE),
+                (groupLog, safeCompactIndex) -> new Snapshots(
+                        id,
+                        groupLog,
+                        shared.files,
+                        newest,
+                        shared.options.snapshotLogBytes(),
+                        safeCompactIndex,
+                        shared.snapshotWriter,
+                        loop.inbox()));
+        storage.readInBackground(
+                shared.logReader,
+                () -> loop.inbox().add(() -> loop.run(group, () -> group.node().entriesFetched())));
+        if (founds) {
+            long number = shared.options.random().nextLong();
+            group.askFirst(new Founding(parts, config, founders, number, shared.options.requiresAllFounders()));
+        } else if (shared.newGroups.wasLed(id)) {
+            group.leadFirst();
+        }
+        loop.moved().given(members);
+        groups.put(id, group);
+        shared.entrance.add(group, application, shared.cluster);
+        loop.addLater(group);
+        return new GroupClient<>(group, application, shared.reception, config.maxEntryBytes());
+    }
+
+    private List<Long> foundersOf(Map<Long, String> members) {
+        List<Long> founders = List.copyOf(new TreeSet<>(members.keySet()));
+        if (!founders.contains(shared.member)) {
+            throw new IllegalArgumentException("this member is " + shared.member + ", and the founders are " + founders
+                    + ". A member that is not one of them joins.");
+        }
+        return founders;
+    }
+
+    /** Returns the snapshot that a group begins with, when the log has done all that an earlier run of the group has asked for. */
+    private Stored newestSnapshot(long id, boolean joins) {
+        GroupLoop<?, ?, ?> earlier = groups.get(id);
+        if (earlier != null) {
+            return afterEarlierRun(earlier);
+        }
+        if (shared.wal.isRemoved(id)) {
+            if (!joins) {
+                throw new IllegalStateException(
+                        "group " + id + " was deleted on this member. It can only join the group again");
+            }
+            shared.wal.recreate(id);
+        }
+        Recovered recovered = shared.wal.recovered(id);
+        return new Stored(recovered.snapshot(), recovered.snapshotFile());
+    }
+
+    private Stored afterEarlierRun(GroupLoop<?, ?, ?> earlier) {
+        long id = earlier.group();
+        if (!earlier.ended().isDone()) {
+            throw new IllegalStateException("group " + id + " runs on this member already");
+        }
+        CompletableFuture<Stored> settled = earlier.settled();
+        if (!shared.loops.first().isStopping()) {
+            waiting.await(settled);
+        }
+        if (!settled.isDone()) {
+            throw new IllegalStateException(
+                    "group " + id + " has ended, but its last command or its last write to the log has"
+                            + " not. Start it again later, and not from within RaftHost.turn");
+        }
+        WalStorage storage = shared.wal.storage(id);
+        storage.readInBackground(Runnable::run, () -> {});
+        storage.catchUp();
+        return settled.join();
+    }
+
+    /** Returns the state at a snapshot that the log refers to. */
+    static <S, R> AppliedState<S, R> stateOf(
+            long cluster,
+            long group,
+            Application<S, ?, R> application,
+            Stored stored,
+            SnapshotFiles files,
+            Observer observer)
+            throws IOException {
+        Snapshot snapshot = stored.snapshot();
+        S state;
+        if (snapshot.isNone()) {
+            state = application.initialState();
+        } else {
+            try (InputStream in = new BufferedInputStream(files.read(stored.file()))) {
+                state = application.read(in, SnapshotPoint.of(cluster, group, snapshot));
+            }
+        }
+        return new AppliedState<>(application, cluster, group, observer, state, snapshot);
+    }
+
+    /**
+     * Reserves the id for a group that is to be split off, until {@link #releaseSplit}. Returns false if the id is in use: the split would
+     * take a part out of the old state, and have no place for it.
+     */
+    boolean reserveSplit(long id) {
+        boolean isUsed = groups.containsKey(id)
+                || shared.wal.isRemoved(id)
+                || shared.wal.recovered(id).lastIndex() > 0;
+        return !isUsed && splits.add(id);
+    }
+
+    void releaseSplit(long id) {
+        splits.remove(id);
+    }
+
+    /** See {@link RaftHost#delete}. */
+    CompletableFuture<Void> delete(long id) {
+        Reception.checkGroup(id);
+        CompletableFuture<Void> deleted = new CompletableFuture<>();
+        CompletableFuture<Void> running = deletions.putIfAbsent(id, deleted);
+        CompletableFuture<Void> done = shared.reception.future(shared.reception.deadline(DELETE_TIMEOUT));
+        Reception.forward(running == null ? deleted : running, done);
+        if (running == null) {
+            beginToDelete(id, deleted);
+        }
+        return done;
+    }
+
+    private void beginToDelete(long id, CompletableFuture<Void> deleted) {
+        try {
+            // No start may come in between.
+            shared.newGroups.claim(id);
+        } catch (IllegalStateException e) {
+            deletions.remove(id);
+            deleted.completeExceptionally(e);
+            return;
+        }
+        CompletableFuture<Void> removed = new CompletableFuture<>();
+        var unused = removed.whenComplete((nothing, failure) -> {
+            if (failure == null) {
+                groups.remove(id);
+            }
+            shared.newGroups.release(id);
+            deletions.remove(id);
+            Reception.forward(removed, deleted);
+        });
+        GroupLoop<?, ?, ?> group = groups.get(id);
+        Runnable stopped = () -> removed.completeExceptionally(new IllegalStateException("the member stops"));
+        HostLoop loop = group == null ? shared.loops.first() : group.host();
+        if (!loop.inbox().add(Inbox.Task.of(() -> delete(id, group, removed), stopped))) {
+            stopped.run();
+        }
+    }
+
+    private void delete(long id, @Nullable GroupLoop<?, ?, ?> group, CompletableFuture<Void> done) {
+        shared.entrance.remove(id);
+        if (group == null) {
+            shared.log.delete(id, done);
+            return;
+        }
+        // In this way the host forgets the group also if it rests.
+        group.host().run(group, () -> group.end(Optional.of(new MemberRemovedException(shared.member, id))));
+        group.host().addresses().update(id, Map.of());
+        // A new state machine of this group must not meet a command of this one.
+        var unused = group.lastCommand().thenRun(() -> shared.log.delete(id, done));
+    }
+}

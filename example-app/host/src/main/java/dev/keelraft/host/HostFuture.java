@@ -1,0 +1,61 @@
+package dev.keelraft.host;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A future that only the work of a host can complete, and so are all futures that depend on it. It refuses to block a thread that must do
+ * this work.
+ *
+ * @param <T> the result
+ */
+final class HostFuture<T> extends CompletableFuture<T> {
+    private final HostThreads threads;
+
+    /** For {@link Deadlines}: when the future is overdue, and the future that was added before. */
+    long deadlineNanos;
+
+    @Nullable
+    HostFuture<?> previous;
+
+    HostFuture(HostThreads threads) {
+        this.threads = threads;
+    }
+
+    @Override
+    public <U> CompletableFuture<U> newIncompleteFuture() {
+        return new HostFuture<>(threads);
+    }
+
+    @Override
+    public T join() {
+        refuseToBlockHost();
+        return super.join();
+    }
+
+    @Override
+    public T get() throws InterruptedException, ExecutionException {
+        refuseToBlockHost();
+        return super.get();
+    }
+
+    @Override
+    public T get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
+        if (timeout > 0) {
+            refuseToBlockHost();
+        }
+        return super.get(timeout, unit);
+    }
+
+    private void refuseToBlockHost() {
+        if (!isDone() && !threads.mayWait()) {
+            throw new IllegalStateException(
+                    "the thread " + Thread.currentThread().getName()
+                            + " must not wait for this future, because it is the host's own thread, which has to complete the future."
+                            + " Use thenCompose, or wait on another thread");
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package dev.keelraft.host;
+
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Tells several listeners, one after the other. The failure of one is logged, and keeps nothing from the others. */
+final class Listeners implements HostListener {
+    private final List<HostListener> listeners;
+    private final UserCode code;
+
+    Listeners(List<HostListener> listeners, UserCode code) {
+        this.listeners = listeners;
+        this.code = code;
+    }
+
+    private void tell(String place, Consumer<HostListener> call) {
+        for (HostListener listener : listeners) {
+            code.run(place, () -> call.accept(listener));
+        }
+    }
+
+    @Override
+    public void synced(int groups, long nanos) {
+        tell("HostListener.synced", listener -> listener.synced(groups, nanos));
+    }
+
+    @Override
+    public void leaderChanged(long group, long term, long leader) {
+        tell("HostListener.leaderChanged", listener -> listener.leaderChanged(group, term, leader));
+    }
+
+    @Override
+    public void applied(long group, int entries) {
+        tell("HostListener.applied", listener -> listener.applied(group, entries));
+    }
+
+    @Override
+    public void commandsSlow(long group, boolean slow) {
+        tell("HostListener.commandsSlow", listener -> listener.commandsSlow(group, slow));
+    }
+
+    @Override
+    public void snapshotWritten(long group, long bytes, long nanos) {
+        tell("HostListener.snapshotWritten", listener -> listener.snapshotWritten(group, bytes, nanos));
+    }
+
+    @Override
+    public void snapshotInstalled(long group, long bytes) {
+        tell("HostListener.snapshotInstalled", listener -> listener.snapshotInstalled(group, bytes));
+    }
+
+    @Override
+    public void threadStuck(Thread thread, List<StackTraceElement> stack) {
+        tell("HostListener.threadStuck", listener -> listener.threadStuck(thread, stack));
+    }
+}

@@ -1,0 +1,16 @@
+package dev.keelraft.host;
+
+/**
+ * Ends a group on a founder that starts without data, although another member knows that it has had some. The member may have voted, or
+ * acknowledged commands, and no longer knows that. The other members go on.
+ */
+public final class MemberDataLostException extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    MemberDataLostException(long member, long group, long witness) {
+        super("member " + Long.toUnsignedString(member) + " has no data of group " + group + ", but member "
+                + Long.toUnsignedString(witness)
+                + " knows that it has taken part. If its disk is not mounted, mount it. If the"
+                + " data are lost, remove this member from the group, and let it join under a new id.");
+    }
+}

@@ -1,0 +1,121 @@
+package dev.keelraft.host;
+
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Notices threads of the host that do not get further, usually because code of the user does not return. It logs the stack of such a thread,
+ * and fails the requests that the thread should have answered. It has a thread of its own, which runs no code of the user.
+ */
+final class Watchdog {
+    private static final Logger LOG = System.getLogger(Watchdog.class.getName());
+
+    /** A thread is stuck after so many election time-outs without progress. */
+    private static final int STUCK_TIMEOUTS = 5;
+
+    private static final long LEAST_STUCK_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long LONGEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /** What a thread was doing at the last look, and since when. */
+    private record Seen(long progress, long sinceNanos, boolean isReported) {}
+
+    private final HostThreads threads;
+    private final Deadlines deadlines;
+    private final HostListener listener;
+    private final Executor lateAnswers;
+    private final LongSupplier nanoTime;
+    private final long stuckNanos;
+    private final CountDownLatch stopped = new CountDownLatch(1);
+    private Map<Worker, Seen> seen = new HashMap<>();
+
+    /**
+     * Watches nothing before {@link #run}.
+     *
+     * @param lateAnswers completes futures and calls the listener. Both may block, so each task needs another thread
+     */
+    Watchdog(
+            HostThreads threads,
+            Deadlines deadlines,
+            HostListener listener,
+            Executor lateAnswers,
+            LongSupplier nanoTime,
+            Duration election) {
+        this.threads = threads;
+        this.deadlines = deadlines;
+        this.listener = listener;
+        this.lateAnswers = lateAnswers;
+        this.nanoTime = nanoTime;
+        this.stuckNanos = Math.max(LEAST_STUCK_NANOS, STUCK_TIMEOUTS * election.toNanos());
+    }
+
+    /** Looks again and again, until {@link #stop} is called. */
+    void run() {
+        while (stopped.getCount() > 0) {
+            try {
+                if (!stopped.await(LONGEST_PAUSE_NANOS, TimeUnit.NANOSECONDS)) {
+                    look();
+                }
+            } catch (InterruptedException | RejectedExecutionException | OutOfMemoryError e) {
+                // The host is closing, or lacks memory for the moment.
+            }
+        }
+    }
+
+    void stop() {
+        stopped.countDown();
+    }
+
+    /** Reports the threads that have become stuck, and fails the requests that are overdue. */
+    void look() {
+        long now = nanoTime.getAsLong();
+        Map<Worker, Seen> next = new HashMap<>();
+        for (Worker worker : threads.workers()) {
+            long progress = worker.progress();
+            if (progress != 0) {
+                next.put(worker, look(worker, progress, now));
+            }
+        }
+        seen = next;
+        List<HostFuture<?>> overdue = deadlines.overdue(now);
+        if (!overdue.isEmpty()) {
+            lateAnswers.execute(() -> overdue.forEach(future -> future.completeExceptionally(
+                    new RequestFailedException(RequestFailure.TIMEOUT, "a thread of the host is stuck or too busy"))));
+        }
+    }
+
+    private Seen look(Worker worker, long progress, long now) {
+        Seen before = seen.get(worker);
+        if (before == null || before.progress != progress) {
+            return new Seen(progress, now, false);
+        }
+        if (before.isReported || now - before.sinceNanos < stuckNanos) {
+            return before;
+        }
+        Thread thread = worker.thread();
+        Throwable stack = stackOf(thread);
+        LOG.log(
+                Level.ERROR,
+                "the thread " + thread.getName() + " (" + worker.job() + ") has not got further for "
+                        + TimeUnit.NANOSECONDS.toMillis(now - before.sinceNanos) + " ms",
+                stack);
+        worker.relieve();
+        lateAnswers.execute(() -> listener.threadStuck(thread, List.of(stack.getStackTrace())));
+        return new Seen(progress, before.sinceNanos, true);
+    }
+
+    /** Returns the stack of a thread in a form that loggers print. */
+    static Throwable stackOf(Thread thread) {
+        Throwable stack = new Throwable("the thread " + thread.getName() + " is here");
+        stack.setStackTrace(thread.getStackTrace());
+        return stack;
+    }
+}
