@@ -808,7 +808,7 @@
       -->
       <id>chaos</id>
       <properties>
-        <test>ChaosTest</test>
+        <test>*ChaosTest</test>
         <keel.tests.excluded/>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
         <keel.chaos.seconds>600</keel.chaos.seconds>

@@ -1,0 +1,201 @@
+package dev.keelraft.host.careless;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.keelraft.host.RaftGroup;
+import dev.keelraft.host.RaftHost;
+import dev.keelraft.host.RequestFailedException;
+import dev.keelraft.host.RequestFailure;
+import dev.keelraft.testkit.Dice;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Sends commands and reads all the time, makes the wrong calls, and tells the {@link History} each answer. */
+final class CarelessClients {
+    private final CarelessRun run;
+    private final Dice dice;
+    private final byte[] reused = new byte[Long.BYTES];
+
+    CarelessClients(CarelessRun run) {
+        this.run = run;
+        this.dice = run.dice;
+    }
+
+    /** Sends a few requests now and then, until the run says that it is enough. */
+    void work() {
+        run.anyRunning().ifPresent(member -> {
+            long group = run.anyGroup();
+            for (int left = dice.between(1, 3); left > 0; left--) {
+                var unused = dice.chance(700) ? write(member, group) : read(member, group);
+            }
+        });
+        if (run.hasClients) {
+            run.network.in(dice.between(20, 400), this::work);
+        }
+    }
+
+    CompletableFuture<?> write(VirtualMember member, long group) {
+        long command = run.history(group).next();
+        boolean isSilent = run.mistakes.contains(Mistake.ANSWERS_NULL) && dice.chance(100);
+        byte[] bytes = isSilent
+                ? new byte[CarelessCounter.SILENT_BYTES]
+                : run.mistakes.contains(Mistake.REUSES_COMMAND_ARRAY) ? reused : new byte[Long.BYTES];
+        ByteBuffer.wrap(bytes).putLong(command);
+        return written(member, group, command, member.group(group).propose(bytes));
+    }
+
+    private CompletableFuture<?> written(
+            VirtualMember member, long group, long command, CompletableFuture<byte[]> future) {
+        History history = run.history(group);
+        return follow(member, future, (answer, failure) -> {
+            if (failure == null && answer.length > 0) {
+                history.answered(command, ByteBuffer.wrap(answer).getLong());
+                if (run.mistakes.contains(Mistake.CHANGES_ANSWERS)) {
+                    Arrays.fill(answer, (byte) 7);
+                }
+            } else if (failure != null
+                    && !(failure instanceof RequestFailedException e
+                            && e.failure().mayBeExecuted())) {
+                history.refused(command);
+            }
+        });
+    }
+
+    CompletableFuture<?> read(VirtualMember member, long group) {
+        LongConsumer check = run.history(group).read();
+        return follow(member, member.group(group).read(CarelessCounter::count), (count, failure) -> {
+            if (failure == null) {
+                check.accept(count);
+            }
+        });
+    }
+
+    private <T> CompletableFuture<?> follow(
+            VirtualMember member, CompletableFuture<T> future, BiConsumer<T, @Nullable Throwable> then) {
+        member.requests.removeIf(CompletableFuture::isDone);
+        member.requests.add(future);
+        return future.whenComplete((value, failure) ->
+                then.accept(value, failure instanceof CompletionException ? failure.getCause() : failure));
+    }
+
+    /** Makes a mistake in a call or in a callback. */
+    void make(Mistake mistake, VirtualMember member, long id) {
+        RaftGroup<CarelessCounter> group = member.group(id);
+        CarelessCounter.Traps traps = member.traps(id);
+        switch (mistake) {
+            case APPLY_THROWS_EXCEPTION, APPLY_THROWS_ERROR ->
+                traps.inApply.add(() -> {
+                    throw Mistake.thrown(dice, mistake == Mistake.APPLY_THROWS_ERROR);
+                });
+            case APPLY_WAITS -> traps.inApply.add(() -> waitOnHostThread(member.group(id)));
+            case SNAPSHOT_CODE_THROWS ->
+                List.of(traps.inSnapshot, traps.inWriter, traps.inRestore)
+                        .get(dice.nextInt(3))
+                        .add(() -> {
+                            throw Mistake.thrown(dice, dice.nextBoolean());
+                        });
+            case QUERY_THROWS_ERROR ->
+                mustFail(member, "careless", () -> group.read(counter -> Mistake.thrown(dice, true)));
+            case QUERY_WAITS -> mustFail(member, "must not wait", () -> group.read(counter -> waitOnHostThread(group)));
+            case CALLBACK_CLOSES_HOST -> closeInCallback(member, id);
+            case ADDRESS_WITHOUT_PORT ->
+                mustFail(member, "invalid address", () -> group.add(dice.nextBoolean() ? 99 : member.id, "no-port"));
+            case INVALID_MEMBER ->
+                mustFail(member, "id", () -> switch (dice.nextInt(3)) {
+                    case 0 -> group.add(-dice.nextInt(3), "nobody:1");
+                    case 1 -> group.remove(0);
+                    default -> group.replace(member.id, member.id, member.address);
+                });
+            case BIG_COMMAND -> proposeBig(member, id);
+            case NUMBER_USED_AGAIN -> useNumberAgain(member, id);
+            case STARTS_RUNNING_GROUP -> {
+                if (!group.ended().isDone()) {
+                    assertThatThrownBy(() -> member.host()
+                                    .group(id, () -> new CarelessCounter(run.history(id), Set.of(), traps), Map.of()))
+                            .hasMessageContaining("runs on this member already");
+                }
+            }
+            default -> throw new IllegalArgumentException("no client makes " + mistake);
+        }
+    }
+
+    /* With a limit, so that a host which does not refuse the wait does not hang the test. */
+    private static Long waitOnHostThread(RaftGroup<CarelessCounter> group) {
+        try {
+            return group.read(CarelessCounter::count).get(1, TimeUnit.MILLISECONDS);
+        } catch (IllegalStateException refusal) {
+            throw new IllegalStateException("careless: " + refusal.getMessage(), refusal);
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("careless: must not wait", e);
+        } catch (InterruptedException | TimeoutException e) {
+            throw new IllegalStateException("the host has let its own thread wait", e);
+        }
+    }
+
+    private void closeInCallback(VirtualMember member, long group) {
+        RaftHost host = member.host();
+        if (dice.nextBoolean()) {
+            member.traps(group).inApply.add(host::close);
+        } else {
+            var unused = write(member, group).thenRun(host::close);
+        }
+    }
+
+    /** Makes a call that must fail with a text, unless it fails for a reason that any request can meet. */
+    private void mustFail(VirtualMember member, String text, Supplier<CompletableFuture<?>> call) {
+        CompletableFuture<?> future;
+        try {
+            future = call.get();
+        } catch (IllegalArgumentException e) {
+            future = CompletableFuture.failedFuture(e);
+        }
+        var unused = follow(
+                member,
+                future,
+                (value, failure) -> run.require(
+                        failure instanceof RequestFailedException
+                                || String.valueOf(failure).contains(text),
+                        "a wrong call gives " + (failure == null ? value : failure) + ", and not \"" + text + "\""));
+    }
+
+    private void proposeBig(VirtualMember member, long group) {
+        // Too large for the transport, for the log, and for all queues.
+        int size = dice.chance(50) ? 70 << 20 : dice.nextBoolean() ? VirtualNetwork.MAX_MESSAGE_BYTES : 2 << 20;
+        var unused = follow(
+                member,
+                member.group(group).propose(new byte[size]),
+                (answer, failure) -> run.require(
+                        failure instanceof RequestFailedException e
+                                && (size < 70 << 20 || e.failure() == RequestFailure.TOO_LARGE),
+                        "a command of " + size + " bytes gives " + failure));
+    }
+
+    private void useNumberAgain(VirtualMember member, long id) {
+        RaftGroup<CarelessCounter> group = member.group(id);
+        var unused = group.openSession().thenAccept(session -> {
+            for (int i = 0; i < 2; i++) {
+                long command = run.history(id).next();
+                var ignored = written(
+                        member,
+                        id,
+                        command,
+                        group.propose(
+                                session,
+                                1,
+                                ByteBuffer.allocate(Long.BYTES).putLong(command).array()));
+            }
+        });
+    }
+}

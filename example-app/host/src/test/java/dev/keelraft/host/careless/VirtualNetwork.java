@@ -1,0 +1,241 @@
+package dev.keelraft.host.careless;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.keelraft.ProposalResult;
+import dev.keelraft.host.SnapshotSink;
+import dev.keelraft.host.Transport;
+import dev.keelraft.host.TransportHandler;
+import dev.keelraft.model.Message;
+import dev.keelraft.proto.MessageCodec;
+import dev.keelraft.testkit.Dice;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Virtual time, and a network in it that loses, delays and cuts. As over TCP, two members are connected if one of them knows the present
+ * address of the other, and an address needs a port.
+ */
+final class VirtualNetwork {
+    static final int MAX_MESSAGE_BYTES = 32 << 10;
+
+    private record Event(long at, long number, Runnable action) {}
+
+    private final Dice dice;
+    private final PriorityQueue<Event> events =
+            new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::number));
+    private final Map<Long, Port> ports = new TreeMap<>();
+    private final Set<Long> isolated = new TreeSet<>();
+    private long millis;
+    private long eventCount;
+    private int lossPermille;
+
+    VirtualNetwork(Dice dice) {
+        this.dice = dice;
+    }
+
+    long millis() {
+        return millis;
+    }
+
+    void in(long delayMillis, Runnable action) {
+        events.add(new Event(millis + delayMillis, eventCount++, action));
+    }
+
+    /** Lets time pass until a condition holds, and returns whether it does. */
+    boolean runUntil(long mostMillis, BooleanSupplier condition) {
+        long end = millis + mostMillis;
+        while (!condition.getAsBoolean()) {
+            if (events.isEmpty() || events.element().at > end) {
+                millis = end;
+                return false;
+            }
+            Event next = events.remove();
+            millis = next.at;
+            next.action.run();
+        }
+        return true;
+    }
+
+    void run(long forMillis) {
+        runUntil(forMillis, () -> false);
+    }
+
+    void isolate(long member) {
+        isolated.add(member);
+    }
+
+    void lose(int permille) {
+        lossPermille = permille;
+    }
+
+    void heal() {
+        isolated.clear();
+        lossPermille = 0;
+    }
+
+    /** The transport of one start of a member. */
+    final class Port implements Transport {
+        private final long self;
+        private final String address;
+        private final Consumer<Runnable> whileTurning;
+        private final Runnable beforeSend;
+        private final Map<Long, Long> lastArrival = new HashMap<>();
+        private Map<Long, String> known = Map.of();
+        private @Nullable TransportHandler handler;
+
+        /**
+         * Creates a transport.
+         *
+         * @param whileTurning runs something that waits for a turn of the host
+         * @param beforeSend may throw
+         */
+        Port(long self, String address, Consumer<Runnable> whileTurning, Runnable beforeSend) {
+            this.self = self;
+            this.address = address;
+            this.whileTurning = whileTurning;
+            this.beforeSend = beforeSend;
+        }
+
+        @Override
+        public void start(TransportHandler receiver) {
+            handler = receiver;
+            ports.put(self, this);
+        }
+
+        @Override
+        public void checkAddress(String text) {
+            if (!text.matches("[\\w.-]+:\\d+")) {
+                throw new IllegalArgumentException("invalid address " + text);
+            }
+        }
+
+        @Override
+        public int maxMessageBytes() {
+            return MAX_MESSAGE_BYTES;
+        }
+
+        @Override
+        public void members(Map<Long, String> addresses) {
+            addresses.values().forEach(this::checkAddress);
+            known = addresses;
+        }
+
+        private Optional<Port> running(long member) {
+            boolean isOpen = ports.get(self) == this && !isolated.contains(self) && !isolated.contains(member);
+            return Optional.ofNullable(isOpen ? ports.get(member) : null);
+        }
+
+        private Optional<Port> connected(long member) {
+            return running(member)
+                    .filter(other -> other.address.equals(known.get(member)) || address.equals(other.known.get(self)));
+        }
+
+        @Override
+        public boolean isReachable(long member) {
+            return connected(member).isPresent();
+        }
+
+        @Override
+        public CompletableFuture<Boolean> probe(long member, String at) {
+            CompletableFuture<Boolean> answers = new CompletableFuture<>();
+            in(
+                    dice.between(1, 50),
+                    () -> answers.complete(running(member)
+                            .filter(other -> other.address.equals(at))
+                            .isPresent()));
+            return answers;
+        }
+
+        /** Keeps the order of what it does not lose. */
+        private void carry(long member, Consumer<Port> arrival) {
+            connected(member).filter(other -> !dice.chance(lossPermille)).ifPresent(other -> {
+                long at = lastArrival.merge(member, millis + dice.between(1, lossPermille == 0 ? 10 : 200), Math::max);
+                in(at - millis, () -> {
+                    if (ports.get(member) == other) {
+                        arrival.accept(other);
+                    }
+                });
+            });
+        }
+
+        private TransportHandler handler() {
+            return requireNonNull(handler);
+        }
+
+        @Override
+        public void send(long group, Message message) {
+            beforeSend.run();
+            if (MessageCodec.encodedBytes(message) <= MAX_MESSAGE_BYTES) {
+                carry(message.to(), other -> other.handler().received(group, message));
+            }
+        }
+
+        @Override
+        public CompletableFuture<ProposalResult> propose(long group, long member, byte[] data, Duration timeout) {
+            beforeSend.run();
+            CompletableFuture<ProposalResult> answer = new CompletableFuture<>();
+            in(timeout.toMillis(), () -> answer.completeExceptionally(new TimeoutException()));
+            carry(member, other -> {
+                var unused = other.handler()
+                        .propose(group, data, timeout)
+                        .thenAccept(result -> other.carry(self, back -> answer.complete(result)));
+            });
+            return answer;
+        }
+
+        @Override
+        public void sendSnapshot(long group, Message message, FileChannel file) {
+            beforeSend.run();
+            ByteBuffer bytes;
+            try (file) {
+                bytes = ByteBuffer.wrap(Channels.newInputStream(file).readAllBytes());
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            boolean[] arrived = {false};
+            carry(
+                    message.to(),
+                    other -> other.whileTurning.accept(() -> arrived[0] = other.receive(group, message, bytes)));
+            in(300, () -> handler().snapshotSent(group, message.to(), arrived[0]));
+        }
+
+        private boolean receive(long group, Message message, ByteBuffer bytes) {
+            try {
+                SnapshotSink sink = handler().receiveSnapshot(group, message, bytes.remaining());
+                try {
+                    sink.write(bytes);
+                } catch (IOException e) {
+                    sink.abort();
+                    throw e;
+                }
+                sink.finish();
+                return true;
+            } catch (IOException | RuntimeException e) {
+                return false;
+            }
+        }
+
+        @Override
+        public void close() {
+            ports.remove(self, this);
+        }
+    }
+}

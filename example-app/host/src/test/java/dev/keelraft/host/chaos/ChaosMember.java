@@ -1,0 +1,114 @@
+package dev.keelraft.host.chaos;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.keelraft.host.HostOptions;
+import dev.keelraft.host.RaftGroup;
+import dev.keelraft.host.RaftHost;
+import dev.keelraft.host.SnapshotWriter;
+import dev.keelraft.host.StateMachine;
+import dev.keelraft.host.tcp.TcpOptions;
+import dev.keelraft.host.tcp.TcpTransport;
+import java.io.BufferedInputStream;
+import java.io.BufferedReader;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.GZIPOutputStream;
+
+/**
+ * A process that uses keel-host as its guide tells: a {@link StateMachine} over a {@link TcpTransport}. The state is a list of numbers. The
+ * arguments are the id, the directory, the port for members, the port for clients, and the addresses of the members 1 to 3.
+ *
+ * <p>A client sends one line and gets one: {@code session}, {@code add SESSION NUMBER VALUE}, {@code size} or {@code list}.
+ */
+final class ChaosMember implements StateMachine {
+    private final List<Long> values = new ArrayList<>();
+
+    /** Answers with the place of the value in the list, counted from 1. */
+    @Override
+    public byte[] apply(long index, byte[] command) {
+        values.add(Long.valueOf(new String(command, UTF_8)));
+        return Integer.toString(values.size()).getBytes(UTF_8);
+    }
+
+    @Override
+    public SnapshotWriter snapshot() {
+        List<Long> copy = List.copyOf(values);
+        return stream -> {
+            try (DataOutputStream out = new DataOutputStream(new GZIPOutputStream(stream))) {
+                out.writeInt(copy.size());
+                for (long value : copy) {
+                    out.writeLong(value);
+                }
+            }
+        };
+    }
+
+    @Override
+    public void restore(InputStream stream) throws IOException {
+        DataInputStream in = new DataInputStream(new BufferedInputStream(new GZIPInputStream(stream)));
+        for (int left = in.readInt(); left > 0; left--) {
+            values.add(in.readLong());
+        }
+    }
+
+    /** Runs until the process is killed, or its group ends. */
+    public static void main(String[] arguments) throws IOException {
+        long id = Long.parseLong(arguments[0]);
+        TcpOptions tcp =
+                TcpOptions.builder().silenceTimeout(Duration.ofSeconds(1)).build();
+        HostOptions options = HostOptions.builder()
+                .tick(Duration.ofMillis(50))
+                .snapshotLogBytes(32 << 10)
+                .build();
+        RaftHost host = RaftHost.open(
+                Path.of(arguments[1]), 1, id, new TcpTransport(1, id, "127.0.0.1:" + arguments[2], tcp), options);
+        RaftGroup<ChaosMember> group =
+                host.group(1, ChaosMember::new, Map.of(1L, arguments[4], 2L, arguments[5], 3L, arguments[6]));
+        var unused = group.ended().thenRun(() -> Runtime.getRuntime().halt(1));
+        try (ServerSocket server =
+                new ServerSocket(Integer.parseInt(arguments[3]), 50, InetAddress.getLoopbackAddress())) {
+            while (true) {
+                Socket client = server.accept();
+                new Thread(() -> serve(client, group)).start();
+            }
+        }
+    }
+
+    private static void serve(Socket client, RaftGroup<ChaosMember> group) {
+        try (client) {
+            BufferedReader in = new BufferedReader(new InputStreamReader(client.getInputStream(), UTF_8));
+            for (String line = in.readLine(); line != null; line = in.readLine()) {
+                client.getOutputStream()
+                        .write((answer(line.split(" ", -1), group).join() + "\n").getBytes(UTF_8));
+            }
+        } catch (IOException | CompletionException e) {
+            // The client tries another member.
+        }
+    }
+
+    private static CompletableFuture<?> answer(String[] words, RaftGroup<ChaosMember> group) {
+        return switch (words[0]) {
+            case "session" -> group.openSession();
+            case "add" ->
+                group.propose(Long.parseLong(words[1]), Long.parseLong(words[2]), words[3].getBytes(UTF_8))
+                        .thenApply(place -> new String(place, UTF_8));
+            case "size" -> group.read(state -> state.values.size());
+            default -> group.read(state -> state.values.toString());
+        };
+    }
+}

@@ -1,0 +1,199 @@
+package dev.keelraft.host.chaos;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.keelraft.host.FaultyProxy;
+import dev.keelraft.host.JavaProcess;
+import dev.keelraft.host.tcp.FreePorts;
+import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Three real processes with a {@link StateMachine} over TCP are killed, frozen, cut off and slowed, while clients write and read. Each write
+ * must be executed once, at the place that its client was told, and no answer may be older than one that any client had before it asked.
+ * {@code -Dkeel.chaos.seconds} and {@code -Dkeel.chaos.seed} choose the faults. Their durations are real pauses.
+ */
+@LongRun
+@Timeout(3600)
+class HostChaosTest {
+    private static final int MEMBERS = 3;
+    private static final int CLIENTS = 6;
+
+    private enum Fault {
+        KILL,
+        KILL_ALL,
+        FREEZE,
+        CUT,
+        BLACK_HOLE,
+        DELAY
+    }
+
+    private final Path directory;
+    private final List<Integer> ports = FreePorts.find(2 * MEMBERS);
+    private final List<FaultyProxy> proxies = new ArrayList<>();
+    private final Map<Integer, Process> processes = new TreeMap<>();
+
+    /** The value that each client was told to be at a place. */
+    private final Map<Integer, Long> told = new ConcurrentHashMap<>();
+
+    private final AtomicInteger highest = new AtomicInteger();
+    private final AtomicInteger reads = new AtomicInteger();
+    private volatile boolean isOver;
+
+    HostChaosTest(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws IOException {
+        this.directory = directory;
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        isOver = true;
+        for (Process process : processes.values()) {
+            process.destroyForcibly().waitFor();
+        }
+        for (FaultyProxy proxy : proxies) {
+            proxy.close();
+        }
+    }
+
+    @Test
+    void clients_see_one_history_whatever_happens_to_the_members() throws Exception {
+        long seed = Long.getLong("keel.chaos.seed", 1);
+        for (int member = 0; member < MEMBERS; member++) {
+            proxies.add(new FaultyProxy(ports.get(member)));
+        }
+        for (int member = 0; member < MEMBERS; member++) {
+            start(member);
+        }
+        List<CompletableFuture<Void>> clients = IntStream.range(0, CLIENTS)
+                .mapToObj(client -> CompletableFuture.runAsync(() -> work(client), task -> new Thread(task).start()))
+                .toList();
+
+        Random random = new Random(seed);
+        List<Fault> faults = new ArrayList<>();
+        // The faults take about three seconds each, and each kind comes up.
+        while (faults.size() < Math.max(Fault.values().length, Integer.getInteger("keel.chaos.seconds", 0) / 3)) {
+            int before = highest.get();
+            Await.that(
+                    "writes between two faults",
+                    () -> highest.get() > before + 200 || clients.stream().anyMatch(CompletableFuture::isDone));
+            Fault fault = Fault.values()[faults.size() % Fault.values().length];
+            faults.add(fault);
+            cause(fault, random.nextInt(MEMBERS), 500 + random.nextInt(2_000));
+        }
+        isOver = true;
+        clients.forEach(CompletableFuture::join);
+
+        String expected = new ArrayList<>(new TreeMap<>(told).values()).toString();
+        for (int member = 0; member < MEMBERS; member++) {
+            try (ChaosClient client = new ChaosClient(List.of(ports.get(MEMBERS + member)), 0)) {
+                assertThat(client.ask("list").equals(expected))
+                        .as("seed %d: member %d has exactly the acknowledged writes", seed, member + 1)
+                        .isTrue();
+            }
+        }
+        System.out.println("HostChaosTest, seed " + seed + ": " + faults.size() + " faults, " + told.size()
+                + " writes, " + reads + " reads");
+    }
+
+    private void work(int id) {
+        try (ChaosClient client = new ChaosClient(ports.subList(MEMBERS, 2 * MEMBERS), id)) {
+            String session = client.ask("session");
+            for (long number = 1; !isOver; number++) {
+                long value = id * 1_000_000_000L + number;
+                int before = highest.get();
+                int place = Integer.parseInt(client.ask("add " + session + " " + number + " " + value));
+                assertThat(place).as("the place of a write").isGreaterThan(before);
+                assertThat(told.put(place, value))
+                        .as("another write at %d", place)
+                        .isNull();
+                before = highest.accumulateAndGet(place, Math::max);
+                int size = Integer.parseInt(client.ask("size"));
+                assertThat(size).as("a read").isGreaterThanOrEqualTo(before);
+                highest.accumulateAndGet(size, Math::max);
+                reads.incrementAndGet();
+            }
+        }
+    }
+
+    private void cause(Fault fault, int member, long millis) throws Exception {
+        assertThat(processes.values())
+                .as("no member has ended by itself; see %s", directory)
+                .allMatch(Process::isAlive);
+        FaultyProxy proxy = proxies.get(member);
+        switch (fault) {
+            case KILL -> restart(List.of(member), millis);
+            case KILL_ALL -> restart(List.copyOf(processes.keySet()), 0);
+            case FREEZE -> {
+                signal(member, "STOP");
+                Thread.sleep(millis);
+                signal(member, "CONT");
+            }
+            case CUT -> {
+                for (long left = millis; left > 0; left -= 200) {
+                    proxies.forEach(FaultyProxy::cut);
+                    Thread.sleep(200);
+                }
+            }
+            case BLACK_HOLE -> {
+                // A connection goes through the proxy of either of its two members, so two proxies cut one link, or
+                // more.
+                List<FaultyProxy> two = List.of(proxy, proxies.get((member + 1) % MEMBERS));
+                two.forEach(each -> each.drop(true));
+                Thread.sleep(millis);
+                two.forEach(each -> each.drop(false));
+                two.forEach(FaultyProxy::cut);
+            }
+            case DELAY -> {
+                proxies.forEach(each -> each.delay(Duration.ofMillis(millis / 10)));
+                Thread.sleep(millis);
+                proxies.forEach(each -> each.delay(Duration.ZERO));
+            }
+        }
+    }
+
+    private void restart(List<Integer> members, long millis) throws Exception {
+        members.forEach(member -> requireNonNull(processes.get(member)).destroyForcibly());
+        Thread.sleep(millis);
+        for (int member : members) {
+            requireNonNull(processes.get(member)).waitFor();
+            start(member);
+        }
+    }
+
+    private void signal(int member, String name) throws Exception {
+        long pid = requireNonNull(processes.get(member)).pid();
+        assertThat(new ProcessBuilder("sh", "-c", "kill -s " + name + " " + pid)
+                        .start()
+                        .waitFor())
+                .isZero();
+    }
+
+    private void start(int member) throws IOException {
+        List<String> arguments = new ArrayList<>(List.of(
+                "" + (member + 1),
+                directory.resolve("data" + member).toString(),
+                "" + ports.get(member),
+                "" + ports.get(MEMBERS + member)));
+        proxies.forEach(proxy -> arguments.add("127.0.0.1:" + proxy.port()));
+        processes.put(
+                member, JavaProcess.start(ChaosMember.class, List.of(), arguments, directory.resolve("log" + member)));
+    }
+}
