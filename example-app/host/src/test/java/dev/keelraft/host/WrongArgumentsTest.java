@@ -1,5 +1,7 @@
 package dev.keelraft.host;
 
+import java.util.Collections;
+import java.lang.reflect.Parameter;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.tcp.FreePorts;
@@ -224,8 +226,8 @@ class WrongArgumentsTest {
     }
 
     private static @Nullable Object call(Object target, Method method, Random random) throws IllegalAccessException {
-        Object[] arguments = Stream.of(method.getParameterTypes())
-                .map(type -> argument(type, random))
+        Object[] arguments = Stream.of(method.getParameters())
+                .map(parameter -> argument(parameter, random))
                 .toArray();
         try {
             return method.invoke(target, arguments);
@@ -249,8 +251,12 @@ class WrongArgumentsTest {
         }
     }
 
-    private static @Nullable Object argument(Class<?> type, Random random) {
-        List<?> values = valuesOf(type, random);
+    private static @Nullable Object argument(Parameter parameter, Random random) {
+        Class<?> type = parameter.getType();
+        // The compiler keeps a map of addresses away from a parameter that takes statuses.
+        List<?> values = parameter.getParameterizedType().getTypeName().contains("GroupStatus")
+                ? List.of(Map.of(), Collections.singletonMap(1L, null))
+                : valuesOf(type, random);
         int choice = random.nextInt(values.size() + (type.isPrimitive() ? 0 : 1));
         return choice == values.size() ? null : values.get(choice);
     }
