@@ -67,11 +67,13 @@ class LauncherTest {
         List<String> first = run("server", "--name", "m1");
         assertThat(first).hasSize(2);
         assertThat(first.get(0)).contains("-XX:AOTCacheOutput=", Rehearsal.class.getName());
-        assertThat(first.get(1)).contains("-XX:SharedArchiveFile=").endsWith("-jar " + jar() + " server --name m1");
+        assertThat(first.get(1))
+                .contains("-XX:AOTCache=", "-XX:-AOTAdapterCaching", "-XX:+UseG1GC")
+                .endsWith("-jar " + jar() + " server --name m1");
         assertThat(run("server", "--name", "m2"))
                 .singleElement()
                 .asString()
-                .contains("-XX:SharedArchiveFile=")
+                .contains("-XX:AOTCache=")
                 .endsWith("server --name m2");
     }
 
@@ -114,6 +116,7 @@ class LauncherTest {
         assertThat(run("server"))
                 .last()
                 .asString()
+                .doesNotContain("UseG1GC")
                 .containsSubsequence("-Xms64m", " -Xms1g -XX:+UseSerialGC -jar " + jar() + " server");
     }
 
@@ -122,12 +125,13 @@ class LauncherTest {
         run("server");
         Path archive;
         try (Stream<Path> files = Files.list(directory)) {
-            archive = files.filter(path -> path.toString().endsWith(".jsa"))
+            archive = files.filter(path -> path.toString().endsWith(".aot"))
                     .findFirst()
                     .orElseThrow();
         }
         Files.delete(archive);
-        Path lock = Files.createDirectory(directory.resolve(archive.getFileName() + ".lock"));
+        Path lock = Files.createDirectory(
+                directory.resolve(archive.getFileName().toString().replace(".aot", ".lock")));
         Files.createFile(lock.resolve("new"));
         assertThat(run("server")).as("another start may hold the lock").hasSize(1);
         Files.setLastModifiedTime(lock, FileTime.fromMillis(System.currentTimeMillis() - 300_000));

@@ -69,7 +69,7 @@
  * <p><b>The schema.</b> {@code raft.proto} has etcd's field numbers and types. The package {@code dev.keelraft.proto.wire} has the
  * classes that protobuf generates from this schema. They are for hosts that want them, and the tests compare the codecs with them.
  * The codecs neither use nor load the generated classes; they use only protobuf's {@code CodedInputStream} and
- * {@code CodedOutputStream}. So the codecs also work with another version of protobuf-java, which may refuse the generated classes.
+ * {@code CodedOutputStream}. Both need protobuf-java 3.25.5 or later.
  * The fields that only Keel has start at number 1000. Members that run etcd's library skip these fields, and do not send them.
  *
  * <p>To read the source, start with {@code raft.proto}. Continue with {@code MessageFields}, which implements the table above, and

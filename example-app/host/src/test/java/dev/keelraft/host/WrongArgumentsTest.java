@@ -1,7 +1,5 @@
 package dev.keelraft.host;
 
-import java.util.Collections;
-import java.lang.reflect.Parameter;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.tcp.FreePorts;
@@ -18,11 +16,13 @@ import java.io.InputStream;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.lang.reflect.Parameter;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;

@@ -39,8 +39,7 @@ final class Backup implements Runnable {
     @Override
     public void run() {
         try {
-            KeyValueState state =
-                    services.backend().linearizableState(services.deadline()).join();
+            KeyValueState state = newestState();
             ServerStatus status = services.backend().status();
             BackupFile file = BackupFile.of(
                     new Position(status.clusterId(), status.appliedIndex(), status.term(), ByteString.EMPTY), state);
@@ -53,6 +52,17 @@ final class Backup implements Runnable {
         } finally {
             end.run();
         }
+    }
+
+    /* After the loss of a majority, what this member has applied is all that can be saved. */
+    private KeyValueState newestState() {
+        KeyValueBackend backend = services.backend();
+        if (backend.status().leader() == 0) {
+            return backend.currentState();
+        }
+        return backend.linearizableState(services.deadline())
+                .exceptionally(failure -> backend.currentState())
+                .join();
     }
 
     /** Sends the bytes in messages. */
@@ -93,7 +103,7 @@ final class Backup implements Runnable {
                     .setHeader(services.header(revision))
                     .setRemainingBytes(left)
                     .setBlob(UnsafeByteOperations.unsafeWrap(Arrays.copyOf(chunk, size)))
-                    .setVersion(MaintenanceService.VERSION)
+                    .setVersion(EtcdServices.VERSION)
                     .build());
             size = 0;
         }

@@ -27,6 +27,15 @@ import java.util.Arrays;
 public record BackupFile(Position position, KeyValueState state, long snapshotBytes) {
     private static final byte[] MAGIC = "KEELKVBK".getBytes(StandardCharsets.US_ASCII);
     private static final int HEAD_BYTES = 2 * Long.BYTES;
+
+    /** Says how to get the data of etcd. */
+    public static final String FROM_ETCD =
+            "it is from etcd, and keel-kv does not read etcd's files. Run etcd with this data, and copy the"
+                    + " keys with: etcdctl make-mirror URL-OF-KEEL-KV";
+
+    /** The head of the first page of etcd's database. */
+    private static final byte[] ETCD_HEAD = {0, 0, 0, 0, 0, 0, 0, 0, 4, 0, 0, 0, 0, 0, 0, 0};
+
     private static final int BLOCK_BYTES = 512;
     private static final int HASH_BYTES = 32;
 
@@ -70,6 +79,9 @@ public record BackupFile(Position position, KeyValueState state, long snapshotBy
     public static Loaded read(InputStream stream) throws IOException {
         DigestInputStream hashed = new DigestInputStream(stream, Sha256.begin());
         byte[] head = hashed.readNBytes(HEAD_BYTES);
+        if (Arrays.equals(head, ETCD_HEAD)) {
+            throw new SnapshotFormatException(Reason.NOT_A_SNAPSHOT, FROM_ETCD);
+        }
         if (head.length < HEAD_BYTES || !Arrays.equals(Arrays.copyOf(head, MAGIC.length), MAGIC)) {
             throw new SnapshotFormatException(
                     Reason.NOT_A_SNAPSHOT,

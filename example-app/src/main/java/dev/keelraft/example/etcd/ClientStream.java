@@ -23,15 +23,6 @@ interface ClientStream<Q, R> extends StreamObserver<Q> {
         end();
     }
 
-    @Override
-    default void onCompleted() {
-        synchronized (this) {
-            if (end()) {
-                client().onCompleted();
-            }
-        }
-    }
-
     /** Ends the stream with an error. */
     default void fail(Status status) {
         synchronized (this) {

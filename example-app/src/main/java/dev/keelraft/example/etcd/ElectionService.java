@@ -175,6 +175,7 @@ final class ElectionService {
         Observer observer = new Observer(
                 request.getName(), (ServerCallStreamObserver<LeaderResponse>) client, services.executorOfCall());
         observers.add(observer);
+        services.leaderNeed().guard(status -> end(observer, status));
         observer.wake();
     }
 
@@ -200,7 +201,7 @@ final class ElectionService {
         }
 
         private synchronized void look() {
-            if (client.isCancelled() || !client.isReady()) {
+            if (!observers.contains(this) || !client.isReady()) {
                 return;
             }
             try {
@@ -221,10 +222,12 @@ final class ElectionService {
 
     /** Ends all streams. */
     void end(Status status) {
-        observers.forEach(observer -> {
-            if (observers.remove(observer)) {
-                observer.executor.execute(() -> observer.client.onError(status.asRuntimeException()));
-            }
-        });
+        observers.forEach(observer -> end(observer, status));
+    }
+
+    private void end(Observer observer, Status status) {
+        if (observers.remove(observer)) {
+            observer.executor.execute(() -> observer.client.onError(status.asRuntimeException()));
+        }
     }
 }

@@ -12,9 +12,11 @@ import dev.keelraft.example.kv.wire.Result;
 import dev.keelraft.example.kv.wire.Result.OutcomeCase;
 import io.grpc.Context;
 import io.grpc.Deadline;
+import io.grpc.HandlerRegistry;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ServerCalls;
@@ -24,6 +26,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The gRPC services for clients, and the code that they share. */
@@ -33,6 +36,9 @@ public final class EtcdServices {
      * write is a little too large then gets etcd's error message, not gRPC's.
      */
     public static final int MAX_INBOUND_MESSAGE_BYTES = RequestValidator.MAX_REQUEST_BYTES + 512 * 1024;
+
+    /** The version of etcd whose API this server has. The suffix tells people that it is not etcd; clients ignore it. */
+    public static final String VERSION = "3.6.16+keel";
 
     /** The default time limit for a request: that of etcd with its default election time-out of one second. */
     public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(7);
@@ -45,14 +51,21 @@ public final class EtcdServices {
         /** Returns the executor for a response that may take time to make. */
         Executor forLongWork();
 
-        /** Runs a short task each second. */
-        void eachSecond(Runnable task);
+        /** Runs a short task again and again, with this time in between. */
+        void every(Duration pause, Runnable task);
     }
 
     /** The time after which a quiet watch gets a notice of its progress, as in etcd. */
     public static final Duration DEFAULT_PROGRESS_INTERVAL = Duration.ofMinutes(10);
 
+    private static final Duration SECOND = Duration.ofSeconds(1);
+
+    /** A lease lasts up to this much longer than its time to live. */
+    private static final Duration LEASE_STEP = Duration.ofMillis(250);
+
     private final KeyValueBackend backend;
+    private final ClientRoom room;
+    private final LeaderNeed leaderNeed;
     private final Threads threads;
     private final Duration timeout;
     private final WatchService watches;
@@ -71,14 +84,17 @@ public final class EtcdServices {
         this.backend = backend;
         this.threads = threads;
         this.timeout = timeout;
+        this.room = new ClientRoom(backend.clientBytes());
+        this.leaderNeed = new LeaderNeed(backend);
         this.watches = new WatchService(this);
         this.leases = new LeaseService(this);
         this.maintenance = new MaintenanceService(this);
         this.turns = new Turns(this);
         this.elections = new ElectionService(this, turns);
-        threads.eachSecond(watches::tick);
-        threads.eachSecond(leases::tick);
-        threads.eachSecond(maintenance::tick);
+        threads.every(SECOND, watches::tick);
+        threads.every(SECOND, leaderNeed::tick);
+        threads.every(LEASE_STEP, leases::endLeases);
+        threads.every(SECOND, maintenance::tick);
     }
 
     /**
@@ -92,21 +108,28 @@ public final class EtcdServices {
 
     /** Compacts from now on by itself, while this member leads. */
     public void keep(Retention retention) {
-        threads.eachSecond(new AutoCompaction(this, retention)::tick);
+        threads.every(SECOND, new AutoCompaction(this, retention)::tick);
     }
 
     /** Returns the services, to be added to a gRPC server. */
     public List<ServerServiceDefinition> definitions() {
-        return List.of(
-                new KvService(this).definition(),
-                watches.definition(),
-                leases.definition(),
-                new ClusterService(this).definition(),
-                maintenance.definition(),
-                new AuthService(this).definition(),
-                new LockService(this, turns).definition(),
-                elections.definition(),
-                new HealthService(backend).definition());
+        return Stream.of(
+                        new KvService(this).definition(),
+                        watches.definition(),
+                        leases.definition(),
+                        new ClusterService(this).definition(),
+                        maintenance.definition(),
+                        new AuthService(this).definition(),
+                        new LockService(this, turns).definition(),
+                        elections.definition(),
+                        new HealthService().definition())
+                .map(service -> ServerInterceptors.intercept(service, room, leaderNeed))
+                .toList();
+    }
+
+    /** Returns what answers the calls of all other methods, with the reason why there is none. */
+    public static HandlerRegistry missingMethods() {
+        return new MissingMethods();
     }
 
     /** Ends the streams, which have no end of their own: the member stops, and clients go on at another one. */
@@ -118,6 +141,14 @@ public final class EtcdServices {
 
     KeyValueBackend backend() {
         return backend;
+    }
+
+    ClientRoom room() {
+        return room;
+    }
+
+    LeaderNeed leaderNeed() {
+        return leaderNeed;
     }
 
     /** Returns the executor that belongs to the call on this thread. */

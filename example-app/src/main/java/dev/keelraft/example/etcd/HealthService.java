@@ -8,18 +8,12 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import java.util.concurrent.CompletableFuture;
 
-/** The service grpc.health.v1.Health, which load balancers and Kubernetes ask: a member is healthy while it knows a leader. */
+/** The service grpc.health.v1.Health, which probes ask. As in etcd, a member without a leader serves too: a restart would not help it. */
 final class HealthService {
     private static final String NAME = "grpc.health.v1.Health";
 
     static final MethodDescriptor<HealthCheckRequest, HealthCheckResponse> CHECK = EtcdServices.method(
             NAME, "Check", HealthCheckRequest.getDefaultInstance(), HealthCheckResponse.getDefaultInstance());
-
-    private final KeyValueBackend backend;
-
-    HealthService(KeyValueBackend backend) {
-        this.backend = backend;
-    }
 
     ServerServiceDefinition definition() {
         return ServerServiceDefinition.builder(NAME)
@@ -32,9 +26,8 @@ final class HealthService {
             return CompletableFuture.failedFuture(
                     Status.NOT_FOUND.withDescription("unknown service").asException());
         }
-        boolean isServing = backend.status().leader() != 0;
         return CompletableFuture.completedFuture(HealthCheckResponse.newBuilder()
-                .setStatus(isServing ? ServingStatus.SERVING : ServingStatus.NOT_SERVING)
+                .setStatus(ServingStatus.SERVING)
                 .build());
     }
 }

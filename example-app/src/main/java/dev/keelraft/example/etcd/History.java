@@ -6,36 +6,36 @@ import dev.keelraft.example.kv.Past;
 import dev.keelraft.example.kv.RefusedException;
 import dev.keelraft.example.kv.Revision;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last changes of the keys, for clients that watch keys or read old revisions. It is in the memory of this member, and in its snapshots;
- * its size is limited.
+ * The changes of the keys since the last compaction, for clients that watch keys or read old revisions. It is in the memory of this member,
+ * and in its snapshots.
  *
- * <p>The thread that applies commands adds the changes, and publishes them when the new state can be read. So a client that hears of a
+ * <p>The thread that applies commands adds the changes. They are published when the new state can be read, so a client that hears of a
  * change also finds it. Any thread may read what is published.
  */
 public final class History implements Past {
-    /** Hears of new revisions, on the thread that applies commands. */
+    /** Hears of new revisions, on a thread of the host. */
     public interface Listener {
         /** All revisions from one to another, inclusive, are published. The history may have forgotten the first of them. */
         void published(long from, long to);
     }
 
     private static final int FIRST_CAPACITY = 1 << 10;
-    private static final int MAX_REVISIONS = 1 << 16;
 
-    /** After how many changes {@link #forEach} lets other threads read. */
+    /** After how many changes a reader lets other threads use the history. */
     private static final int BATCH = 1000;
 
-    /** The limit for pairs that were overwritten or deleted, and that only the history still has. */
-    private static final long MAX_BYTES = 16L << 20;
-
     private final List<Listener> listeners = new CopyOnWriteArrayList<>();
+
+    /** Lets the listeners hear of the revisions in their order. */
+    private final Object publishing = new Object();
 
     // Guarded by the monitor of this object. Revision r is at r modulo the length.
     private @Nullable Revision[] revisions = new Revision[FIRST_CAPACITY];
@@ -59,35 +59,45 @@ public final class History implements Past {
      * @param changes may be empty
      */
     public synchronized void add(long before, List<Change> changes) {
-        if (before + 1 != next) {
-            forget(before);
+        reach(before);
+        if (!changes.isEmpty()) {
+            add(new Revision(next, changes));
         }
-        if (changes.isEmpty()) {
-            return;
-        }
-        add(new Revision(next, changes));
     }
 
     private void add(Revision revision) {
-        bytes += revision.bytes();
-        while (next - first == MAX_REVISIONS || (bytes > MAX_BYTES && first < next)) {
-            forgetFirst();
-        }
         if (next - first == revisions.length) {
             @Nullable Revision[] larger = new Revision[2 * revisions.length];
             for (long number = first; number < next; number++) {
-                larger[(int) (number % larger.length)] = at(number);
+                larger[(int) (number % larger.length)] = revisions[slot(number)];
             }
             revisions = larger;
         }
-        revisions[slot(next)] = revision;
-        next++;
+        revisions[slot(next++)] = revision;
+        bytes += revision.bytes();
     }
 
-    private void forgetFirst() {
-        bytes -= at(first).bytes();
-        revisions[slot(first)] = null;
-        first++;
+    /** Notes the past of a snapshot, in ascending order. It counts from when the snapshot's state does. */
+    public synchronized void restore(List<Revision> past) {
+        restored = past;
+    }
+
+    /** Notes that the member has a state with this revision. If the history ends before it, the state is that of a snapshot. */
+    private void reach(long revision) {
+        long endOfRestored =
+                restored.isEmpty() ? 0 : restored.get(restored.size() - 1).number();
+        if (revision >= next) {
+            revisions = new Revision[FIRST_CAPACITY];
+            bytes = 0;
+            first = endOfRestored == revision ? restored.get(0).number() : revision + 1;
+            next = first;
+            if (endOfRestored == revision) {
+                restored.forEach(this::add);
+            }
+        }
+        if (endOfRestored <= revision) {
+            restored = List.of();
+        }
     }
 
     /** Forgets what was before a revision, because of a compaction. */
@@ -97,9 +107,18 @@ public final class History implements Past {
         }
     }
 
-    /** Notes the past of a snapshot, which counts from when the snapshot's state does. */
-    public synchronized void restore(List<Revision> past) {
-        restored = past;
+    /** Forgets the oldest revisions until the others have at most so many bytes. Returns whether it has forgotten any. */
+    public synchronized boolean shrinkTo(long maxBytes) {
+        long oldest = first;
+        while (bytes > maxBytes && first < next) {
+            forgetFirst();
+        }
+        return first != oldest;
+    }
+
+    private void forgetFirst() {
+        bytes -= at(first).bytes();
+        revisions[slot(first++)] = null;
     }
 
     private int slot(long revision) {
@@ -107,46 +126,28 @@ public final class History implements Past {
     }
 
     private Revision at(long revision) {
-        Revision found = revisions[slot(revision)];
-        if (found == null) {
-            throw new IllegalStateException("revision " + revision + " is missing");
-        }
-        return found;
-    }
-
-    private void forget(long revision) {
-        Arrays.fill(revisions, null);
-        first = revision + 1;
-        next = first;
-        bytes = 0;
-        if (!restored.isEmpty() && restored.get(restored.size() - 1).number() == revision) {
-            first = restored.get(0).number();
-            next = first;
-            restored.forEach(this::add);
-        }
-        restored = List.of();
+        return Objects.requireNonNull(revisions[slot(revision)]);
     }
 
     /**
-     * Makes all changes visible, because a state can be read that contains them.
+     * Makes changes visible, because a state can be read that contains them.
      *
      * @param revision the revision of that state
      */
     public void publish(long revision) {
-        long from;
-        synchronized (this) {
-            if (revision == published) {
-                return;
+        synchronized (publishing) {
+            long from;
+            synchronized (this) {
+                reach(revision);
+                if (revision <= published) {
+                    return;
+                }
+                from = published + 1;
+                published = revision;
             }
-            if (revision + 1 != next) {
-                // The state is that of a snapshot.
-                forget(revision);
+            for (Listener listener : listeners) {
+                listener.published(from, revision);
             }
-            from = published + 1;
-            published = revision;
-        }
-        for (Listener listener : listeners) {
-            listener.published(from, revision);
         }
     }
 
@@ -160,46 +161,49 @@ public final class History implements Past {
         return first;
     }
 
-    /** Returns what is remembered up to a revision, in ascending order. */
-    public synchronized List<Revision> upTo(long revision) {
-        List<Revision> found = new ArrayList<>();
-        if (revision >= next) {
-            return found;
-        }
-        for (long number = first; number <= revision; number++) {
-            found.add(at(number));
-        }
-        return found;
-    }
-
-    @Override
-    public synchronized List<Change> changesAfter(long revision, long newest) throws RefusedException {
-        if (revision + 1 < first || newest >= next) {
-            throw new RefusedException(EtcdError.COMPACTED);
-        }
-        List<Change> found = new ArrayList<>();
-        for (long number = newest; number > revision; number--) {
-            List<Change> changes = at(number).changes();
-            for (int i = changes.size() - 1; i >= 0; i--) {
-                found.add(changes.get(i));
-            }
-        }
-        return found;
+    /** Returns the approximate memory of the revisions. */
+    public synchronized long bytes() {
+        return bytes;
     }
 
     /**
-     * Passes published revisions to a consumer, in ascending order, without keeping other threads from this history for long.
+     * Returns the revisions from that of a state backwards. They end where the history has forgotten them by then, so a slow reader keeps no
+     * memory from being freed.
+     */
+    public Iterable<Revision> backwardsFrom(long revision) {
+        return () -> Stream.iterate(find(revision), Objects::nonNull, later -> find(later.number() - 1))
+                .iterator();
+    }
+
+    private synchronized @Nullable Revision find(long revision) {
+        reach(revision);
+        return revision < first ? null : at(revision);
+    }
+
+    @Override
+    public void forEachChange(long from, long to, Consumer<Change> consumer) throws RefusedException {
+        if (!forEach(from, to, revision -> revision.changes().forEach(consumer))) {
+            throw new RefusedException(EtcdError.COMPACTED);
+        }
+    }
+
+    /**
+     * Passes revisions to a consumer, in ascending order, without keeping other threads from this history for long.
      *
-     * @return whether all of them are remembered; if not, the consumer gets none
+     * @param to at most the revision of the member's state
+     * @return whether all of them are remembered
      */
     boolean forEach(long from, long to, Consumer<Revision> consumer) {
-        if (from < oldest()) {
-            return false;
+        synchronized (this) {
+            reach(to);
         }
-        for (long next = from; next <= to; ) {
-            List<Revision> revisions = from(next, BATCH);
-            revisions.forEach(consumer);
-            next += revisions.size();
+        for (long number = from; number <= to; ) {
+            List<Revision> batch = between(number, to, BATCH);
+            if (batch.isEmpty()) {
+                return false;
+            }
+            batch.forEach(consumer);
+            number += batch.size();
         }
         return true;
     }
@@ -211,9 +215,13 @@ public final class History implements Past {
      * @param maxChanges after how many changes the result ends, with a whole revision
      */
     public synchronized List<Revision> from(long from, int maxChanges) {
+        return between(from, published, maxChanges);
+    }
+
+    private synchronized List<Revision> between(long from, long to, int maxChanges) {
         List<Revision> found = new ArrayList<>();
         int changes = 0;
-        for (long number = from; number >= first && number <= published && changes < maxChanges; number++) {
+        for (long number = from; number >= first && number <= to && changes < maxChanges; number++) {
             Revision revision = at(number);
             found.add(revision);
             changes += revision.changes().size();

@@ -37,12 +37,30 @@ public interface KeyValueBackend {
     /** Returns the last changes of the keys, for clients that watch them. */
     History history();
 
+    /** Returns what knows when the leases end. */
+    LeaseClock leaseClock();
+
     /** Returns the status of this member. */
     ServerStatus status();
 
     /** Returns the maximum size of the data in bytes; 0 if there is no limit. */
     default long quotaBytes() {
         return 0;
+    }
+
+    /** Returns the size of the keys and their past in bytes. It is never 0, because tools divide by it. */
+    default long dataBytes() {
+        return Math.max(1, currentState().approximateBytes() + history().bytes());
+    }
+
+    /** Returns how much of the heap the open calls and the watches of clients may have together. */
+    default long clientBytes() {
+        return Long.MAX_VALUE;
+    }
+
+    /** Returns what the other members say about themselves. It takes a moment at most, and lacks those that do not answer. */
+    default CompletableFuture<List<OtherMember>> others() {
+        return CompletableFuture.completedFuture(List.of());
     }
 
     /** Returns what a leader knows about the log of each member; nothing on other members. */

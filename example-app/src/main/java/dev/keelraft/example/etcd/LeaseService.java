@@ -16,6 +16,7 @@ import dev.keelraft.example.kv.KeyValueState;
 import dev.keelraft.example.kv.Lease;
 import dev.keelraft.example.kv.RefusedException;
 import dev.keelraft.example.kv.wire.Command;
+import dev.keelraft.example.kv.wire.LeaseExpiry;
 import dev.keelraft.example.kv.wire.Result.OutcomeCase;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
@@ -64,13 +65,12 @@ final class LeaseService {
 
     private final EtcdServices services;
     private final LeaseRenewals renewals;
-    private final LeaseClock clock;
     private final Set<KeepAlive> streams = ConcurrentHashMap.newKeySet();
+    private CompletableFuture<?> expiry = CompletableFuture.completedFuture(null);
 
     LeaseService(EtcdServices services) {
         this.services = services;
         this.renewals = new LeaseRenewals(services);
-        this.clock = new LeaseClock(services.backend());
     }
 
     ServerServiceDefinition definition() {
@@ -87,17 +87,22 @@ final class LeaseService {
         if (request.getTTL() > MAX_TTL_SECONDS) {
             throw new RefusedException(EtcdError.LEASE_TTL_TOO_LARGE);
         }
-        List<String> old = services.backend().currentState().membersBefore(KeyValueState.VERSION_WITH_LEASES);
+        KeyValueState state = services.backend().currentState();
+        List<String> old = state.membersBefore(KeyValueState.VERSION_WITH_LEASES);
         if (!old.isEmpty()) {
             return CompletableFuture.failedFuture(Status.FAILED_PRECONDITION
                     .withDescription("keel: there can be leases when these members have been upgraded: " + old)
                     .asException());
         }
         LeaseGrantRequest.Builder whole = request.toBuilder().setTTL(Math.max(MIN_TTL_SECONDS, request.getTTL()));
+        Command.Builder command = Command.newBuilder();
+        long random = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
         if (request.getID() == 0) {
-            whole.setID(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE));
+            whole.setID(random);
+        } else if (state.membersBefore(KeyValueState.VERSION_WITH_GRANTS).isEmpty()) {
+            command.setGrant(random);
         }
-        return services.write(Command.newBuilder().setLeaseGrant(whole), OutcomeCase.LEASE_GRANT, result -> {
+        return services.write(command.setLeaseGrant(whole), OutcomeCase.LEASE_GRANT, result -> {
             LeaseGrantResponse response = result.getLeaseGrant();
             return response.toBuilder()
                     .setHeader(services.header(response.getHeader().getRevision()))
@@ -127,7 +132,7 @@ final class LeaseService {
             if (request.getKeys()) {
                 response.addAllKeys(lease.keys());
             }
-            return response.setTTL(clock.secondsLeft(lease))
+            return response.setTTL(services.backend().leaseClock().secondsLeft(lease))
                     .setGrantedTTL(lease.ttl())
                     .build();
         });
@@ -149,6 +154,11 @@ final class LeaseService {
         private final ServerCallStreamObserver<LeaseKeepAliveResponse> client;
         private boolean ended;
 
+        /** How many requests wait for their answers, and whether more can come. */
+        private int unanswered;
+
+        private boolean hasLastRequest;
+
         /** How many requests the stream may take when the client reads again. */
         private int owed;
 
@@ -158,6 +168,9 @@ final class LeaseService {
 
         @Override
         public void onNext(LeaseKeepAliveRequest request) {
+            synchronized (this) {
+                unanswered++;
+            }
             var unused = services.then(
                             renewals.renew(request.getID()),
                             ttl -> LeaseKeepAliveResponse.newBuilder()
@@ -178,8 +191,22 @@ final class LeaseService {
         private synchronized void send(LeaseKeepAliveResponse response) {
             if (!ended) {
                 client.onNext(response);
+                unanswered--;
                 owed++;
                 ready();
+                completeIfDone();
+            }
+        }
+
+        @Override
+        public synchronized void onCompleted() {
+            hasLastRequest = true;
+            completeIfDone();
+        }
+
+        private void completeIfDone() {
+            if (hasLastRequest && unanswered == 0 && end()) {
+                client.onCompleted();
             }
         }
 
@@ -210,6 +237,7 @@ final class LeaseService {
                 (ServerCallStreamObserver<LeaseKeepAliveResponse>) client;
         KeepAlive stream = new KeepAlive(observer);
         streams.add(stream);
+        services.leaderNeed().guard(stream::fail);
         observer.setOnCancelHandler(stream::end);
         observer.setOnReadyHandler(stream::ready);
         observer.disableAutoRequest();
@@ -222,8 +250,14 @@ final class LeaseService {
         streams.forEach(stream -> stream.fail(status));
     }
 
-    /** Lets a second pass. */
-    void tick() {
-        clock.tick(services.deadline());
+    /** Lets the group end the leases that nobody has renewed, if this member leads. */
+    void endLeases() {
+        ServerStatus status = services.backend().status();
+        if (status.leader() == status.memberId() && expiry.isDone()) {
+            LeaseExpiry ended = services.backend().leaseClock().ended(status.term());
+            if (ended.getLeasesCount() > 0) {
+                expiry = services.backend().write(Command.newBuilder().setLeaseExpiry(ended), services.deadline());
+            }
+        }
     }
 }

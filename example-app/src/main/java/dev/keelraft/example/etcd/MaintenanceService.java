@@ -27,16 +27,14 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 
 /** The service etcdserverpb.Maintenance. */
 final class MaintenanceService {
-    /**
-     * The version of etcd whose API this server has. The suffix tells people that it is not etcd; clients ignore it.
-     */
-    static final String VERSION = "3.6.16+keel";
-
     private static final String NAME = "etcdserverpb.Maintenance";
 
     static final MethodDescriptor<AlarmRequest, AlarmResponse> ALARM =
@@ -86,11 +84,14 @@ final class MaintenanceService {
     private CompletableFuture<AlarmResponse> alarm(AlarmRequest request) {
         boolean isKnown = services.backend().currentState().hasUpkeep();
         if (request.getAction() == AlarmAction.GET || !isKnown) {
+            CompletableFuture<Set<Alarm>> alarms =
+                    services.state(false).thenCombine(services.backend().others(), this::alarmsOf);
             return services.then(
-                    services.state(false),
-                    state -> AlarmResponse.newBuilder()
-                            .setHeader(services.header(state.revision()))
-                            .addAllAlarms(state.alarms().stream()
+                    alarms,
+                    all -> AlarmResponse.newBuilder()
+                            .setHeader(services.header(
+                                    services.backend().currentState().revision()))
+                            .addAllAlarms(all.stream()
                                     .filter(alarm -> alarm.isNamedBy(request))
                                     .map(Alarm::toWire)
                                     .toList())
@@ -102,6 +103,19 @@ final class MaintenanceService {
                     .setHeader(services.header(response.getHeader().getRevision()))
                     .build();
         });
+    }
+
+    /* A member with a full disk cannot propose its alarm, so it is not in the state. */
+    private Set<Alarm> alarmsOf(KeyValueState state, List<OtherMember> others) {
+        Set<Alarm> alarms = new TreeSet<>(state.alarms());
+        ServerStatus status = services.backend().status();
+        if (status.diskFull()) {
+            alarms.add(new Alarm(status.memberId(), AlarmType.NOSPACE));
+        }
+        others.stream()
+                .filter(OtherMember::isDiskFull)
+                .forEach(other -> alarms.add(new Alarm(other.id(), AlarmType.NOSPACE)));
+        return alarms;
     }
 
     /**
@@ -127,9 +141,9 @@ final class MaintenanceService {
         ServerStatus status = services.backend().status();
         StatusResponse.Builder response = StatusResponse.newBuilder()
                 .setHeader(services.header(state.revision()))
-                .setVersion(VERSION)
-                .setDbSize(state.approximateBytes())
-                .setDbSizeInUse(state.approximateBytes())
+                .setVersion(EtcdServices.VERSION)
+                .setDbSize(services.backend().dataBytes())
+                .setDbSizeInUse(services.backend().dataBytes())
                 .setDbSizeQuota(services.backend().quotaBytes())
                 .setLeader(status.leader())
                 .setRaftIndex(status.commitIndex())

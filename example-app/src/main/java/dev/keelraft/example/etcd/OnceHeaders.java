@@ -8,6 +8,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,10 +39,12 @@ final class OnceHeaders implements ServerInterceptor {
         }
         try {
             Once once = Once.newBuilder()
-                    .setLease(number(LEASE, lease))
-                    .setNumber(number(COMMAND, command))
+                    .setLease(number(LEASE, lease, id -> id != 0))
+                    .setNumber(number(COMMAND, command, number -> number > 0))
                     .setAcknowledgedBelow(
-                            headers.containsKey(ACKNOWLEDGED) ? number(ACKNOWLEDGED, headers.get(ACKNOWLEDGED)) : 0)
+                            headers.containsKey(ACKNOWLEDGED)
+                                    ? number(ACKNOWLEDGED, headers.get(ACKNOWLEDGED), number -> number >= 0)
+                                    : 0)
                     .build();
             return Contexts.interceptCall(Context.current().withValue(ONCE, once), call, headers, next);
         } catch (IllegalArgumentException e) {
@@ -50,11 +53,16 @@ final class OnceHeaders implements ServerInterceptor {
         }
     }
 
-    private static long number(Metadata.Key<String> name, @Nullable String text) {
-        if (text == null || !text.matches("[0-9]{1,18}") || Long.parseLong(text) == 0) {
-            throw new IllegalArgumentException("keel: the metadata " + name.originalName()
-                    + " must be a number from 1 on; keel-lease and keel-command belong together");
+    private static long number(Metadata.Key<String> name, @Nullable String text, LongPredicate isValid) {
+        try {
+            long number = Long.parseLong(String.valueOf(text).strip());
+            if (isValid.test(number)) {
+                return number;
+            }
+        } catch (NumberFormatException e) {
+            // Reported below.
         }
-        return Long.parseLong(text);
+        throw new IllegalArgumentException("keel: the metadata " + name.originalName()
+                + " must be a decimal number from 1 on; keel-lease and keel-command belong together");
     }
 }

@@ -4,7 +4,7 @@ import java.time.Duration;
 
 /**
  * How much of the past the leader keeps when it compacts by itself. Without one of the two it does not, and each member remembers as much as
- * {@link History} has room for.
+ * it has room for.
  *
  * @param time keeps what is younger; zero for no limit
  * @param revisions keeps this number of revisions; 0 for no limit

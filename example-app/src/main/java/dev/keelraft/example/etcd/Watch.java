@@ -48,12 +48,30 @@ final class Watch {
                 && !request.getFiltersList().contains(change.isDeletion() ? FilterType.NODELETE : FilterType.NOPUT);
     }
 
-    /** Returns a change as the client wants it. */
-    Event event(Change change) {
+    /** Returns the lowest revision that a notice of progress may name. A client that connects again goes on after that revision. */
+    long earliestNotice() {
+        return Math.max(next - 1, request.getStartRevision());
+    }
+
+    /** Returns the approximate memory of a watch. */
+    static long bytesOf(WatchCreateRequest request) {
+        return 400L + request.getSerializedSize();
+    }
+
+    long bytes() {
+        return bytesOf(request);
+    }
+
+    /**
+     * Returns a change as the client wants it.
+     *
+     * @param compacted the oldest revision that can be read. What was there before its changes is gone
+     */
+    Event event(Change change, long compacted) {
         Event.Builder event = Event.newBuilder()
                 .setType(change.isDeletion() ? EventType.DELETE : EventType.PUT)
                 .setKv(change.now());
-        if (request.getPrevKv() && change.before() != null) {
+        if (request.getPrevKv() && change.before() != null && change.now().getModRevision() > compacted) {
             event.setPrevKv(change.before());
         }
         return event.build();

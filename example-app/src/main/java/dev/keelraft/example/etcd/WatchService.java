@@ -2,11 +2,8 @@ package dev.keelraft.example.etcd;
 
 import dev.keelraft.example.etcd.wire.WatchRequest;
 import dev.keelraft.example.etcd.wire.WatchResponse;
-import dev.keelraft.example.kv.EtcdError;
-import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
-import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -26,16 +23,9 @@ final class WatchService {
                     .setType(MethodType.BIDI_STREAMING)
                     .build();
 
-    /** Clients send it if a stream of a member without a leader should end, so that they can go to another member. */
-    static final Metadata.Key<String> HAS_LEADER = Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
-
-    /** As in etcd. An election takes less. */
-    private static final int LEADERLESS_TICKS = 3;
-
     private final EtcdServices services;
     private final Watchers watchers;
     private final Set<WatchStream> streams = ConcurrentHashMap.newKeySet();
-    private int leaderlessTicks;
     private volatile int progressTicks = ticks(EtcdServices.DEFAULT_PROGRESS_INTERVAL);
 
     WatchService(EtcdServices services) {
@@ -45,23 +35,14 @@ final class WatchService {
 
     ServerServiceDefinition definition() {
         return ServerServiceDefinition.builder(NAME)
-                .addMethod(WATCH, this::start)
+                .addMethod(WATCH, ServerCalls.asyncBidiStreamingCall(this::open))
                 .build();
     }
 
-    private ServerCall.Listener<WatchRequest> start(ServerCall<WatchRequest, WatchResponse> call, Metadata headers) {
-        boolean needsLeader = "true".equals(headers.get(HAS_LEADER));
-        if (needsLeader && services.backend().status().leader() == 0) {
-            call.close(EtcdStatus.of(EtcdError.NO_LEADER), new Metadata());
-            return new ServerCall.Listener<>() {};
-        }
-        return ServerCalls.<WatchRequest, WatchResponse>asyncBidiStreamingCall(client -> open(client, needsLeader))
-                .startCall(call, headers);
-    }
-
-    private StreamObserver<WatchRequest> open(StreamObserver<WatchResponse> observer, boolean needsLeader) {
+    private StreamObserver<WatchRequest> open(StreamObserver<WatchResponse> observer) {
         ServerCallStreamObserver<WatchResponse> client = (ServerCallStreamObserver<WatchResponse>) observer;
-        WatchStream stream = new WatchStream(services, watchers, services.executorOfCall(), client, needsLeader);
+        WatchStream stream = new WatchStream(services, watchers, services.executorOfCall(), client);
+        services.leaderNeed().guard(stream::fail);
         streams.add(stream);
         client.disableAutoRequest();
         client.setOnReadyHandler(stream::ready);
@@ -90,13 +71,6 @@ final class WatchService {
 
     /** Lets a second pass. */
     void tick() {
-        leaderlessTicks = services.backend().status().leader() == 0 ? leaderlessTicks + 1 : 0;
-        for (WatchStream stream : streams) {
-            if (stream.needsLeader() && leaderlessTicks >= LEADERLESS_TICKS) {
-                stream.fail(EtcdStatus.of(EtcdError.NO_LEADER));
-            } else {
-                stream.tick(progressTicks);
-            }
-        }
+        streams.forEach(stream -> stream.tick(progressTicks));
     }
 }

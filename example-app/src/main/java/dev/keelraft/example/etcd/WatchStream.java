@@ -37,6 +37,15 @@ final class WatchStream implements ClientStream<WatchRequest, WatchResponse> {
     /** How many changes a response covers, wanted or not. The events of one revision stay together. */
     private static final int MAX_CHANGES = 1000;
 
+    /** After how many bytes of events a response ends, with a whole revision. */
+    private static final int ENOUGH_BYTES = 512 << 10;
+
+    /** After how many responses, sent or empty, the stream lets others use its thread. */
+    private static final int MAX_STEPS = 64;
+
+    /** The value of {@link #progressWanted} if the client has not asked. */
+    private static final long NOT_WANTED = -1;
+
     /** A response with more bytes is sent in parts, if the client allows that. */
     private static final int MAX_FRAGMENT_BYTES = EtcdServices.MAX_INBOUND_MESSAGE_BYTES;
 
@@ -47,7 +56,6 @@ final class WatchStream implements ClientStream<WatchRequest, WatchResponse> {
     private final Watchers watchers;
     private final Executor executor;
     private final ServerCallStreamObserver<WatchResponse> client;
-    private final boolean needsLeader;
 
     /** The watches that may have events. */
     private final Queue<Watch> due = new ConcurrentLinkedQueue<>();
@@ -60,25 +68,21 @@ final class WatchStream implements ClientStream<WatchRequest, WatchResponse> {
     /** Whether the next request waits until the client reads. */
     private boolean isPaused;
 
-    private boolean progressRequested;
+    /** The revision of this member when the client asked for the progress. */
+    private long progressWanted = NOT_WANTED;
+
     private boolean ended;
 
     WatchStream(
             EtcdServices services,
             Watchers watchers,
             Executor executor,
-            ServerCallStreamObserver<WatchResponse> client,
-            boolean needsLeader) {
+            ServerCallStreamObserver<WatchResponse> client) {
         this.services = services;
         this.history = services.backend().history();
         this.watchers = watchers;
         this.executor = executor;
         this.client = client;
-        this.needsLeader = needsLeader;
-    }
-
-    boolean needsLeader() {
-        return needsLeader;
     }
 
     // What the client does
@@ -92,7 +96,7 @@ final class WatchStream implements ClientStream<WatchRequest, WatchResponse> {
             case CREATE_REQUEST -> create(request.getCreateRequest());
             case CANCEL_REQUEST -> cancel(request.getCancelRequest().getWatchId());
             case PROGRESS_REQUEST -> {
-                progressRequested = true;
+                progressWanted = services.backend().currentState().revision();
                 schedule();
             }
             case REQUESTUNION_NOT_SET -> {
@@ -104,6 +108,10 @@ final class WatchStream implements ClientStream<WatchRequest, WatchResponse> {
             client.request(1);
         }
     }
+
+    /* As in etcd, the watches go on: the client has only said that it sends no more requests. */
+    @Override
+    public void onCompleted() {}
 
     private void create(WatchCreateRequest request) {
         KeyRange keys = new KeyRange(request.getKey().isEmpty() ? FIRST_KEY : request.getKey(), request.getRangeEnd());
@@ -122,10 +130,11 @@ final class WatchStream implements ClientStream<WatchRequest, WatchResponse> {
             refuse("mvcc: duplicate watch ID provided on the WatchStream");
         } else if (watches.size() == MAX_WATCHES) {
             refuse("keel: a stream can have " + MAX_WATCHES + " watches");
+        } else if (!services.room().take(Watch.bytesOf(request))) {
+            refuse("keel: the member has no memory for another watch");
         } else {
             long revision = services.backend().currentState().revision();
-            long start =
-                    request.getStartRevision() == 0 ? revision + 1 : Math.max(FIRST_WRITE, request.getStartRevision());
+            long start = request.getStartRevision() == 0 ? revision + 1 : request.getStartRevision();
             Watch watch = new Watch(id, this, keys, start, request);
             watches.put(id, watch);
             client.onNext(response(id, revision).setCreated(true).build());
@@ -148,11 +157,16 @@ final class WatchStream implements ClientStream<WatchRequest, WatchResponse> {
     private void cancel(long id) {
         Watch watch = watches.remove(id);
         if (watch != null) {
-            watchers.remove(watch);
+            release(watch);
             client.onNext(response(id, services.backend().currentState().revision())
                     .setCanceled(true)
                     .build());
         }
+    }
+
+    private void release(Watch watch) {
+        watchers.remove(watch);
+        services.room().give(watch.bytes());
     }
 
     @Override
@@ -164,7 +178,8 @@ final class WatchStream implements ClientStream<WatchRequest, WatchResponse> {
     public synchronized boolean end() {
         boolean wasOpen = !ended;
         ended = true;
-        watches.values().forEach(watchers::remove);
+        watches.values().forEach(this::release);
+        watchers.forget(this);
         watches.clear();
         return wasOpen;
     }
@@ -186,7 +201,8 @@ final class WatchStream implements ClientStream<WatchRequest, WatchResponse> {
         schedule();
     }
 
-    private void schedule() {
+    /** Lets the stream send what is due. Any thread. */
+    void schedule() {
         if (isScheduled.compareAndSet(false, true)) {
             executor.execute(this::send);
         }
@@ -194,7 +210,11 @@ final class WatchStream implements ClientStream<WatchRequest, WatchResponse> {
 
     private synchronized void send() {
         isScheduled.set(false);
-        while (!ended && client.isReady()) {
+        for (int step = 0; !ended && client.isReady(); step++) {
+            if (step == MAX_STEPS) {
+                schedule();
+                return;
+            }
             Watch watch = due.poll();
             if (watch == null) {
                 sendProgress();
@@ -204,47 +224,71 @@ final class WatchStream implements ClientStream<WatchRequest, WatchResponse> {
         }
     }
 
+    /* A notice promises that the client has all events up to its revision, and none after it. */
     private void sendProgress() {
-        if (progressRequested) {
-            progressRequested = false;
-            client.onNext(response(NO_WATCH, history.newest()).build());
+        if (progressWanted == NOT_WANTED) {
+            return;
         }
+        long revision = watchers.told();
+        if (!due.isEmpty()) {
+            // The watch that has been woken meanwhile has scheduled the stream.
+            return;
+        }
+        if (revision < progressWanted
+                || watches.values().stream().anyMatch(watch -> revision < watch.earliestNotice())) {
+            watchers.scheduleAfter(revision, this);
+            return;
+        }
+        progressWanted = NOT_WANTED;
+        client.onNext(response(NO_WATCH, revision).build());
     }
 
     private void send(Watch watch) {
         // The watchers hear of a revision after it can be read. So the stream may have sent it already.
         long from = Math.max(watchers.take(watch), watch.next);
-        if (from > history.newest() || watches.get(watch.id) != watch) {
+        if (Math.max(from, FIRST_WRITE) > history.newest() || watches.get(watch.id) != watch) {
             return;
         }
-        List<Revision> revisions = history.from(from, MAX_CHANGES);
+        long compacted = services.backend().currentState().compacted();
+        List<Revision> revisions =
+                from < compacted ? List.of() : history.from(Math.max(from, FIRST_WRITE), MAX_CHANGES);
         if (revisions.isEmpty()) {
             watches.remove(watch.id);
-            watchers.remove(watch);
-            long oldest = history.oldest();
+            release(watch);
             client.onNext(response(watch.id, history.newest())
                     .setCanceled(true)
-                    .setCompactRevision(oldest)
+                    .setCompactRevision(Math.max(compacted, history.oldest()))
                     .build());
             return;
         }
-        long end = revisions.get(revisions.size() - 1).number();
-        watch.next = end + 1;
+        List<Event> events = takeEvents(watch, revisions, compacted);
+        if (!events.isEmpty()) {
+            watch.quietTicks = 0;
+            send(watch, watch.next - 1, events);
+        }
+        if (watch.next <= history.newest()) {
+            watchers.later(watch, watch.next);
+        }
+    }
+
+    /** Returns the events for one response, and moves the watch behind them. */
+    private static List<Event> takeEvents(Watch watch, List<Revision> revisions, long compacted) {
         List<Event> events = new ArrayList<>();
+        long bytes = 0;
         for (Revision revision : revisions) {
             for (Change change : revision.changes()) {
                 if (watch.matches(change)) {
-                    events.add(watch.event(change));
+                    Event event = watch.event(change, compacted);
+                    events.add(event);
+                    bytes += event.getSerializedSize();
                 }
             }
+            watch.next = revision.number() + 1;
+            if (bytes >= ENOUGH_BYTES) {
+                break;
+            }
         }
-        if (!events.isEmpty()) {
-            watch.quietTicks = 0;
-            send(watch, end, events);
-        }
-        if (end < history.newest()) {
-            watchers.later(watch, end + 1);
-        }
+        return events;
     }
 
     private void send(Watch watch, long revision, List<Event> events) {
@@ -278,11 +322,11 @@ final class WatchStream implements ClientStream<WatchRequest, WatchResponse> {
         if (ended) {
             return;
         }
+        long revision = watchers.told();
         for (Watch watch : watches.values()) {
-            // The newest revision is read first: an event that is published later makes the watch pending.
-            long revision = history.newest();
             if (watch.wantsProgress
                     && ++watch.quietTicks >= progressTicks
+                    && revision >= watch.earliestNotice()
                     && client.isReady()
                     && !watchers.isPending(watch)) {
                 watch.quietTicks = 0;

@@ -17,9 +17,18 @@ final class Watchers {
     private final Map<ByteString, Set<Watch>> ofOneKey = new HashMap<>();
     private final Set<Watch> ofRanges = new LinkedHashSet<>();
 
+    /** The streams that wait for the next revision. */
+    private final Set<WatchStream> waiting = new LinkedHashSet<>();
+
+    /** The revision up to which all watches with events have been woken. */
+    private long told;
+
     Watchers(History history) {
         this.history = history;
-        history.listen(this::published);
+        synchronized (this) {
+            history.listen(this::published);
+            told = history.newest();
+        }
     }
 
     synchronized void add(Watch watch) {
@@ -50,9 +59,28 @@ final class Watchers {
         return from;
     }
 
-    /** Returns whether the client may lack events. */
+    /** Returns whether the client may lack events up to the revision that {@link #told} has returned before. */
     synchronized boolean isPending(Watch watch) {
         return watch.pending != Watch.NOTHING;
+    }
+
+    /** Returns the revision up to which all watches with events have been woken. The history may have newer ones. */
+    synchronized long told() {
+        return told;
+    }
+
+    /** Lets a stream go on when {@link #told} is beyond a revision. */
+    synchronized void scheduleAfter(long revision, WatchStream stream) {
+        if (told > revision) {
+            stream.schedule();
+        } else {
+            waiting.add(stream);
+        }
+    }
+
+    /** Forgets a stream that has ended. */
+    synchronized void forget(WatchStream stream) {
+        waiting.remove(stream);
     }
 
     /** Lets the stream look for more events of a watch later. */
@@ -69,9 +97,17 @@ final class Watchers {
     }
 
     private synchronized void published(long from, long to) {
-        if (ofOneKey.isEmpty() && ofRanges.isEmpty()) {
-            return;
+        if (!ofOneKey.isEmpty() || !ofRanges.isEmpty()) {
+            wakeAll(from, to);
         }
+        told = to;
+        if (!waiting.isEmpty()) {
+            waiting.forEach(WatchStream::schedule);
+            waiting.clear();
+        }
+    }
+
+    private void wakeAll(long from, long to) {
         boolean areKnown = history.forEach(
                 from, to, revision -> revision.changes().forEach(change -> changed(revision.number(), change)));
         if (!areKnown) {

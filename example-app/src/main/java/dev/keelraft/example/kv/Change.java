@@ -21,8 +21,11 @@ public record Change(KeyValue now, @Nullable KeyValue before) {
         return now.getVersion() == 0;
     }
 
-    /** Returns the approximate memory of what only this change still has: the new pair is in the store, or in the next change. */
+    /**
+     * Returns the approximate memory of what only this change still has: the new pair is in the store, or in the next change. A deletion
+     * takes what it frees in the store.
+     */
     public long bytes() {
-        return 64 + (before == null ? 0 : KeyValueStore.bytesOf(before));
+        return before == null ? 96 + now.getKey().size() : KeyValueStore.bytesOf(before);
     }
 }

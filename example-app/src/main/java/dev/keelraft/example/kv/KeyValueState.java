@@ -61,7 +61,7 @@ public final class KeyValueState {
             new KeyValueState(KeyValueStore.EMPTY, TreePMap.empty(Session.ORDER), SessionTable.EMPTY, TreePSet.empty());
 
     /** The version of the commands that this code knows, which members register. */
-    public static final int VERSION = 4;
+    public static final int VERSION = 5;
 
     /** The first version that knows leases. */
     public static final int VERSION_WITH_LEASES = 2;
@@ -71,6 +71,9 @@ public final class KeyValueState {
 
     /** The first version that knows promised votes. */
     public static final int VERSION_WITH_PROMISED_VOTES = 4;
+
+    /** The first version that knows the numbers of grants, and snapshots with a long past. */
+    public static final int VERSION_WITH_GRANTS = 5;
 
     /** The maximum size of a result. It limits the memory of a session, and the length of a record in a snapshot. */
     static final int MAX_RESULT_BYTES = 32 << 20;
@@ -213,7 +216,8 @@ public final class KeyValueState {
                     return Result.newBuilder().setTxn(transaction.txn(command.getTxn()));
                 });
             case LEASE_GRANT ->
-                write(transaction -> Result.newBuilder().setLeaseGrant(transaction.grant(command.getLeaseGrant())));
+                write(transaction -> Result.newBuilder()
+                        .setLeaseGrant(transaction.grant(command.getLeaseGrant(), command.getGrant())));
             case LEASE_REVOKE ->
                 write(transaction -> Result.newBuilder()
                         .setLeaseRevoke(
@@ -363,6 +367,16 @@ public final class KeyValueState {
                 .addAllPeerUrls(peerUrls)
                 .build();
         return withMembers(members.plus(id, member));
+    }
+
+    /**
+     * Returns the state with a higher revision, before which all is compacted. Clients that have seen revisions which a backup lacks then
+     * read all keys again.
+     */
+    public KeyValueState withRevisionRaisedBy(long count) {
+        long revision = Math.addExact(revision(), count);
+        KeyValueStore raised = new KeyValueStore(store.keys(), store.leases(), revision, store.bytes(), revision);
+        return new KeyValueState(raised, members, sessions, alarms);
     }
 
     /** Returns the state after a member was removed. */

@@ -4,7 +4,9 @@ import com.google.protobuf.ByteString;
 import dev.keelraft.example.etcd.wire.KeyValue;
 import dev.keelraft.example.etcd.wire.RangeRequest;
 import dev.keelraft.example.etcd.wire.RangeResponse;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
@@ -29,9 +31,37 @@ record KeyValueStore(
      */
     private static final long PAIR_OVERHEAD_BYTES = 224;
 
-    /** Returns the approximate memory of a pair. */
+    /** The JVM's default collector gives whole regions of the heap to an array of 512 KiB or more, and so wastes up to half of them. */
+    private static final int LARGE_BYTES = 128 << 10;
+
+    private static final int PIECE_BYTES = 32 << 10;
+
+    /** Returns the approximate memory of a pair. The store has the key twice. */
     static long bytesOf(KeyValue pair) {
-        return PAIR_OVERHEAD_BYTES + 2L * pair.getKey().size() + pair.getValue().size();
+        int key = pair.getKey().size();
+        return PAIR_OVERHEAD_BYTES
+                + (key < LARGE_BYTES ? 2L : 4L) * key
+                + pair.getValue().size();
+    }
+
+    /** Returns a value in a form that takes no more of the heap than its size. */
+    static ByteString inPieces(ByteString value) {
+        if (value.size() < LARGE_BYTES) {
+            return value;
+        }
+        List<ByteString> pieces = new ArrayList<>();
+        for (int from = 0; from < value.size(); from += PIECE_BYTES) {
+            ByteString piece = value.substring(from, Math.min(value.size(), from + PIECE_BYTES));
+            pieces.add(ByteString.copyFrom(piece.asReadOnlyByteBuffer()));
+        }
+        return ByteString.copyFrom(pieces);
+    }
+
+    /** Returns a pair whose value is {@linkplain #inPieces(ByteString) in pieces}. */
+    static KeyValue inPieces(KeyValue pair) {
+        return pair.getValue().size() < LARGE_BYTES
+                ? pair
+                : pair.toBuilder().setValue(inPieces(pair.getValue())).build();
     }
 
     /** Returns the store after the results of a client's commands have changed. */
@@ -69,11 +99,12 @@ record KeyValueStore(
         }
         // Of several changes of a key, the oldest says what was there.
         Map<ByteString, @Nullable KeyValue> before = new HashMap<>();
-        for (Change change : past.changesAfter(at, revision)) {
-            if (range.contains(change.now().getKey())) {
-                before.put(change.now().getKey(), change.before());
+        past.forEachChange(at + 1, revision, change -> {
+            ByteString key = change.now().getKey();
+            if (range.contains(key) && !before.containsKey(key)) {
+                before.put(key, change.before());
             }
-        }
+        });
         TreePMap<Key, KeyValue> then = keys;
         for (Map.Entry<ByteString, @Nullable KeyValue> entry : before.entrySet()) {
             Key key = Key.of(entry.getKey());

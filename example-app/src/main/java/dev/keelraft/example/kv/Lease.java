@@ -8,12 +8,13 @@ import org.pcollections.TreePSet;
 /**
  * A lease of a client. When it ends, its keys are deleted.
  *
+ * @param grant distinguishes leases whose clients have chosen the same id, one after the other; 0 if the server has chosen the id
  * @param ttl after how many seconds without a renewal it ends
  * @param renewals how often it was renewed
  * @param attached the keys that were last written with this lease
  * @param commands the results of the client's commands that are executed once
  */
-public record Lease(long id, long ttl, long renewals, TreePSet<Key> attached, Session commands) {
+public record Lease(long id, long grant, long ttl, long renewals, TreePSet<Key> attached, Session commands) {
     /** The approximate memory of a lease without its keys. */
     static final long BYTES = 160;
 
@@ -31,29 +32,29 @@ public record Lease(long id, long ttl, long renewals, TreePSet<Key> attached, Se
 
     private static final TreePSet<Key> NO_KEYS = TreePSet.empty();
 
-    static Lease granted(long id, long ttl) {
-        return of(id, ttl, 0, NO_COMMANDS);
+    static Lease granted(long id, long grant, long ttl) {
+        return of(id, grant, ttl, 0, NO_COMMANDS);
     }
 
     /** Returns a lease without keys. */
-    static Lease of(long id, long ttl, long renewals, Session commands) {
-        return new Lease(id, ttl, renewals, NO_KEYS, commands);
+    static Lease of(long id, long grant, long ttl, long renewals, Session commands) {
+        return new Lease(id, grant, ttl, renewals, NO_KEYS, commands);
     }
 
     Lease renewed() {
-        return new Lease(id, ttl, renewals + 1, attached, commands);
+        return new Lease(id, grant, ttl, renewals + 1, attached, commands);
     }
 
     Lease with(Key key) {
-        return new Lease(id, ttl, renewals, attached.plus(key), commands);
+        return new Lease(id, grant, ttl, renewals, attached.plus(key), commands);
     }
 
     Lease without(Key key) {
-        return new Lease(id, ttl, renewals, attached.minus(key), commands);
+        return new Lease(id, grant, ttl, renewals, attached.minus(key), commands);
     }
 
     Lease with(Session newer) {
-        return new Lease(id, ttl, renewals, attached, newer);
+        return new Lease(id, grant, ttl, renewals, attached, newer);
     }
 
     /** Returns whether there is room for the result of a command. As in a session, there always is for the first that is missing. */

@@ -1,6 +1,6 @@
 package dev.keelraft.example.kv;
 
-import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * What a member remembers of the past. The state has the keys at its newest revision only. For an older one, the newer changes are taken
@@ -8,14 +8,15 @@ import java.util.List;
  */
 public interface Past {
     /** Remembers nothing: each older revision counts as compacted. */
-    Past FORGOTTEN = (revision, newest) -> {
+    Past FORGOTTEN = (from, to, consumer) -> {
         throw new RefusedException(EtcdError.COMPACTED);
     };
 
     /**
-     * Returns the changes after a revision, up to and including another one, the newest first.
+     * Passes the changes of some revisions to a consumer, the oldest first.
      *
+     * @param to the last revision, inclusive
      * @throws RefusedException with {@link EtcdError#COMPACTED} if some of them are forgotten
      */
-    List<Change> changesAfter(long revision, long newest) throws RefusedException;
+    void forEachChange(long from, long to, Consumer<Change> consumer) throws RefusedException;
 }

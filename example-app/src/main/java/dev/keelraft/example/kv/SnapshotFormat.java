@@ -20,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongUnaryOperator;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
@@ -34,9 +35,10 @@ public final class SnapshotFormat {
     /*
      * offset  bytes
      *   0       8      "KEELKVSS"
-     *   8       4      version: 1, or 2 if there are leases
+     *   8       4      version: 1; 2 if there are leases; 3 if a lease has the number of its grant, or the past is long
      *   12      ...    records: kind (1), length (4), a protobuf message of that length
-     *                    header, once; leases; keys; members; sessions, each followed by its results; trailer, once
+     *                    header, once; leases; keys; members; sessions, each followed by its results;
+     *                    in version 3 the changes of the past; trailer, once
      *   end-4   4      CRC32C of all bytes before
      *
      * Numbers are big-endian. The messages are defined in keel_kv.proto.
@@ -52,7 +54,7 @@ public final class SnapshotFormat {
      */
     static final int MAX_RECORD_BYTES = 64 << 20;
 
-    /** What does not fit into it of the past is forgotten. */
+    /** How much of the past the trailer has in versions 1 and 2. */
     private static final int MAX_PAST_BYTES = MAX_RECORD_BYTES / 2;
 
     static final byte[] MAGIC = "KEELKVSS".getBytes(StandardCharsets.US_ASCII);
@@ -61,6 +63,9 @@ public final class SnapshotFormat {
     /** Members of release 0.1.0 do not know it, so it is only used where it is needed. */
     static final int VERSION_WITH_LEASES = 2;
 
+    /** Members of release 0.2.0 do not know it, so it too is only used where it is needed. */
+    static final int VERSION_WITH_LONG_PAST = 3;
+
     static final byte HEADER = 1;
     static final byte KEY = 2;
     static final byte MEMBER = 3;
@@ -68,6 +73,7 @@ public final class SnapshotFormat {
     static final byte RESULT = 5;
     static final byte TRAILER = 6;
     static final byte LEASE = 7;
+    static final byte CHANGE = 8;
 
     private static final int BUFFER_BYTES = 64 << 10;
 
@@ -124,23 +130,26 @@ public final class SnapshotFormat {
      * @throws IOException if the stream throws it
      */
     public static Written write(OutputStream stream, Position position, KeyValueState state) throws IOException {
-        return write(stream, position, state, List.of());
+        return write(stream, position, state, List.of(), 0);
     }
 
     /**
      * Writes a state. This can take long and run on any thread, because a state never changes.
      *
      * @param stream is flushed, but not closed
-     * @param past what the newest revisions have changed, in ascending order, without gaps, up to the revision of the state
+     * @param past what the revisions have changed, from that of the state backwards, without gaps
+     * @param pastBytes the sum of their {@linkplain Revision#bytes bytes}
      * @throws IOException if the stream throws it
      */
-    public static Written write(OutputStream stream, Position position, KeyValueState state, List<Revision> past)
+    public static Written write(
+            OutputStream stream, Position position, KeyValueState state, Iterable<Revision> past, long pastBytes)
             throws IOException {
         CRC32C crc = new CRC32C();
         CodedOutputStream out = CodedOutputStream.newInstance(new CheckedOutputStream(stream, crc), BUFFER_BYTES);
         out.writeRawBytes(MAGIC);
-        writeInt(out, state.leases().isEmpty() ? VERSION : VERSION_WITH_LEASES);
-        long bytes = addAll(position, state, past, (kind, message) -> write(out, kind, message));
+        int version = versionFor(state, pastBytes);
+        writeInt(out, version);
+        long bytes = addAll(version, position, state, past, (kind, message) -> write(out, kind, message));
         out.flush();
         int checksum = (int) crc.getValue();
         writeInt(out, checksum);
@@ -151,11 +160,21 @@ public final class SnapshotFormat {
 
     /** Returns how many bytes {@link #write(OutputStream, Position, KeyValueState)} writes, without encoding them. */
     public static long lengthOf(Position position, KeyValueState state) throws IOException {
-        return addAll(position, state, List.of(), (kind, message) -> message.getSerializedSize());
+        return addAll(versionFor(state, 0), position, state, List.of(), (kind, message) -> message.getSerializedSize());
+    }
+
+    private static int versionFor(KeyValueState state, long pastBytes) {
+        boolean hasLongPast = pastBytes > MAX_PAST_BYTES
+                && state.membersBefore(KeyValueState.VERSION_WITH_GRANTS).isEmpty();
+        if (hasLongPast || state.leases().values().stream().anyMatch(lease -> lease.grant() != 0)) {
+            return VERSION_WITH_LONG_PAST;
+        }
+        return state.leases().isEmpty() ? VERSION : VERSION_WITH_LEASES;
     }
 
     /** Returns the length of the whole snapshot. */
-    private static long addAll(Position position, KeyValueState state, List<Revision> past, Output output)
+    private static long addAll(
+            int version, Position position, KeyValueState state, Iterable<Revision> past, Output output)
             throws IOException {
         Records records = new Records(output);
         records.add(
@@ -175,6 +194,7 @@ public final class SnapshotFormat {
                     LEASE,
                     SnapshotLease.newBuilder()
                             .setId(lease.id())
+                            .setGrant(lease.grant())
                             .setTtl(lease.ttl())
                             .setRenewals(lease.renewals())
                             .setAcknowledgedBelow(lease.commands().acknowledgedBelow())
@@ -194,6 +214,12 @@ public final class SnapshotFormat {
             results += session.results().size();
             records.add(session);
         }
+        boolean hasChanges = version == VERSION_WITH_LONG_PAST;
+        if (hasChanges) {
+            for (Revision revision : past) {
+                records.add(revision);
+            }
+        }
         records.add(
                 TRAILER,
                 SnapshotTrailer.newBuilder()
@@ -202,7 +228,7 @@ public final class SnapshotFormat {
                         .setSessions(state.sessionCount())
                         .setResults(results)
                         .setLeases(state.leases().size())
-                        .addAllPast(newestFirst(past))
+                        .addAllPast(hasChanges ? List.of() : forTrailer(past))
                         .build());
         return MAGIC.length + Integer.BYTES + records.bytes + Integer.BYTES;
     }
@@ -228,19 +254,22 @@ public final class SnapshotFormat {
     }
 
     /* Of a pair after a change only the key is written: it is in the next change, or in the state. */
-    private static List<SnapshotRevision> newestFirst(List<Revision> past) {
+    private static SnapshotChange.Builder wireOf(Change change) {
+        SnapshotChange.Builder wire =
+                SnapshotChange.newBuilder().setKey(change.now().getKey());
+        return change.before() == null ? wire : wire.setBefore(change.before());
+    }
+
+    private static List<SnapshotRevision> forTrailer(Iterable<Revision> past) {
         List<SnapshotRevision> written = new ArrayList<>();
         long bytes = 0;
-        for (int i = past.size() - 1; i >= 0; i--) {
-            SnapshotRevision.Builder revision = SnapshotRevision.newBuilder();
-            for (Change change : past.get(i).changes()) {
-                SnapshotChange.Builder next =
-                        SnapshotChange.newBuilder().setKey(change.now().getKey());
-                if (change.before() != null) {
-                    next.setBefore(change.before());
-                }
-                revision.addChanges(next);
+        for (Revision next : past) {
+            if (next.bytes() > Integer.MAX_VALUE) {
+                // Protobuf could not count its bytes.
+                break;
             }
+            SnapshotRevision.Builder revision = SnapshotRevision.newBuilder();
+            next.changes().forEach(change -> revision.addChanges(wireOf(change)));
             SnapshotRevision whole = revision.build();
             bytes += whole.getSerializedSize() + Long.BYTES;
             if (bytes > MAX_PAST_BYTES) {
@@ -259,7 +288,16 @@ public final class SnapshotFormat {
      * @throws IOException if the stream throws it
      */
     public static Loaded read(InputStream stream) throws IOException {
-        return new SnapshotReader(stream).read();
+        return read(stream, stateBytes -> Long.MAX_VALUE);
+    }
+
+    /**
+     * Reads a state as the other method does, with only the newest part of its past.
+     *
+     * @param roomForPast returns how many bytes the past may have beside a state with so many bytes
+     */
+    public static Loaded read(InputStream stream, LongUnaryOperator roomForPast) throws IOException {
+        return new SnapshotReader(stream, roomForPast).read();
     }
 
     /** Takes a record, and returns the length of its message. */
@@ -286,6 +324,16 @@ public final class SnapshotFormat {
                             .build());
             for (Map.Entry<Long, Result> entry : session.results().entrySet()) {
                 add(RESULT, resultOf(entry));
+            }
+        }
+
+        void add(Revision revision) throws IOException {
+            for (int i = revision.changes().size() - 1; i >= 0; i--) {
+                add(
+                        CHANGE,
+                        wireOf(revision.changes().get(i))
+                                .setRevision(revision.number())
+                                .build());
             }
         }
 

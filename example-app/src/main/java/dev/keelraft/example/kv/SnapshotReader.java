@@ -12,19 +12,15 @@ import dev.keelraft.example.kv.wire.SnapshotChange;
 import dev.keelraft.example.kv.wire.SnapshotHeader;
 import dev.keelraft.example.kv.wire.SnapshotLease;
 import dev.keelraft.example.kv.wire.SnapshotResult;
-import dev.keelraft.example.kv.wire.SnapshotRevision;
 import dev.keelraft.example.kv.wire.SnapshotSession;
 import dev.keelraft.example.kv.wire.SnapshotTrailer;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
 import java.util.Arrays;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.LongUnaryOperator;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 import org.jspecify.annotations.Nullable;
@@ -60,7 +56,13 @@ final class SnapshotReader {
     /** The session to which the next results belong, or null before the first session. */
     private @Nullable Session session;
 
-    SnapshotReader(InputStream stream) {
+    private final LongUnaryOperator roomForPast;
+
+    /** Null until the state is complete. */
+    private @Nullable PastReader past;
+
+    SnapshotReader(InputStream stream, LongUnaryOperator roomForPast) {
+        this.roomForPast = roomForPast;
         in = new CheckedInputStream(new BufferedInputStream(stream, BUFFER_BYTES), crc);
     }
 
@@ -68,7 +70,11 @@ final class SnapshotReader {
         readPrefix();
         readHeader();
         while (nextRecord() != SnapshotFormat.TRAILER) {
+            if (past != null && kind != SnapshotFormat.CHANGE) {
+                throw malformed("a record of kind " + kind + " after the past");
+            }
             switch (kind) {
+                case SnapshotFormat.CHANGE -> addChange(parse(SnapshotChange.parser()));
                 case SnapshotFormat.LEASE -> addLease(parse(SnapshotLease.parser()));
                 case SnapshotFormat.KEY -> addKey(parse(KeyValue.parser()));
                 case SnapshotFormat.MEMBER -> addMember(parse(MemberAttributes.parser()));
@@ -94,29 +100,21 @@ final class SnapshotReader {
                         new SessionTable(sessions.sessions(), header.getEvictedAt(), sessions.bytes()),
                         TreePSet.from(
                                 header.getAlarmsList().stream().map(Alarm::of).toList())),
-                past(trailer));
+                past().finish(trailer));
     }
 
-    /** Completes the changes: the pair after a change is the one before the next change of the same key, or that of the state. */
-    private List<Revision> past(SnapshotTrailer trailer) {
-        Map<Key, @Nullable KeyValue> later = new HashMap<>();
-        ArrayDeque<Revision> past = new ArrayDeque<>();
-        long number = header.getRevision();
-        for (SnapshotRevision written : trailer.getPastList()) {
-            ArrayDeque<Change> changes = new ArrayDeque<>();
-            for (int i = written.getChangesCount() - 1; i >= 0; i--) {
-                SnapshotChange change = written.getChanges(i);
-                Key key = Key.of(change.getKey());
-                @Nullable KeyValue now = later.containsKey(key) ? later.get(key) : keys.get(key);
-                @Nullable KeyValue before = change.hasBefore() ? change.getBefore() : null;
-                changes.addFirst(
-                        now == null ? Change.deletion(change.getKey(), number, before) : new Change(now, before));
-                later.put(key, before);
-            }
-            past.addFirst(new Revision(number, List.copyOf(changes)));
-            number--;
+    private PastReader past() {
+        if (past == null) {
+            past = new PastReader(keys, header.getRevision(), roomForPast.applyAsLong(keyBytes));
         }
-        return List.copyOf(past);
+        return past;
+    }
+
+    private void addChange(SnapshotChange change) throws SnapshotFormatException {
+        if (version != SnapshotFormat.VERSION_WITH_LONG_PAST) {
+            throw malformed("unexpected record of kind " + kind);
+        }
+        past().add(change.getRevision(), change);
     }
 
     private void readPrefix() throws IOException {
@@ -124,11 +122,11 @@ final class SnapshotReader {
             throw new SnapshotFormatException(Reason.NOT_A_SNAPSHOT, "the first bytes are not those of a snapshot");
         }
         version = readInt();
-        if (version != SnapshotFormat.VERSION && version != SnapshotFormat.VERSION_WITH_LEASES) {
+        if (version < SnapshotFormat.VERSION || version > SnapshotFormat.VERSION_WITH_LONG_PAST) {
             throw new SnapshotFormatException(
                     Reason.UNKNOWN_VERSION,
                     "unknown version of the format: " + Integer.toUnsignedString(version) + " instead of "
-                            + SnapshotFormat.VERSION + " or " + SnapshotFormat.VERSION_WITH_LEASES);
+                            + SnapshotFormat.VERSION + " to " + SnapshotFormat.VERSION_WITH_LONG_PAST);
         }
     }
 
@@ -150,7 +148,7 @@ final class SnapshotReader {
     }
 
     private void addLease(SnapshotLease lease) throws SnapshotFormatException {
-        if (version != SnapshotFormat.VERSION_WITH_LEASES || !keys.isEmpty() || !members.isEmpty() || session != null) {
+        if (version < SnapshotFormat.VERSION_WITH_LEASES || !keys.isEmpty() || !members.isEmpty() || session != null) {
             throw malformed("a lease in the wrong place");
         }
         if (!leases.isEmpty() && leases.lastKey() >= lease.getId()) {
@@ -160,7 +158,7 @@ final class SnapshotReader {
         for (SnapshotResult result : lease.getResultsList()) {
             commands = commands.keep(result.getSequence(), result.getResult(), 0);
         }
-        Lease whole = Lease.of(lease.getId(), lease.getTtl(), lease.getRenewals(), commands);
+        Lease whole = Lease.of(lease.getId(), lease.getGrant(), lease.getTtl(), lease.getRenewals(), commands);
         leases = leases.plus(lease.getId(), whole);
         keyBytes += whole.bytes();
     }
@@ -189,7 +187,7 @@ final class SnapshotReader {
             leases = leases.plus(lease.id(), lease.with(key));
             keyBytes += Lease.KEY_BYTES;
         }
-        keys.put(key, pair);
+        keys.put(key, KeyValueStore.inPieces(pair));
         keyBytes += KeyValueStore.bytesOf(pair);
     }
 

@@ -134,7 +134,7 @@ final class Transaction {
                 .setCreateRevision(revision)
                 .setModRevision(revision)
                 .setVersion(1)
-                .setValue(request.getValue())
+                .setValue(KeyValueStore.inPieces(request.getValue()))
                 .setLease(request.getLease());
         PutResponse.Builder response = PutResponse.newBuilder();
         if (previous != null) {
@@ -197,11 +197,11 @@ final class Transaction {
         detach(pair.getLease(), key);
     }
 
-    LeaseGrantResponse grant(LeaseGrantRequest request) throws RefusedException {
+    LeaseGrantResponse grant(LeaseGrantRequest request, long grant) throws RefusedException {
         if (leases.containsKey(request.getID())) {
             throw new RefusedException(EtcdError.LEASE_EXISTS);
         }
-        change(leases.plus(request.getID(), Lease.granted(request.getID(), request.getTTL())));
+        change(leases.plus(request.getID(), Lease.granted(request.getID(), grant, request.getTTL())));
         bytes += Lease.BYTES;
         return LeaseGrantResponse.newBuilder()
                 .setHeader(header())
@@ -242,7 +242,7 @@ final class Transaction {
     LeaseExpired expire(LeaseExpiry expiry) {
         for (LeaseExpiry.Expired expired : expiry.getLeasesList()) {
             Lease lease = leases.get(expired.getId());
-            if (lease != null && lease.renewals() == expired.getRenewals()) {
+            if (lease != null && lease.grant() == expired.getGrant() && lease.renewals() == expired.getRenewals()) {
                 end(lease);
             }
         }
@@ -340,7 +340,7 @@ final class Transaction {
             throw new RefusedException(EtcdError.COMPACTED);
         }
         if (revision > 0 && revision < before.revision()) {
-            past.changesAfter(revision, before.revision());
+            past.forEachChange(revision + 1, revision + 1, change -> {});
         }
     }
 

@@ -7,7 +7,10 @@ import java.security.cert.X509Certificate;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.regex.Pattern;
+import javax.naming.InvalidNameException;
+import javax.naming.ldap.LdapName;
 
 /** The hosts for which a certificate is. */
 public final class CertificateNames {
@@ -17,19 +20,39 @@ public final class CertificateNames {
 
     private CertificateNames() {}
 
-    /** Returns whether a certificate is for a host. As in etcd, one without any host is for all. */
+    /** Returns whether a certificate is for a host. If it lists no hosts, its common name counts. */
     public static boolean isFor(X509Certificate certificate, String host) {
-        Collection<List<?>> names;
+        return names(certificate, host)
+                || (listedBy(certificate).stream().noneMatch(name -> name.get(0).equals(DNS_NAME))
+                        && !ADDRESS.matcher(host).matches()
+                        && commonNamesOf(certificate).stream().anyMatch(name -> isSameName(host, name)));
+    }
+
+    /** Returns the common names in the subject of a certificate. */
+    static List<String> commonNamesOf(X509Certificate certificate) {
         try {
-            names = certificate.getSubjectAlternativeNames();
+            return new LdapName(certificate.getSubjectX500Principal().getName())
+                    .getRdns().stream()
+                            .filter(part -> part.getType().equalsIgnoreCase("CN"))
+                            .map(part -> String.valueOf(part.getValue()))
+                            .toList();
+        } catch (InvalidNameException e) {
+            return List.of();
+        }
+    }
+
+    private static Collection<List<?>> listedBy(X509Certificate certificate) {
+        try {
+            return Objects.requireNonNullElse(certificate.getSubjectAlternativeNames(), List.of());
         } catch (CertificateParsingException e) {
-            return false;
+            return List.of();
         }
-        if (names == null) {
-            return true;
-        }
+    }
+
+    /** Returns whether a host is among those that a certificate lists. */
+    static boolean names(X509Certificate certificate, String host) {
         boolean isAddress = ADDRESS.matcher(host).matches();
-        return names.stream()
+        return listedBy(certificate).stream()
                 .anyMatch(name -> name.get(0).equals(isAddress ? IP_ADDRESS : DNS_NAME)
                         && (isAddress
                                 ? isSameAddress(host, String.valueOf(name.get(1)))

@@ -1,5 +1,6 @@
 package dev.keelraft.example.net;
 
+import io.grpc.Attributes;
 import io.grpc.ChannelCredentials;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.InsecureChannelCredentials;
@@ -157,9 +158,13 @@ public final class EndpointResolver extends NameResolver.Factory {
         }
 
         private StatusOr<List<EquivalentAddressGroup>> groups(List<InetAddress> addresses) {
+            // The certificate must be for this endpoint, and the channel has only one authority for all of them.
+            Attributes called = Attributes.newBuilder()
+                    .set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, endpoint.toString())
+                    .build();
             List<EquivalentAddressGroup> groups = new ArrayList<>();
             for (InetAddress address : addresses) {
-                groups.add(new EquivalentAddressGroup(new InetSocketAddress(address, endpoint.port())));
+                groups.add(new EquivalentAddressGroup(new InetSocketAddress(address, endpoint.port()), called));
             }
             // The channel stays with the first address that accepts a connection, even if no answer ever comes from
             // there.

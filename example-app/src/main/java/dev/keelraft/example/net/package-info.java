@@ -1,4 +1,8 @@
-/** Server addresses: parses them from flags, and looks up their host names. */
+/**
+ * Addresses and connections. {@code Endpoint} parses a URL, and {@code EndpointResolver} looks up its host. Each connection to a port begins
+ * in {@code Entrance}, with {@code Tls} and its {@code CertificateCheck}, and goes on to gRPC or to a {@code PageRequest}. {@code
+ * NetworkMemory} limits the buffers of all connections.
+ */
 @NullMarked
 package dev.keelraft.example.net;
 

@@ -1,5 +1,6 @@
 package dev.keelraft.example.peer;
 
+import dev.keelraft.example.net.NetworkMemory;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler.Sharable;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
@@ -17,6 +18,7 @@ import org.slf4j.LoggerFactory;
 public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     private static final Logger log = LoggerFactory.getLogger(ConnectionLimit.class);
 
+    private final NetworkMemory memory = new NetworkMemory();
     private final String whose;
     private volatile int max;
     private final AtomicInteger open = new AtomicInteger();
@@ -39,6 +41,11 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     public <C extends ServerChannel> C applyTo(C listening) {
         listening.pipeline().addFirst(this);
         return listening;
+    }
+
+    /** Returns the limit on the buffers of these connections. */
+    public NetworkMemory memory() {
+        return memory;
     }
 
     /** Returns the maximum number of open connections. */
@@ -66,6 +73,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
                 isRefusing = false;
             }
         });
+        connection.pipeline().addFirst(memory.forConnection());
         context.fireChannelRead(connection);
     }
 
@@ -75,7 +83,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
             isRefusing = true;
             log.warn(
                     "{} {} are connected; new connections are refused. To allow more, raise the limit on open files"
-                            + " (ulimit -n).",
+                            + " (ulimit -n), or the heap.",
                     max,
                     whose);
         }

@@ -47,6 +47,11 @@ final class Handshake {
         return removed.contains(member);
     }
 
+    /** Returns whether an id is that of another member, as far as this member knows. */
+    boolean isMember(long id) {
+        return others.containsKey(id);
+    }
+
     /** Returns this member. */
     Peer self() {
         return self;
@@ -131,7 +136,7 @@ final class Handshake {
             throw mismatch("member " + described(hello) + " was removed from the cluster");
         }
         if (sender == null && hello.getPeerUrlsCount() > 0 && hello.getTo() == self.id()) {
-            // The caller was added while this member was away. The kernel decides how to treat its messages.
+            // The caller may have been added while this member was away: see Strangers.
             return stranger(hello);
         }
         if (sender == null) {

@@ -1,22 +1,26 @@
 package dev.keelraft.example.peer;
 
 import dev.keelraft.example.net.Endpoint;
+import dev.keelraft.example.net.EndpointResolver;
 import dev.keelraft.example.net.Tls;
 import dev.keelraft.example.peer.wire.ClusterDescription;
 import dev.keelraft.example.peer.wire.DescribeRequest;
 import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ServerCalls;
+import io.grpc.stub.StreamObserver;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.URI;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -47,6 +51,30 @@ public final class Introduction {
                 .build();
     }
 
+    /** Asks the member at the other end of a channel for what it knows, without waiting. */
+    static CompletableFuture<ClusterDescription> ask(Channel channel, Duration timeout) {
+        CompletableFuture<ClusterDescription> answer = new CompletableFuture<>();
+        ClientCalls.asyncUnaryCall(
+                channel.newCall(
+                        DESCRIBE, CallOptions.DEFAULT.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)),
+                DescribeRequest.newBuilder().setAtOnce(true).build(),
+                new StreamObserver<>() {
+                    @Override
+                    public void onNext(ClusterDescription description) {
+                        answer.complete(description);
+                    }
+
+                    @Override
+                    public void onError(Throwable failure) {
+                        answer.completeExceptionally(failure);
+                    }
+
+                    @Override
+                    public void onCompleted() {}
+                });
+        return answer;
+    }
+
     /**
      * Asks a member to describe its cluster.
      *
@@ -57,8 +85,8 @@ public final class Introduction {
      */
     public static ClusterDescription ask(URI url, Optional<Tls> tls, boolean atOnce, Duration timeout)
             throws IOException {
-        Endpoint endpoint = Endpoint.of(url);
-        ManagedChannel channel = NettyChannelBuilder.forAddress(endpoint.host(), endpoint.port(), Tls.ofCaller(tls))
+        ManagedChannel channel = new EndpointResolver(List.of(Endpoint.of(url)), InetAddress::getAllByName)
+                .channel(Tls.ofCaller(tls))
                 .proxyDetector(address -> null) // members connect directly, not through the JVM's web proxy
                 .build();
         try {

@@ -27,6 +27,9 @@ public final class PeerCounters {
         NOT_FOR_US,
         /** Received: {@code from} is not the peer that sent the message. */
         WRONG_SENDER,
+        /** Received: from a caller that is no member. */
+        STRANGER,
+
         /** Received: a snapshot in the stream of messages, and so without the bytes of its file. */
         SNAPSHOT_WITHOUT_BYTES,
         /** Received: the host did not accept the message. */

@@ -3,6 +3,7 @@ package dev.keelraft.example.peer;
 import dev.keelraft.ProposalResult;
 import dev.keelraft.example.net.EndpointResolver;
 import dev.keelraft.example.peer.PeerCounters.Drop;
+import dev.keelraft.example.peer.wire.ClusterDescription;
 import dev.keelraft.host.TransportHandler;
 import dev.keelraft.model.Message;
 import dev.keelraft.proto.MessageCodec;
@@ -235,6 +236,11 @@ final class PeerLink {
                     ? ended
                     : CompletableFuture.allOf(ended, snapshot.giveUp("the transport is closed"));
         }
+    }
+
+    /** Asks the peer how it is. */
+    CompletableFuture<ClusterDescription> describe(Duration timeout) {
+        return Introduction.ask(channel, timeout);
     }
 
     /** Does the second half of closing: fails the unanswered proposals, and waits until the channel has terminated. */

@@ -39,7 +39,11 @@ final class PeerService {
     private static final Status REMOVED =
             Status.FAILED_PRECONDITION.withDescription("keel: the caller was removed from the cluster");
 
+    private static final Status STRANGER =
+            Status.PERMISSION_DENIED.withDescription("keel: the caller is no member of the cluster");
+
     private final Handshake handshake;
+    private final Strangers strangers = new Strangers(System::nanoTime);
     private final Peer self;
     private final PeerOptions options;
     private final DecodeLimits limits;
@@ -111,6 +115,14 @@ final class PeerService {
         }
     }
 
+    /** Ends the messages of a caller that is no member, and forgets it. */
+    void forget(long stranger) {
+        IncomingStreams messages = streams.remove(stranger);
+        if (messages != null) {
+            messages.close(STRANGER);
+        }
+    }
+
     private ServerCall.Listener<byte[]> messages(ServerCall<byte[], byte[]> call) {
         Peer caller = ServerHandshake.CALLER.get();
         IncomingStreams ofCaller = streams.computeIfAbsent(
@@ -134,7 +146,13 @@ final class PeerService {
             counters.count(Drop.MALFORMED);
             throw e;
         }
-        if (message.to() != self.id()) {
+        boolean isMember = handshake.isMember(caller.id());
+        if (isMember) {
+            strangers.memberHasSent(message.type());
+        }
+        if (!isMember && !strangers.mayBeHeard(message.type())) {
+            counters.count(Drop.STRANGER);
+        } else if (message.to() != self.id()) {
             counters.count(Drop.NOT_FOR_US);
         } else if (message.from() != caller.id() && !mayComeFromAnother(message.type())) {
             counters.count(Drop.WRONG_SENDER);
@@ -159,10 +177,22 @@ final class PeerService {
                 headers,
                 workers.calls(),
                 (command, millis) -> ask(command, Duration.ofMillis(millis)),
-                () -> handshake.hasRemoved(caller.id()) ? REMOVED : Status.OK);
+                () -> rightToPropose(caller));
+    }
+
+    private Status rightToPropose(Peer caller) {
+        if (handshake.hasRemoved(caller.id())) {
+            return REMOVED;
+        }
+        return handshake.isMember(caller.id()) ? Status.OK : STRANGER;
     }
 
     private void propose(byte[] data, StreamObserver<ProposeResponse> observer) {
+        Status right = rightToPropose(ServerHandshake.CALLER.get());
+        if (!right.isOk()) {
+            observer.onError(right.asException());
+            return;
+        }
         Deadline deadline = Context.current().getDeadline();
         if (deadline == null) {
             observer.onError(Status.INVALID_ARGUMENT
@@ -211,6 +241,10 @@ final class PeerService {
 
     private ServerCall.Listener<SnapshotFrame> snapshot(ServerCall<SnapshotFrame, byte[]> call) {
         Peer caller = ServerHandshake.CALLER.get();
+        if (!handshake.isMember(caller.id()) && !strangers.mayBeHeard(MessageType.INSTALL_SNAPSHOT)) {
+            call.close(STRANGER, new Metadata());
+            return new ServerCall.Listener<>() {};
+        }
         SnapshotReceiver receiver = new SnapshotReceiver(
                 call, caller, self, options, limits, handler, workers, ended -> receivers.remove(caller.id(), ended));
         if (receivers.putIfAbsent(caller.id(), receiver) != null) {

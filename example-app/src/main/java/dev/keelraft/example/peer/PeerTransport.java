@@ -3,6 +3,8 @@ package dev.keelraft.example.peer;
 import dev.keelraft.ProposalResult;
 import dev.keelraft.example.net.Endpoint;
 import dev.keelraft.example.net.EndpointResolver;
+import dev.keelraft.example.net.Entrance;
+import dev.keelraft.example.net.Pages;
 import dev.keelraft.example.net.Tls;
 import dev.keelraft.example.peer.PeerCounters.Drop;
 import dev.keelraft.example.peer.wire.ClusterDescription;
@@ -27,6 +29,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -71,6 +74,9 @@ public final class PeerTransport implements Transport {
      */
     private static final int CONNECTIONS_PER_PEER_MAX = 8;
 
+    /** To how many callers that are no members this member connects. A further one replaces the oldest. */
+    private static final int MAX_STRANGERS = 8;
+
     /** The only group that the members share; its messages do not name it. */
     static final long GROUP = 0;
 
@@ -98,6 +104,9 @@ public final class PeerTransport implements Transport {
 
     /** The members that were named once, and that a later call of {@link #members} left out. Their calls are refused. */
     private final Set<Long> removed = new HashSet<>();
+
+    /** The callers that are no members, and have a link; the oldest first. */
+    private final Set<Long> strangers = new LinkedHashSet<>();
 
     private boolean started;
     private volatile boolean closed;
@@ -182,6 +191,19 @@ public final class PeerTransport implements Transport {
             PeerLink link = linkTo(peer);
             links.put(peer.id(), link);
             link.start();
+            strangers.add(peer.id());
+            if (strangers.size() > MAX_STRANGERS) {
+                forget(strangers.iterator().next());
+            }
+        }
+    }
+
+    private void forget(long stranger) {
+        strangers.remove(stranger);
+        PeerLink link = links.remove(stranger);
+        workers.calls().execute(() -> service.forget(stranger));
+        if (link != null) {
+            workers.files().execute(() -> retire(link));
         }
     }
 
@@ -242,7 +264,9 @@ public final class PeerTransport implements Transport {
     }
 
     private Server server() {
-        NettyServerBuilder builder = NettyServerBuilder.forAddress(listen.get(0), Tls.ofServer(tls))
+        Pages none = (method, path, query) -> CompletableFuture.completedFuture(
+                Pages.Page.of(404, "this is the port for members of the cluster, not for clients\n"));
+        NettyServerBuilder builder = NettyServerBuilder.forAddress(listen.get(0), new Entrance(tls, none).forGrpc())
                 .channelFactory(() -> connections.applyTo(EventLoops.fastestServerChannel()))
                 .bossEventLoopGroup(workers.network())
                 .workerEventLoopGroup(workers.network())
@@ -284,6 +308,7 @@ public final class PeerTransport implements Transport {
         removed.addAll(named);
         removed.removeAll(addresses.keySet());
         named = Set.copyOf(addresses.keySet());
+        strangers.removeAll(named);
         handshake.others(others, removed);
         removed.forEach(id -> workers.calls().execute(() -> service.endCallsIfRemoved(id)));
         connections.max(CONNECTIONS_PER_PEER_MAX * (1 + others.size()));
@@ -427,6 +452,14 @@ public final class PeerTransport implements Transport {
     public boolean isReachable(long peer) {
         PeerLink link = links.get(peer);
         return link != null && link.isUp();
+    }
+
+    /** Asks a peer how it is. The future fails at once if the peer cannot be reached, and otherwise after the time-out. */
+    public CompletableFuture<ClusterDescription> describe(long peer, Duration timeout) {
+        PeerLink link = links.get(peer);
+        return link == null || !link.isUp()
+                ? CompletableFuture.failedFuture(Status.UNAVAILABLE.asException())
+                : link.describe(timeout);
     }
 
     /** Returns the maximum number of connections, to the peers and from the peers together. */

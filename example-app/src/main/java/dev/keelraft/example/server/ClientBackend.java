@@ -2,6 +2,8 @@ package dev.keelraft.example.server;
 
 import dev.keelraft.example.etcd.History;
 import dev.keelraft.example.etcd.KeyValueBackend;
+import dev.keelraft.example.etcd.LeaseClock;
+import dev.keelraft.example.etcd.OtherMember;
 import dev.keelraft.example.etcd.PeerMarks;
 import dev.keelraft.example.etcd.ServerStatus;
 import dev.keelraft.example.etcd.wire.AlarmType;
@@ -12,6 +14,7 @@ import dev.keelraft.example.kv.RefusedException;
 import dev.keelraft.example.kv.wire.Command;
 import dev.keelraft.example.kv.wire.Result;
 import dev.keelraft.host.GroupClient;
+import dev.keelraft.host.GroupMember;
 import dev.keelraft.host.GroupStatus;
 import dev.keelraft.host.RequestFailedException;
 import dev.keelraft.host.RequestFailure;
@@ -28,14 +31,17 @@ final class ClientBackend implements KeyValueBackend {
     private final GroupClient<KeyValueState, Command.Builder, Result> group;
     private final HeapBudget heap;
     private final ClusterMembers members;
-    private final History history;
+    private final MemberMemory memory;
+    private final OtherMembers others;
 
     ClientBackend(
             Cluster cluster,
             GroupClient<KeyValueState, Command.Builder, Result> group,
-            History history,
+            MemberMemory memory,
+            OtherMembers others,
             HeapBudget heap) {
-        this.history = history;
+        this.memory = memory;
+        this.others = others;
         this.cluster = cluster;
         this.group = group;
         this.heap = heap;
@@ -112,7 +118,25 @@ final class ClientBackend implements KeyValueBackend {
 
     @Override
     public History history() {
-        return history;
+        return memory.history();
+    }
+
+    @Override
+    public LeaseClock leaseClock() {
+        return memory.leaseClock();
+    }
+
+    @Override
+    public long clientBytes() {
+        return heap.clientBytes();
+    }
+
+    @Override
+    public CompletableFuture<List<OtherMember>> others() {
+        return others.ask(group.status().members().stream()
+                .map(GroupMember::id)
+                .filter(id -> id != cluster.self())
+                .toList());
     }
 
     @Override
@@ -131,6 +155,10 @@ final class ClientBackend implements KeyValueBackend {
     }
 
     static ServerStatus statusOf(Cluster cluster, GroupStatus status) {
+        boolean isLearner = false;
+        for (GroupMember member : status.members()) {
+            isLearner |= member.id() == cluster.self() && !member.isVoter();
+        }
         return new ServerStatus(
                 cluster.id(),
                 cluster.self(),
@@ -138,7 +166,7 @@ final class ClientBackend implements KeyValueBackend {
                 status.leader(),
                 status.commitIndex(),
                 status.appliedIndex(),
-                false,
+                isLearner,
                 status.isDiskFull());
     }
 

@@ -3,6 +3,8 @@ package dev.keelraft.example.server;
 import dev.keelraft.example.etcd.EtcdServices;
 import dev.keelraft.example.etcd.KeyValueBackend;
 import dev.keelraft.example.etcd.Retention;
+import dev.keelraft.example.net.Entrance;
+import dev.keelraft.example.net.Pages;
 import dev.keelraft.example.net.Tls;
 import dev.keelraft.example.peer.ConnectionLimit;
 import dev.keelraft.example.peer.EventLoops;
@@ -18,7 +20,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -35,7 +36,7 @@ final class ClientServers {
 
     private final Duration requestTimeout;
     private final ExecutorService longReads;
-    private final ScheduledExecutorService clock;
+    private final PeriodicTasks tasks;
     private final EventLoops network;
 
     /** One thread may add servers while another thread shuts the servers down. */
@@ -48,12 +49,13 @@ final class ClientServers {
      *
      * @param requestTimeout the maximum time that a client waits
      * @param name the name of the member, for the names of the threads
+     * @param tasks not on a thread of the network: with 100,000 leases such a task takes as long as many requests
      */
-    ClientServers(Duration requestTimeout, String name) {
+    ClientServers(Duration requestTimeout, String name, PeriodicTasks tasks) {
+        this.tasks = tasks;
         this.requestTimeout = requestTimeout;
         longReads = Executors.newFixedThreadPool(
                 2 * Runtime.getRuntime().availableProcessors(), new DefaultThreadFactory("keel-client-" + name, true));
-        clock = Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("keel-client-clock-" + name, true));
         // With netty's default of two threads for each processor, each thread wakes up for fewer requests.
         int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
         network = EventLoops.fastest(threads, new DefaultThreadFactory("keel-client-net-" + name, true));
@@ -62,6 +64,7 @@ final class ClientServers {
     /**
      * Serves clients at these addresses.
      *
+     * @param pages answers requests that are not of gRPC
      * @param limit the limit on the connections at all of the addresses together
      * @param tls for addresses of URLs that begin with {@code https}
      * @param retention how much of the past the leader keeps
@@ -71,6 +74,7 @@ final class ClientServers {
     void start(
             ListenAddresses listen,
             KeyValueBackend backend,
+            Pages pages,
             ConnectionLimit limit,
             Optional<Tls> tls,
             Retention retention,
@@ -82,12 +86,14 @@ final class ClientServers {
         etcd.notifyOfProgress(progressInterval);
         for (InetSocketAddress address : listen.addresses()) {
             Optional<Tls> secure = listen.secure().contains(address) ? tls : Optional.empty();
-            Server server = NettyServerBuilder.forAddress(address, Tls.ofServer(secure))
+            Server server = NettyServerBuilder.forAddress(address, new Entrance(secure, pages).forGrpc())
                     .channelFactory(() -> limit.applyTo(EventLoops.fastestServerChannel()))
                     .bossEventLoopGroup(network.group())
                     .workerEventLoopGroup(network.group())
                     .directExecutor()
                     .addServices(etcd.definitions())
+                    .fallbackHandlerRegistry(EtcdServices.missingMethods())
+                    .intercept(limit.memory())
                     .maxInboundMessageSize(EtcdServices.MAX_INBOUND_MESSAGE_BYTES)
                     .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
                     // etcd's clients ping idle connections. By default, gRPC would treat these pings as abuse, and
@@ -116,16 +122,10 @@ final class ClientServers {
             }
 
             @Override
-            public void eachSecond(Runnable task) {
-                ClientServers.this.eachSecond(task);
+            public void every(Duration pause, Runnable task) {
+                tasks.every(pause, task);
             }
         };
-    }
-
-    /** Runs a task each second until {@link #close}. */
-    void eachSecond(Runnable task) {
-        // Not on a thread of the network: with 100,000 leases such a task takes as long as many requests.
-        var unused = clock.scheduleWithFixedDelay(task, 1, 1, TimeUnit.SECONDS);
     }
 
     /** Refuses further calls, and ends streams; other calls in progress continue. Any thread may call this method, any number of times. */
@@ -149,7 +149,6 @@ final class ClientServers {
             servers.forEach(Server::shutdownNow);
             Thread.currentThread().interrupt();
         }
-        clock.shutdownNow();
         longReads.shutdown();
         network.close(THREAD_PATIENCE);
     }

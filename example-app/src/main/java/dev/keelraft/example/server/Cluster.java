@@ -44,12 +44,14 @@ record Cluster(long id, String token, long self, List<ClusterMember> members) {
     /**
      * Computes the ids.
      *
+     * @param origin identifies the data that a restored cluster begins with, so that it refuses the old members; otherwise empty
      * @param peerUrls the peer URLs of each member, by name
      * @param self the name of this member, which must be in {@code peerUrls}
      */
-    static Cluster of(String token, Map<String, List<URI>> peerUrls, String self) {
+    static Cluster of(String token, String origin, Map<String, List<URI>> peerUrls, String self) {
         List<ClusterMember> members = peerUrls.entrySet().stream()
-                .map(entry -> new ClusterMember(memberId(token, entry.getValue()), entry.getKey(), entry.getValue()))
+                .map(entry ->
+                        new ClusterMember(memberId(token, origin, entry.getValue()), entry.getKey(), entry.getValue()))
                 .sorted(Comparator.comparing(ClusterMember::id, NodeId.ORDER))
                 .toList();
         MessageDigest hash = Sha256.begin();
@@ -63,11 +65,14 @@ record Cluster(long id, String token, long self, List<ClusterMember> members) {
         return new Cluster(idOf(hash.digest()), token, selfId, members);
     }
 
-    private static long memberId(String token, List<URI> peerUrls) {
+    private static long memberId(String token, String origin, List<URI> peerUrls) {
         MessageDigest hash = Sha256.begin();
         // Each part ends with a zero byte, so that two different lists never become the same bytes.
         peerUrls.stream().map(URI::toString).sorted().forEach(url -> update(hash, url));
         update(hash, token);
+        if (!origin.isEmpty()) {
+            update(hash, origin);
+        }
         return idOf(hash.digest());
     }
 

@@ -15,11 +15,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
 
 /**
  * Opens the durable data of a member: its identity and its log. {@link ClusterFile} describes the order in which a first start
@@ -106,7 +108,7 @@ record DataDirectory(Cluster cluster, boolean isJoined, boolean isNew, Wal wal) 
     }
 
     /**
-     * Creates the directory of a member that will begin with the data of a backup. Until {@link #claim(ServerOptions, Wal)}, no member can
+     * Creates the directory of a member that will begin with the data of a backup. Until {@link #claim(ServerOptions, Cluster, Wal)}, no member can
      * start with it.
      *
      * @throws ServerFailure if there is the data of a member already
@@ -124,11 +126,8 @@ record DataDirectory(Cluster cluster, boolean isJoined, boolean isNew, Wal wal) 
     }
 
     /** Completes a directory: from now on a member can start with it. */
-    static void claim(ServerOptions options, Wal wal) throws IOException, ServerFailure {
-        create(
-                new ClusterFile(
-                        first(options), false, Optional.of(wal.recovered().incarnation())),
-                options.dataDirectory());
+    static void claim(ServerOptions options, Cluster cluster, Wal wal) throws IOException, ServerFailure {
+        create(new ClusterFile(cluster, false, Optional.of(wal.recovered().incarnation())), options.dataDirectory());
     }
 
     private static void create(ClusterFile file, Path directory) throws IOException, ServerFailure {
@@ -157,10 +156,19 @@ record DataDirectory(Cluster cluster, boolean isJoined, boolean isNew, Wal wal) 
 
     /** Returns the cluster that the flags describe. */
     static Cluster first(ServerOptions options) {
+        return first(options, "");
+    }
+
+    /**
+     * Returns the cluster that the flags describe.
+     *
+     * @param origin see {@link Cluster#of}
+     */
+    static Cluster first(ServerOptions options, String origin) {
         Map<String, List<URI>> members = options.initialCluster().isEmpty()
                 ? Map.of(options.name(), options.initialAdvertisePeerUrls())
                 : options.initialCluster();
-        return Cluster.of(options.initialClusterToken(), members, options.name());
+        return Cluster.of(options.initialClusterToken(), origin, members, options.name());
     }
 
     /**
@@ -183,7 +191,8 @@ record DataDirectory(Cluster cluster, boolean isJoined, boolean isNew, Wal wal) 
         if (!said.token().equals(stored.token())) {
             throw contradiction(options, "--initial-cluster-token " + said.token(), stored.token());
         }
-        if (!said.equals(stored)) {
+        // The ids of a restored cluster do not follow from the flags.
+        if (!text(said).equals(text(stored))) {
             throw contradiction(options, "--initial-cluster " + text(said), text(stored));
         }
         return stored;
@@ -198,16 +207,10 @@ record DataDirectory(Cluster cluster, boolean isJoined, boolean isNew, Wal wal) 
     }
 
     private static String text(Cluster cluster) {
-        StringBuilder text = new StringBuilder();
-        for (Cluster.ClusterMember member : cluster.members()) {
-            for (URI url : member.peerUrls()) {
-                text.append(text.isEmpty() ? "" : ",")
-                        .append(member.name())
-                        .append('=')
-                        .append(url);
-            }
-        }
-        return text.toString();
+        return cluster.members().stream()
+                .sorted(Comparator.comparing(Cluster.ClusterMember::name))
+                .flatMap(member -> member.peerUrls().stream().map(url -> member.name() + "=" + url))
+                .collect(Collectors.joining(","));
     }
 
     /* A segment is a quarter of what the log grows between two snapshots. So the space that a snapshot frees is
@@ -222,7 +225,7 @@ record DataDirectory(Cluster cluster, boolean isJoined, boolean isNew, Wal wal) 
             throw new ServerFailure(
                     Kind.USAGE,
                     "--data-dir " + directory + " holds the data of an etcd server, which this server cannot read. Name"
-                            + " another directory.",
+                            + " another directory, and copy the keys with etcdctl make-mirror.",
                     null);
         }
     }

@@ -32,7 +32,7 @@ final class EtcdVariables implements IDefaultValueProvider {
 
     @Override
     public @Nullable String defaultValue(ArgSpec argument) {
-        return argument instanceof OptionSpec option
+        return argument instanceof OptionSpec option && !option.usageHelp() && !option.versionHelp()
                 ? namesOf(option)
                         .map(environment::get)
                         .filter(value -> value != null && !value.isBlank())
@@ -44,12 +44,15 @@ final class EtcdVariables implements IDefaultValueProvider {
 
     /** Returns the names of the variables for a flag: some flags have an old name too. */
     private static Stream<String> namesOf(OptionSpec option) {
-        return Arrays.stream(option.names())
-                .map(name ->
-                        PREFIX + name.replaceFirst("^-+", "").replace('-', '_').toUpperCase(Locale.ROOT));
+        return Arrays.stream(option.names()).map(EtcdVariables::nameOf);
     }
 
-    /** Returns the variables that look like flags of etcd, and that this server does not know. */
+    /** Returns the name of the variable for a flag. */
+    static String nameOf(String flag) {
+        return PREFIX + flag.replaceFirst("^-+", "").replace('-', '_').toUpperCase(Locale.ROOT);
+    }
+
+    /** Returns the variables that look like flags of etcd, and that etcd 3.6 does not know either. */
     List<String> unknown(CommandSpec command) {
         Map<String, String> left = new TreeMap<>(environment);
         command.options().forEach(option -> namesOf(option).forEach(left::remove));

@@ -26,6 +26,15 @@ record HeapBudget(long maxHeapBytes, long quotaBytes) {
     /** The entries of a second or two of load. A follower that lags more gets them from the files, which are read in the background. */
     private static final long MAX_LOG_CACHE_BYTES = 8L << 20;
 
+    /** The most that the past has without a quota: the default of etcd's quota. A restart has to load it. */
+    private static final long DEFAULT_PAST_BYTES = 2L << 30;
+
+    /** What the past may have beyond the quota, so that watches get their events when the keys have all of it. */
+    private static final long LEAST_PAST_BYTES = 16L << 20;
+
+    /** The heap that a connection of a client may take without any call. */
+    private static final long CONNECTION_BYTES = 8 << 10;
+
     HeapBudget(long maxHeapBytes) {
         this(maxHeapBytes, 0);
     }
@@ -44,6 +53,27 @@ record HeapBudget(long maxHeapBytes, long quotaBytes) {
     long dataBytes() {
         long share = Math.max(0, maxHeapBytes - SERVER_BYTES) / 100 * DATA_PERCENT;
         return quotaBytes > 0 ? Math.min(share, quotaBytes) : share;
+    }
+
+    /** Returns the maximum size of the past beside a state of so many bytes: what the state leaves of the quota, and a little more. */
+    long pastBytes(long stateBytes) {
+        long left = Math.max(0, dataBytes() - stateBytes);
+        return (quotaBytes > 0 ? left : Math.min(left, DEFAULT_PAST_BYTES)) + leastPastBytes();
+    }
+
+    /** Returns the size that the past may always have. */
+    long leastPastBytes() {
+        return Math.min(LEAST_PAST_BYTES, dataBytes() / 8);
+    }
+
+    /** Returns how much of the heap the open calls and the watches of clients may have. */
+    long clientBytes() {
+        return maxHeapBytes / 8;
+    }
+
+    /** Returns the maximum number of connections of clients. */
+    int clientConnections() {
+        return (int) Math.min(Integer.MAX_VALUE, maxHeapBytes / 16 / CONNECTION_BYTES);
     }
 
     /** Returns the maximum number of bytes of entries that the log may keep on the heap. */

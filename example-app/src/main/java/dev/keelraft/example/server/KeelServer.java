@@ -64,6 +64,9 @@ public final class KeelServer implements AutoCloseable {
 
     private final ServerOptions options;
     private final Certificates certificates;
+    private final Consumer<Error> onError;
+    private final HeapBudget heap;
+    private final PeriodicTasks tasks;
     private final Cluster cluster;
     private final boolean isFirstStart;
     private final ExecutorService segmentPreparer;
@@ -71,11 +74,12 @@ public final class KeelServer implements AutoCloseable {
     private final PeerTransport peers;
     private final RaftHost host;
     private final GroupClient<KeyValueState, Command.Builder, Result> group;
-    private final HistoryPublisher changes = new HistoryPublisher();
+    private final MemberMemory memory;
     private final Measurements measurements = new Measurements();
     private final MonitorServer monitors;
 
     private final CompletableFuture<Optional<ServerFailure>> ended = new CompletableFuture<>();
+    private final CompletableFuture<Throwable> fatal = new CompletableFuture<>();
     private final AtomicBoolean closed = new AtomicBoolean();
 
     /**
@@ -97,7 +101,7 @@ public final class KeelServer implements AutoCloseable {
     static KeelServer start(ServerOptions options, Consumer<Error> onError) throws ServerFailure {
         KeelServer server = null;
         Wal opened = null;
-        Certificates certificates = Certificates.of(options, threads("keel-tls-" + options.name()));
+        Certificates certificates = Certificates.of(options);
         ExecutorService segmentPreparer = Executors.newSingleThreadExecutor(threads("keel-segment-" + options.name()));
         try {
             DataDirectory data = DataDirectory.open(options, certificates.peers(), segmentPreparer);
@@ -114,7 +118,6 @@ public final class KeelServer implements AutoCloseable {
                     opened.close();
                 }
                 segmentPreparer.shutdown();
-                certificates.close();
             }
             throw e instanceof ServerFailure failure ? failure : ServerFailure.of(e);
         }
@@ -137,6 +140,10 @@ public final class KeelServer implements AutoCloseable {
             throws IOException, ServerFailure {
         this.options = options;
         this.certificates = certificates;
+        this.onError = onError;
+        this.heap = HeapBudget.ofThisProcess().withQuota(options.quotaBytes());
+        this.memory = new MemberMemory(heap, this::fail);
+        this.tasks = new PeriodicTasks(threads("keel-clock-" + options.name()), this::fail);
         this.cluster = data.cluster();
         this.isFirstStart = data.isNew();
         this.segmentPreparer = segmentPreparer;
@@ -149,7 +156,7 @@ public final class KeelServer implements AutoCloseable {
                 .requestTimeout(options.requestTimeout())
                 .threads(threads("keel-host-" + options.name()))
                 .onFailure(thrown -> report(thrown, onError))
-                .listener(HostListener.both(changes, measurements))
+                .listener(HostListener.both(memory, measurements))
                 .build();
         ListenAddresses listen = ListenAddresses.of("--listen-peer-urls", options.listenPeerUrls());
         peers = transportOf(cluster, listen, certificates.peers());
@@ -160,8 +167,7 @@ public final class KeelServer implements AutoCloseable {
             throw listen.failure(e);
         }
         try {
-            KeyValueApplication application =
-                    new KeyValueApplication(attributesOf(options, cluster), changes.history());
+            KeyValueApplication application = new KeyValueApplication(attributesOf(options, cluster), memory);
             group = data.isJoined()
                     ? host.join(GROUP, application, addressesOf(cluster))
                     : host.group(GROUP, application, addressesOf(cluster));
@@ -169,8 +175,8 @@ public final class KeelServer implements AutoCloseable {
             host.close();
             throw e;
         }
-        changes.begin(group);
-        clients = new ClientServers(options.requestTimeout(), options.name());
+        memory.begin(group::state);
+        clients = new ClientServers(options.requestTimeout(), options.name(), tasks);
         monitors = new MonitorServer(threads("keel-monitor-" + options.name()));
         var unused = group.ended().thenAccept(failure -> {
             // Without its group, this member has no task.
@@ -178,7 +184,17 @@ public final class KeelServer implements AutoCloseable {
                 host.stop();
             }
         });
+        unused = fatal.thenRun(host::stop);
         unused = host.ended().thenAccept(this::end);
+    }
+
+    /** Ends the member, because a task that it cannot do without has thrown. */
+    private void fail(Throwable thrown) {
+        Error error = thrown instanceof Error itself
+                ? itself
+                : new Error("a task of the member has failed: " + thrown, thrown);
+        onError.accept(error);
+        fatal.complete(error);
     }
 
     private void logRecovered(Recovered recovered) {
@@ -235,8 +251,11 @@ public final class KeelServer implements AutoCloseable {
 
     /** Returns the description of the cluster for a process that wants to join it. */
     private ClusterDescription describe(KeyValueState state) {
-        ClusterDescription.Builder description =
-                ClusterDescription.newBuilder().setClusterId(cluster.id()).setToken(cluster.token());
+        ClusterDescription.Builder description = ClusterDescription.newBuilder()
+                .setClusterId(cluster.id())
+                .setToken(cluster.token())
+                .setAppliedIndex(group.status().appliedIndex())
+                .setIsDiskFull(group.status().isDiskFull());
         new ClusterMembers(group)
                 .list(state)
                 .forEach(member -> description.addMembers(DescribedMember.newBuilder()
@@ -273,22 +292,26 @@ public final class KeelServer implements AutoCloseable {
     }
 
     private void serveClients() throws ServerFailure {
-        int connections = OpenFiles.ofThisProcess().clientConnections(peers.maxConnections());
-        ClientBackend backend = new ClientBackend(
-                cluster, group, changes.history(), HeapBudget.ofThisProcess().withQuota(options.quotaBytes()));
+        int others =
+                peers.maxConnections() + (options.listenMetricsUrls().isEmpty() ? 0 : MonitorServer.MAX_CONNECTIONS);
+        int connections = Math.min(OpenFiles.ofThisProcess().clientConnections(others), heap.clientConnections());
+        ClientBackend backend = new ClientBackend(cluster, group, memory, new OtherMembers(peers), heap);
+        MonitorPages pages = new MonitorPages(backend, measurements, options.requestTimeout());
         clients.start(
                 ListenAddresses.of("--listen-client-urls", options.listenClientUrls()),
                 backend,
+                pages,
                 new ConnectionLimit("clients", connections),
                 certificates.clients(),
                 options.retention(),
                 options.watchProgressInterval());
-        clients.eachSecond(() -> backend.givePromisedVotes(options.requestTimeout()));
         monitors.start(
                 ListenAddresses.of("--listen-metrics-urls", options.listenMetricsUrls()),
-                backend,
-                measurements,
-                options.requestTimeout());
+                certificates.clients(),
+                pages);
+        tasks.every(Duration.ofSeconds(1), () -> backend.givePromisedVotes(options.requestTimeout()));
+        tasks.every(Duration.ofSeconds(1), () -> memory.tick(options.dataDirectory()));
+        tasks.every(Certificates.PAUSE, certificates::refresh);
         if (ended.isDone()) {
             // The member ended before all of its servers had started, so that its end could not shut them all down.
             throw ended.join().orElseThrow();
@@ -302,7 +325,9 @@ public final class KeelServer implements AutoCloseable {
     }
 
     private void end(Optional<Throwable> hostFailure) {
-        Optional<Throwable> failure = hostFailure.or(() -> group.ended().getNow(Optional.empty()));
+        Optional<Throwable> failure = hostFailure
+                .or(() -> group.ended().getNow(Optional.empty()))
+                .or(() -> Optional.ofNullable(fatal.getNow(null)));
         failure.ifPresent(thrown -> LOG.error("{} stops: {}", options.name(), thrown.getMessage()));
         try {
             clients.shutdown();
@@ -346,12 +371,12 @@ public final class KeelServer implements AutoCloseable {
         }
         // As in etcd, clients are served until another member leads: the writes of this moment go to the new leader.
         host.handOver();
+        tasks.close();
         clients.shutdown();
         host.close();
         clients.close(Duration.ofSeconds(CLOSE_SECONDS));
         monitors.close();
         segmentPreparer.shutdown();
-        certificates.close();
         if (isFirstStart && group.ended().getNow(Optional.empty()).orElse(null) instanceof MemberDataLostException) {
             undoFirstStart();
         }

@@ -2,10 +2,8 @@ package dev.keelraft.example.server;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.keelraft.example.etcd.History;
 import dev.keelraft.example.kv.CommandCodec;
 import dev.keelraft.example.kv.KeyValueState;
-import dev.keelraft.example.kv.Revision;
 import dev.keelraft.example.kv.SnapshotFormat;
 import dev.keelraft.example.kv.SnapshotFormat.Loaded;
 import dev.keelraft.example.kv.SnapshotFormat.Position;
@@ -23,7 +21,6 @@ import dev.keelraft.proto.ConfStateCodec;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -33,7 +30,7 @@ import java.util.Optional;
  */
 final class KeyValueApplication implements Application<KeyValueState, Command.Builder, Result> {
     private final MemberAttributes self;
-    private final Optional<History> history;
+    private final Optional<MemberMemory> memory;
 
     /** The name of the command that was encoded last. Belongs to the host's thread. */
     private CommandName last = new CommandName(0, 0, 0);
@@ -42,10 +39,10 @@ final class KeyValueApplication implements Application<KeyValueState, Command.Bu
      * Creates the application.
      *
      * @param self the attributes of this member, which it registers when it opens a session
-     * @param history gets the changes of the keys
+     * @param memory hears of each command
      */
-    KeyValueApplication(MemberAttributes self, History history) {
-        this(self, Optional.of(history));
+    KeyValueApplication(MemberAttributes self, MemberMemory memory) {
+        this(self, Optional.of(memory));
     }
 
     /** Creates an application without a past. Then members with equal states write equal snapshots, which simulations check. */
@@ -53,9 +50,9 @@ final class KeyValueApplication implements Application<KeyValueState, Command.Bu
         this(self, Optional.empty());
     }
 
-    private KeyValueApplication(MemberAttributes self, Optional<History> history) {
+    private KeyValueApplication(MemberAttributes self, Optional<MemberMemory> memory) {
         this.self = self;
-        this.history = history;
+        this.memory = memory;
     }
 
     /** Thrown if the file of a snapshot is complete, but contains another snapshot than expected. */
@@ -123,7 +120,7 @@ final class KeyValueApplication implements Application<KeyValueState, Command.Bu
             throw new IllegalStateException("the committed entry " + index + " holds no command", e);
         }
         KeyValueState.Applied applied = state.apply(command, index);
-        history.ifPresent(past -> past.add(state.revision(), applied.changes()));
+        memory.ifPresent(own -> own.executed(command, state, applied));
         Result result = applied.result();
         return new Outcome<>(applied.state(), command.getSession(), command.getSequence(), kindOf(result), result);
     }
@@ -176,17 +173,16 @@ final class KeyValueApplication implements Application<KeyValueState, Command.Bu
 
     @Override
     public SnapshotWriter snapshot(KeyValueState state, SnapshotPoint point) {
-        List<Revision> past = history.map(known -> known.upTo(state.revision())).orElse(List.of());
-        return out -> SnapshotFormat.write(out, positionOf(point), state, past);
+        return memory.map(own -> own.snapshot(positionOf(point), state))
+                .orElse(out -> SnapshotFormat.write(out, positionOf(point), state));
     }
 
     @Override
     public KeyValueState read(InputStream in, SnapshotPoint point) throws IOException {
-        Loaded loaded = SnapshotFormat.read(in);
+        Loaded loaded = memory.isPresent() ? memory.get().read(in) : SnapshotFormat.read(in);
         if (!loaded.position().equals(positionOf(point))) {
             throw new WrongSnapshotException(loaded.position(), positionOf(point));
         }
-        history.ifPresent(past -> past.restore(loaded.past()));
         return loaded.state();
     }
 

@@ -16,12 +16,12 @@ final class Logging {
     private Logging() {}
 
     /**
-     * Sets the lowest level that is logged.
+     * Sets the lowest level that is logged. The levels of etcd above errors count as that of errors, which say why a member ends.
      *
      * @return false if there is no such level
      */
     static boolean setLevel(String name) {
-        Level level = Level.toLevel(name, null);
+        Level level = name.matches("dpanic|panic|fatal") ? Level.ERROR : Level.toLevel(name, null);
         if (level != null) {
             root().setLevel(level);
         }

@@ -3,6 +3,7 @@ package dev.keelraft.example.server;
 import com.sun.management.OperatingSystemMXBean;
 import com.sun.management.UnixOperatingSystemMXBean;
 import dev.keelraft.example.etcd.KeyValueBackend;
+import dev.keelraft.example.etcd.OtherMember;
 import dev.keelraft.example.etcd.PeerMarks;
 import dev.keelraft.example.etcd.ServerStatus;
 import dev.keelraft.example.etcd.wire.Member;
@@ -13,10 +14,12 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.ExecutionException;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.ToLongFunction;
@@ -63,7 +66,15 @@ final class Measurements implements HostListener {
     }
 
     /** Returns all values. */
-    String text(KeyValueBackend backend) {
+    CompletableFuture<String> text(KeyValueBackend backend) {
+        // A busy member has no time to say what it knows about the others.
+        CompletableFuture<List<PeerMarks>> peers = backend.peers()
+                .exceptionally(failure -> List.of())
+                .completeOnTimeout(List.of(), PEERS_MILLIS, TimeUnit.MILLISECONDS);
+        return peers.thenCombineAsync(backend.others(), (marks, others) -> text(backend, marks, others));
+    }
+
+    private String text(KeyValueBackend backend, List<PeerMarks> peers, List<OtherMember> others) {
         ServerStatus status = backend.status();
         KeyValueState state = backend.currentState();
         StringBuilder out = new StringBuilder();
@@ -73,8 +84,18 @@ final class Measurements implements HostListener {
         counter(out, "etcd_server_leader_changes_seen_total", "How many leaders the member has seen.", leaders.get());
         gauge(out, "etcd_server_proposals_committed_total", "The commit index.", status.commitIndex());
         gauge(out, "etcd_server_proposals_applied_total", "The applied index.", status.appliedIndex());
-        gauge(out, "etcd_mvcc_db_total_size_in_bytes", "The memory of the data.", state.approximateBytes());
-        gauge(out, "etcd_mvcc_db_total_size_in_use_in_bytes", "The memory of the data.", state.approximateBytes());
+        gauge(out, "etcd_mvcc_db_total_size_in_bytes", "The memory of the keys and their past.", backend.dataBytes());
+        gauge(
+                out,
+                "etcd_mvcc_db_total_size_in_use_in_bytes",
+                "The memory of the keys and their past.",
+                backend.dataBytes());
+        gauge(out, "etcd_server_quota_backend_bytes", "The maximum memory of the data.", backend.quotaBytes());
+        gauge(
+                out,
+                "keel_past_bytes",
+                "The memory of the past, which a compaction frees.",
+                backend.history().bytes());
         gauge(out, "etcd_debugging_mvcc_keys_total", "The number of keys.", state.keyCount());
         gauge(out, "etcd_debugging_mvcc_current_revision", "The revision.", state.revision());
         gauge(out, "keel_term", "The term.", status.term());
@@ -87,7 +108,8 @@ final class Measurements implements HostListener {
                 snapshotsInstalled.get());
         syncs(out);
         members(out, backend, state, status);
-        peers(out, backend);
+        lags(out, status, others);
+        peers(out, peers);
         process(out);
         return out.toString();
     }
@@ -140,17 +162,22 @@ final class Measurements implements HostListener {
         }
     }
 
-    private static void peers(StringBuilder out, KeyValueBackend backend) {
-        List<PeerMarks> peers;
-        try {
-            peers = backend.peers().get(PEERS_MILLIS, TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return;
-        } catch (ExecutionException | TimeoutException e) {
-            // A busy member has no time for it.
-            return;
-        }
+    /* A member that does not answer has no value. */
+    private static void lags(StringBuilder out, ServerStatus status, List<OtherMember> others) {
+        Map<Long, Long> applied = new TreeMap<>(Map.of(status.memberId(), status.appliedIndex()));
+        others.forEach(other -> applied.put(other.id(), other.appliedIndex()));
+        long newest = Math.max(status.commitIndex(), Collections.max(applied.values()));
+        String name = "keel_member_lag_entries";
+        head(out, name, "How many entries each member that answers has still to apply.", "gauge");
+        applied.forEach((id, index) -> out.append(name)
+                .append("{member=")
+                .append(quoted(Long.toHexString(id)))
+                .append("} ")
+                .append(index == 0 ? "NaN" : String.valueOf(newest - index))
+                .append('\n'));
+    }
+
+    private static void peers(StringBuilder out, List<PeerMarks> peers) {
         labelled(out, "keel_peer_match_index", "How far the log of a member is durable.", peers, PeerMarks::match);
         labelled(
                 out,

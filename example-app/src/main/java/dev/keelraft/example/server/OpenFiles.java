@@ -32,7 +32,7 @@ record OpenFiles(long limit, long open) {
     /**
      * Returns the maximum number of client connections.
      *
-     * @param peerConnections the maximum number of connections to and from peers
+     * @param peerConnections the maximum number of connections of peers and monitors
      */
     int clientConnections(int peerConnections) {
         long heldBack = HELD_BACK + limit / HELD_BACK_PART + peerConnections;

@@ -1,6 +1,7 @@
 package dev.keelraft.example.server;
 
 import com.google.protobuf.ByteString;
+import dev.keelraft.example.etcd.Sha256;
 import dev.keelraft.example.kv.KeyValueState;
 import dev.keelraft.example.kv.SnapshotFormat;
 import dev.keelraft.example.kv.SnapshotFormat.Loaded;
@@ -18,11 +19,15 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URI;
 import java.nio.file.Files;
+import java.security.DigestOutputStream;
+import java.security.MessageDigest;
+import java.util.HexFormat;
 import java.util.List;
 
 /**
  * Writes the data directory of a member of a new cluster that begins with the data of a backup. Each member is made from the same file with
- * the same flags, so they all have the same state at the same index.
+ * the same flags, so they all have the same state at the same index. The ids depend on that state: the new cluster refuses the old members, and members
+ * that were made from another file.
  */
 final class RestoredMember {
     private RestoredMember() {}
@@ -33,7 +38,7 @@ final class RestoredMember {
      * @throws ServerFailure if the directory holds the data of a member already
      */
     static void write(Loaded backup, ServerOptions options) throws IOException, ServerFailure {
-        Cluster cluster = DataDirectory.first(options);
+        Cluster cluster = DataDirectory.first(options, hashOf(backup));
         try (Wal wal = DataDirectory.create(options, cluster)) {
             KeyValueState state = backup.state();
             for (MemberAttributes old : List.copyOf(state.members())) {
@@ -57,8 +62,15 @@ final class RestoredMember {
                 SnapshotFile file = SnapshotFile.of(reserved.path());
                 wal.begin(0, new Snapshot(index, term, members, descriptorOf(file)), wal.prepare(file));
             }
-            DataDirectory.claim(options, wal);
+            DataDirectory.claim(options, cluster, wal);
         }
+    }
+
+    private static String hashOf(Loaded backup) throws IOException {
+        MessageDigest hash = Sha256.begin();
+        SnapshotFormat.write(
+                new DigestOutputStream(OutputStream.nullOutputStream(), hash), backup.position(), backup.state());
+        return HexFormat.of().formatHex(hash.digest());
     }
 
     private static byte[] descriptorOf(SnapshotFile file) {

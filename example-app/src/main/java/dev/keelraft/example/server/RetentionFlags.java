@@ -13,7 +13,8 @@ final class RetentionFlags {
             names = "--quota-backend-bytes",
             paramLabel = "BYTES",
             defaultValue = "0",
-            description = "Maximum size of the data (default: 60 %% of the heap).")
+            description =
+                    "Maximum size of the keys and their past (default: 60 %% of the heap, of which the past has at most 2 GiB).")
     private long quotaBytes;
 
     @Option(
@@ -35,11 +36,8 @@ final class RetentionFlags {
 
     /** Returns the maximum size of the data, or 0. */
     long quotaBytes() {
-        if (quotaBytes < 0) {
-            throw new IllegalArgumentException(
-                    "--quota-backend-bytes " + quotaBytes + ": must be at least 0, for example 2147483648");
-        }
-        return quotaBytes;
+        // For etcd a negative quota means none. Here the heap still sets one.
+        return quotaBytes < 0 ? Long.MAX_VALUE : quotaBytes;
     }
 
     /**
@@ -48,6 +46,9 @@ final class RetentionFlags {
      * @throws IllegalArgumentException if a flag is wrong; the message names it
      */
     Retention retention() {
+        if (retention.isBlank()) {
+            return Retention.UNLIMITED;
+        }
         boolean isNumber = retention.matches("\\d{1," + MAX_DIGITS + "}");
         if (mode.equals("revision") && isNumber) {
             return new Retention(Duration.ZERO, Long.parseLong(retention));

@@ -48,6 +48,8 @@ import picocli.CommandLine.Spec;
             "",
             "As in etcd, a variable of the environment can take the place of a flag, for",
             "example ETCD_INITIAL_CLUSTER that of --initial-cluster. The flag counts more.",
+            "Each other flag of etcd 3.6 is accepted with a line in the log if it means",
+            "nothing here, or else stops the start.",
             "",
             "SIGTERM or SIGINT (Ctrl-C) stops the member. A leader first transfers leadership",
             "to another member. For systemd use Type=notify: the unit has started when the",
@@ -72,7 +74,6 @@ public final class ServerCommand implements Callable<Integer> {
     /* Names and tokens are written between separators in the file CLUSTER and in --initial-cluster. */
     private static final Pattern PLAIN = Pattern.compile("[^\\s,=\\p{Cntrl}]{1,256}");
 
-    @Spec
     private CommandSpec spec = CommandSpec.create();
 
     @Option(
@@ -98,13 +99,15 @@ public final class ServerCommand implements Callable<Integer> {
     @Option(
             names = "--advertise-client-urls",
             paramLabel = "URLS",
-            description = "Addresses that clients should use (default: as --listen-client-urls).")
+            description =
+                    "Addresses that clients should use (default: as --listen-client-urls; for 0.0.0.0 the host of the peer URL).")
     private @Nullable String advertiseClientUrls;
 
     @Option(
             names = "--listen-metrics-urls",
             paramLabel = "URLS",
-            description = "Addresses that serve /metrics, /health, /livez and /readyz over HTTP (default: none).")
+            description =
+                    "More addresses for /metrics, /health, /livez and /readyz, which the URLs for clients serve too (default: none).")
     private @Nullable String listenMetricsUrls;
 
     @Option(
@@ -202,9 +205,15 @@ public final class ServerCommand implements Callable<Integer> {
             paramLabel = "FILE",
             description = {
                 "YAML file with the names of flags as keys, as etcd has it. Then all other flags and",
-                "variables are ignored."
+                "variables are ignored; those that restrict access stop the start."
             })
     private @Nullable Path configFile;
+
+    @Spec
+    void describedBy(CommandSpec command) {
+        spec = command;
+        EtcdSettings.addTo(command);
+    }
 
     /** Runs the member until it ends, and returns the exit code for the process. */
     @Override
@@ -213,7 +222,7 @@ public final class ServerCommand implements Callable<Integer> {
         ServerOptions options = configFile == null ? options() : optionsOf(configFile);
         List<String> unknown = configFile == null ? new EtcdVariables().unknown(spec) : List.of();
         if (!unknown.isEmpty()) {
-            LOG.warn("ignores these variables of the environment, for which it has no flags: {}", unknown);
+            LOG.warn("ignores these variables of the environment, which etcd 3.6 does not know either: {}", unknown);
         }
         FatalErrors errors = FatalErrors.ofThisProcess();
         Thread.setDefaultUncaughtExceptionHandler(errors);
@@ -244,14 +253,21 @@ public final class ServerCommand implements Callable<Integer> {
 
     /** Returns the options in a configuration file. */
     ServerOptions optionsOf(Path file) {
+        if (tls.restricts()) {
+            throw wrong("--config-file " + file
+                    + ": flags and variables are ignored beside a file, but some of them restrict access."
+                    + " Move --trusted-ca-file and the other settings for TLS into the file");
+        }
         ServerCommand command = new ServerCommand();
-        CommandLine line = new CommandLine(command).setDefaultValueProvider(null);
+        CommandLine line =
+                new CommandLine(command).setDefaultValueProvider(null).setOverwrittenOptionsAllowed(true);
         try {
+            EtcdSettings.check(spec);
             ConfigFile config = ConfigFile.read(file, spec);
             line.parseArgs(config.flags().toArray(String[]::new));
             ServerOptions options = command.options();
             if (!config.unknown().isEmpty()) {
-                LOG.warn("ignores these keys of {}, for which it has no flags: {}", file, config.unknown());
+                LOG.warn("ignores these keys of {}, which etcd 3.6 does not know either: {}", file, config.unknown());
             }
             return options;
         } catch (IllegalArgumentException e) {
@@ -282,11 +298,12 @@ public final class ServerCommand implements Callable<Integer> {
         plain("--initial-cluster-token", initialClusterToken, "etcd-cluster");
         List<URI> clients = urls("--listen-client-urls", listenClientUrls);
         List<URI> peers = urls("--listen-peer-urls", listenPeerUrls);
-        List<URI> advertisedClients =
-                advertiseClientUrls == null ? clients : urls("--advertise-client-urls", advertiseClientUrls);
         List<URI> advertisedPeers = initialAdvertisePeerUrls == null
                 ? peers
                 : urls("--initial-advertise-peer-urls", initialAdvertisePeerUrls);
+        List<URI> advertisedClients = advertiseClientUrls == null
+                ? reachable(clients, advertisedPeers.get(0))
+                : urls("--advertise-client-urls", advertiseClientUrls);
         if (snapshotLogBytes < ServerOptions.MIN_SNAPSHOT_LOG_BYTES) {
             throw wrong("--snapshot-log-bytes " + snapshotLogBytes + ": must be at least "
                     + ServerOptions.MIN_SNAPSHOT_LOG_BYTES + ", for example 67108864");
@@ -296,6 +313,7 @@ public final class ServerCommand implements Callable<Integer> {
         TlsOptions security;
         long quota;
         try {
+            EtcdSettings.check(spec).forEach(LOG::warn);
             retention = kept.retention();
             quota = kept.quotaBytes();
             security = tls.security();
@@ -307,7 +325,9 @@ public final class ServerCommand implements Callable<Integer> {
                 dataDirectory == null ? Path.of(name + ".keel") : dataDirectory,
                 clients,
                 advertisedClients,
-                listenMetricsUrls == null ? List.of() : urls("--listen-metrics-urls", listenMetricsUrls),
+                listenMetricsUrls == null || listenMetricsUrls.isBlank()
+                        ? List.of()
+                        : urls("--listen-metrics-urls", listenMetricsUrls),
                 peers,
                 advertisedPeers,
                 initialCluster == null ? Map.of() : members(initialCluster, advertisedPeers),
@@ -320,6 +340,17 @@ public final class ServerCommand implements Callable<Integer> {
                 retention,
                 watchProgressInterval(),
                 security);
+    }
+
+    /* Clients that ask for the members call these URLs, and 0.0.0.0 would be their own machine. */
+    private static List<URI> reachable(List<URI> listen, URI peerUrl) {
+        return listen.stream()
+                .map(Endpoint::of)
+                .map(own -> own.host().matches("0\\.0\\.0\\.0|\\[[0:]+]")
+                        ? new Endpoint(Endpoint.of(peerUrl).host(), own.port(), own.isSecure())
+                        : own)
+                .map(Endpoint::url)
+                .toList();
     }
 
     private Duration watchProgressInterval() {
@@ -374,9 +405,11 @@ public final class ServerCommand implements Callable<Integer> {
                     + " is not among its members; add " + name + "=" + advertised.get(0) + ", or use one of the names "
                     + members.keySet());
         }
-        if (!own.stream().sorted().toList().equals(advertised.stream().sorted().toList())) {
-            throw wrong("--initial-cluster has " + own + " for " + name
-                    + ", but --initial-advertise-peer-urls (default: as --listen-peer-urls) has " + advertised
+        List<URI> listed = own.stream().sorted().toList();
+        List<URI> expected = advertised.stream().sorted().toList();
+        if (!listed.equals(expected)) {
+            throw wrong("--initial-cluster has " + listed + " for " + name
+                    + ", but --initial-advertise-peer-urls (default: as --listen-peer-urls) has " + expected
                     + "; they must be the same");
         }
         List<URI> all = members.values().stream().flatMap(List::stream).toList();

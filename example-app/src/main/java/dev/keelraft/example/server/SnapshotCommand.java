@@ -33,6 +33,9 @@ import picocli.CommandLine.Spec;
         description = "Checks a backup, or starts a new cluster with its data.",
         footer = {"", "To save a backup: etcdctl snapshot save FILE"})
 public final class SnapshotCommand implements Runnable {
+    private static final String SOURCE =
+            "File of etcdctl snapshot save, or the data directory of a member that does not run.";
+
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
@@ -43,8 +46,8 @@ public final class SnapshotCommand implements Runnable {
     }
 
     private static Loaded read(Path file, CommandSpec spec) {
-        try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
-            return BackupFile.read(in);
+        try {
+            return Files.isDirectory(file) ? StoppedMember.read(file) : readFile(file);
         } catch (SnapshotFormatException e) {
             throw new ParameterException(spec.commandLine(), file + " cannot be used: " + e.getMessage(), e);
         } catch (NoSuchFileException e) {
@@ -56,9 +59,15 @@ public final class SnapshotCommand implements Runnable {
         }
     }
 
+    private static Loaded readFile(Path file) throws IOException {
+        try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
+            return BackupFile.read(in);
+        }
+    }
+
     /** Reads the whole file, and says what is in it. */
     @Command(name = "status", mixinStandardHelpOptions = true, description = "Checks a backup, and says what it holds.")
-    int status(@Parameters(paramLabel = "FILE", description = "File of etcdctl snapshot save.") Path file) {
+    int status(@Parameters(paramLabel = "FILE", description = SOURCE) Path file) {
         Loaded backup = read(file, spec);
         spec.commandLine()
                 .getOut()
@@ -83,7 +92,7 @@ public final class SnapshotCommand implements Runnable {
         @Spec
         private CommandSpec spec = CommandSpec.create();
 
-        @Parameters(paramLabel = "FILE", description = "File of etcdctl snapshot save.")
+        @Parameters(paramLabel = "FILE", description = SOURCE)
         private Path file = Path.of("");
 
         @Option(names = "--name", paramLabel = "NAME", description = "As for keel-kv server.")
@@ -104,9 +113,33 @@ public final class SnapshotCommand implements Runnable {
                 description = "As for keel-kv server (default: as in --initial-cluster).")
         private @Nullable String initialAdvertisePeerUrls;
 
+        @Option(
+                names = "--bump-revision",
+                paramLabel = "COUNT",
+                description =
+                        "Raises the revision by more than the writes that the backup lacks, for example 1000000000.")
+        private long bump;
+
+        @Option(
+                names = "--mark-compacted",
+                description =
+                        "With --bump-revision: all earlier revisions count as compacted, so that clients read all keys again.")
+        private boolean marksCompacted;
+
+        private Loaded bumped(Loaded backup) {
+            if (bump < 0 || bump > Long.MAX_VALUE / 2 - backup.state().revision() || (bump > 0) != marksCompacted) {
+                throw new ParameterException(
+                        spec.commandLine(),
+                        "write both or none: --bump-revision with a count such as 1000000000, and --mark-compacted");
+            }
+            return bump == 0
+                    ? backup
+                    : new Loaded(backup.position(), backup.state().withRevisionRaisedBy(bump), List.of());
+        }
+
         @Override
         public Integer call() throws IOException {
-            Loaded backup = read(file, spec);
+            Loaded backup = bumped(read(file, spec));
             ServerOptions options = options();
             try {
                 RestoredMember.write(backup, options);

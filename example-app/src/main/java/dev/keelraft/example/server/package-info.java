@@ -12,7 +12,8 @@
  * host how commands and snapshots are stored. {@code ClientBackend} translates the host's failures into etcd's errors. {@code
  * Cluster}, {@code ClusterFile}, {@code ClusterMembers} and {@code RunningCluster} know the members. {@code HeapBudget}, {@code
  * OpenFiles} and {@code FatalErrors} decide what a member does when the memory or the file descriptors run out. {@code
- * ServerCommand} reads the flags, and {@code MemberProcess} runs the member as service managers expect it.
+ * MemberMemory} keeps the past and the times of leases, and {@code MonitorPages} answers probes. {@code ServerCommand} reads the flags,
+ * {@code EtcdSettings} decides about etcd's other settings, and {@code MemberProcess} runs the member as service managers expect it.
  */
 @NullMarked
 package dev.keelraft.example.server;

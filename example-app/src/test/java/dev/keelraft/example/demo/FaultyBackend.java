@@ -3,6 +3,7 @@ package dev.keelraft.example.demo;
 import dev.keelraft.example.etcd.DirectBackend;
 import dev.keelraft.example.etcd.History;
 import dev.keelraft.example.etcd.KeyValueBackend;
+import dev.keelraft.example.etcd.LeaseClock;
 import dev.keelraft.example.etcd.ServerStatus;
 import dev.keelraft.example.etcd.wire.Member;
 import dev.keelraft.example.kv.EtcdError;
@@ -83,6 +84,11 @@ final class FaultyBackend implements KeyValueBackend {
     @Override
     public History history() {
         return group.history();
+    }
+
+    @Override
+    public LeaseClock leaseClock() {
+        return group.leaseClock();
     }
 
     @Override

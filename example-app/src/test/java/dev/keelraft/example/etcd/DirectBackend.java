@@ -7,9 +7,11 @@ import dev.keelraft.example.kv.wire.MemberAttributes;
 import dev.keelraft.example.kv.wire.Registration;
 import dev.keelraft.example.kv.wire.Result;
 import io.grpc.Deadline;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** A group of one member that applies each command at once, without Raft. */
 public final class DirectBackend implements KeyValueBackend {
@@ -18,10 +20,15 @@ public final class DirectBackend implements KeyValueBackend {
 
     static final long QUOTA_BYTES = 1 << 30;
 
+    static final long CLIENT_BYTES = 16 << 20;
     private static final long SESSION = 1;
 
     private final List<Deadline> linearizableReads = new ArrayList<>();
     private final History history = new History();
+    private final AtomicLong nanos = new AtomicLong();
+    private final LeaseClock leaseClock = new LeaseClock(nanos::get);
+    private volatile List<OtherMember> others = List.of();
+    private volatile boolean isDiskFull;
     private KeyValueState state = KeyValueState.EMPTY;
     private long index;
     private long sequence;
@@ -55,12 +62,12 @@ public final class DirectBackend implements KeyValueBackend {
 
     private synchronized Result applyOnly(Command.Builder command) {
         sequence++;
-        KeyValueState.Applied applied = state.apply(
-                command.setSession(SESSION)
-                        .setSequence(sequence)
-                        .setAcknowledgedBelow(sequence)
-                        .build(),
-                ++index);
+        Command whole = command.setSession(SESSION)
+                .setSequence(sequence)
+                .setAcknowledgedBelow(sequence)
+                .build();
+        KeyValueState.Applied applied = state.apply(whole, ++index);
+        leaseClock.applied(whole, state, applied.state());
         history.add(state.revision(), applied.changes());
         state = applied.state();
         return applied.result();
@@ -88,13 +95,39 @@ public final class DirectBackend implements KeyValueBackend {
     }
 
     @Override
+    public LeaseClock leaseClock() {
+        return leaseClock;
+    }
+
+    /** Lets time pass for the leases. */
+    void pass(Duration time) {
+        nanos.addAndGet(time.toNanos());
+    }
+
+    @Override
+    public CompletableFuture<List<OtherMember>> others() {
+        return CompletableFuture.completedFuture(others);
+    }
+
+    /** Sets what the other members say, and whether the own disk is full. */
+    public void say(List<OtherMember> ofOthers, boolean isOwnDiskFull) {
+        others = ofOthers;
+        isDiskFull = isOwnDiskFull;
+    }
+
+    @Override
+    public long clientBytes() {
+        return CLIENT_BYTES;
+    }
+
+    @Override
     public long quotaBytes() {
         return QUOTA_BYTES;
     }
 
     @Override
     public synchronized ServerStatus status() {
-        return new ServerStatus(CLUSTER, MEMBER, term, leader, index, index, false, false);
+        return new ServerStatus(CLUSTER, MEMBER, term, leader, index, index, false, isDiskFull);
     }
 
     @Override

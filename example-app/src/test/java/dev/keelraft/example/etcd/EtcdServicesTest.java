@@ -394,7 +394,7 @@ class EtcdServicesTest {
     }
 
     @Test
-    void a_member_is_healthy_while_it_knows_a_leader() {
+    void a_member_serves_also_without_a_leader() {
         HealthCheckRequest.Builder request = HealthCheckRequest.newBuilder();
         assertThat(call(HealthService.CHECK, request.build()).getStatus()).isEqualTo(ServingStatus.SERVING);
         assertThatExceptionOfType(StatusRuntimeException.class)
@@ -402,7 +402,7 @@ class EtcdServicesTest {
                         call(HealthService.CHECK, request.setService("other").build()));
         backend.loseLeader();
         assertThat(call(HealthService.CHECK, request.clearService().build()).getStatus())
-                .isEqualTo(ServingStatus.NOT_SERVING);
+                .isEqualTo(ServingStatus.SERVING);
     }
 
     @Test
@@ -460,7 +460,8 @@ class EtcdServicesTest {
         assertThat(status.getRaftIndex()).isEqualTo(2);
         assertThat(status.getRaftAppliedIndex()).isEqualTo(2);
         assertThat(status.getDbSize())
-                .isEqualTo(backend.currentState().approximateBytes())
+                .isEqualTo(backend.currentState().approximateBytes()
+                        + backend.history().bytes())
                 .isPositive();
         assertThat(status.getDbSizeQuota()).isEqualTo(DirectBackend.QUOTA_BYTES);
         assertThat(status.getErrorsList()).isEmpty();
@@ -554,6 +555,11 @@ class EtcdServicesTest {
         @Override
         public History history() {
             return new History();
+        }
+
+        @Override
+        public LeaseClock leaseClock() {
+            return new LeaseClock(() -> 0);
         }
 
         @Override

@@ -12,6 +12,7 @@ import dev.keelraft.example.etcd.wire.TxnRequest;
 import dev.keelraft.example.kv.KeyValueState;
 import dev.keelraft.example.kv.Past;
 import dev.keelraft.example.kv.RefusedException;
+import dev.keelraft.example.kv.Revision;
 import dev.keelraft.example.kv.SnapshotFormat;
 import dev.keelraft.example.kv.SnapshotFormat.Loaded;
 import dev.keelraft.example.kv.SnapshotFormat.Position;
@@ -20,6 +21,7 @@ import io.grpc.Deadline;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
@@ -80,7 +82,8 @@ class HistoryTest {
     }
 
     @Property(tries = 50)
-    void each_revision_can_be_read_as_it_was(@ForAll @LongRange(min = 0, max = Long.MAX_VALUE) long seed)
+    void each_revision_can_be_read_as_it_was(
+            @ForAll @LongRange(min = 0, max = Long.MAX_VALUE) long seed, @ForAll boolean isLong)
             throws RefusedException, IOException {
         Random random = new Random(seed);
         backend = new DirectBackend();
@@ -96,9 +99,16 @@ class HistoryTest {
 
         ByteArrayOutputStream file = new ByteArrayOutputStream();
         Position position = new Position(1, 1, 1, ByteString.EMPTY);
-        SnapshotFormat.write(file, position, state, history.upTo(state.revision()));
+        SnapshotFormat.write(
+                file,
+                position,
+                state,
+                history.backwardsFrom(state.revision()),
+                isLong ? Long.MAX_VALUE : history.bytes());
         Loaded loaded = SnapshotFormat.read(new ByteArrayInputStream(file.toByteArray()));
-        assertThat(loaded.past()).isEqualTo(history.upTo(state.revision()));
+        assertThat(file.toByteArray()[11]).as("the version").isEqualTo((byte) (isLong ? 3 : 1));
+        assertThat(loaded.past()).isEqualTo(upTo(history, state.revision()));
+        assertKeepsTheNewest(file.toByteArray(), loaded.past(), random.nextLong(history.bytes() + 1));
         History restored = new History();
         restored.restore(loaded.past());
         restored.publish(state.revision());
@@ -107,6 +117,38 @@ class HistoryTest {
         long compacted = 1L + random.nextInt((int) state.revision());
         restored.forgetBefore(compacted);
         assertRemembers(restored, loaded.state(), compacted);
+    }
+
+    private static List<Revision> upTo(History history, long revision) {
+        List<Revision> found = new ArrayList<>();
+        history.backwardsFrom(revision).forEach(older -> found.add(0, older));
+        return found;
+    }
+
+    private static void assertKeepsTheNewest(byte[] file, List<Revision> all, long room) throws IOException {
+        List<Revision> kept = SnapshotFormat.read(new ByteArrayInputStream(file), stateBytes -> room)
+                .past();
+        int first = all.size();
+        for (long left = room; first > 0 && all.get(first - 1).bytes() <= left; first--) {
+            left -= all.get(first - 1).bytes();
+        }
+        assertThat(kept).isEqualTo(all.subList(first, all.size()));
+    }
+
+    /** Slow commands run on a thread of their own, ahead of the state that clients read. */
+    @Property(tries = 1)
+    void changes_that_are_not_published_yet_stay() {
+        Random random = new Random(1);
+        while (backend.currentState().revision() < 5) {
+            var unused = backend.write(Command.newBuilder().setPut(put(random)), Deadline.after(1, TimeUnit.SECONDS));
+        }
+        History ahead = new History();
+        upTo(backend.history(), 5).forEach(revision -> ahead.add(revision.number() - 1, revision.changes()));
+
+        ahead.publish(3);
+        assertThat(ahead.from(2, 100)).extracting(Revision::number).containsExactly(2L, 3L);
+        ahead.publish(5);
+        assertThat(ahead.from(2, 100)).hasSize(4);
     }
 
     private void assertRemembers(History history, KeyValueState state, long from) throws RefusedException {
@@ -125,10 +167,10 @@ class HistoryTest {
             var unused = backend.write(Command.newBuilder().setPut(put(random)), Deadline.after(1, TimeUnit.SECONDS));
         }
         History other = new History();
-        other.restore(backend.history().upTo(4));
+        other.restore(upTo(backend.history(), 4));
         other.publish(5);
         assertThat(other.oldest()).isEqualTo(6);
-        assertThat(other.upTo(5)).isEmpty();
+        assertThat(upTo(other, 5)).isEmpty();
     }
 
     @Property(tries = 1)

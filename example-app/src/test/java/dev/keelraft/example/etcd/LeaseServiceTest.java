@@ -17,14 +17,22 @@ import dev.keelraft.example.etcd.wire.LeaseTimeToLiveRequest;
 import dev.keelraft.example.etcd.wire.LeaseTimeToLiveResponse;
 import dev.keelraft.example.etcd.wire.PutRequest;
 import dev.keelraft.example.etcd.wire.RangeRequest;
+import dev.keelraft.example.kv.SnapshotFormat;
+import dev.keelraft.example.kv.wire.Command;
+import dev.keelraft.example.kv.wire.LeaseExpiry;
 import dev.keelraft.testsupport.Await;
 import io.grpc.CallOptions;
+import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -93,6 +101,7 @@ class LeaseServiceTest {
     /** Renews a lease in a stream of its own. */
     private long renew(long id) throws InterruptedException {
         LinkedBlockingQueue<LeaseKeepAliveResponse> responses = new LinkedBlockingQueue<>();
+        CompletableFuture<?> end = new CompletableFuture<>();
         StreamObserver<LeaseKeepAliveRequest> requests = ClientCalls.asyncBidiStreamingCall(
                 server.channel().newCall(LeaseService.KEEP_ALIVE, CallOptions.DEFAULT), new StreamObserver<>() {
                     @Override
@@ -104,11 +113,15 @@ class LeaseServiceTest {
                     public void onError(Throwable failure) {}
 
                     @Override
-                    public void onCompleted() {}
+                    public void onCompleted() {
+                        end.complete(null);
+                    }
                 });
         requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(id).build());
-        LeaseKeepAliveResponse response = Objects.requireNonNull(responses.poll(Await.SECONDS, TimeUnit.SECONDS));
+        // As Python's client does: the answer comes after the end of the requests.
         requests.onCompleted();
+        LeaseKeepAliveResponse response = Objects.requireNonNull(responses.poll(Await.SECONDS, TimeUnit.SECONDS));
+        end.orTimeout(Await.SECONDS, TimeUnit.SECONDS).join();
         assertThat(response.getID()).isEqualTo(id);
         return response.getTTL();
     }
@@ -134,6 +147,7 @@ class LeaseServiceTest {
 
     @Test
     void a_lease_ends_if_nobody_renews_it() throws InterruptedException {
+        server.pass(1);
         grant(7, 10);
         grant(8, 10);
         put("a", 7);
@@ -151,6 +165,56 @@ class LeaseServiceTest {
         assertThat(call(LeaseService.LEASES, LeaseLeasesRequest.getDefaultInstance())
                         .getLeasesList())
                 .isEmpty();
+    }
+
+    @Test
+    void a_lease_lasts_for_its_time_and_no_longer() {
+        server.pass(1);
+        grant(7, 2);
+
+        server.backend().pass(Duration.ofSeconds(2));
+        assertThat(server.backend().leaseClock().ended(3).getLeasesList()).isEmpty();
+        server.backend().pass(Duration.ofMillis(1));
+        assertThat(server.backend().leaseClock().ended(3).getLeasesList()).hasSize(1);
+    }
+
+    @Test
+    void an_id_that_is_granted_again_gets_its_own_time() {
+        grant(7, 6);
+        server.pass(2);
+        revoke(7);
+        grant(7, 600);
+
+        server.pass(10);
+
+        assertThat(timeToLive(7).getTTL()).isEqualTo(590);
+    }
+
+    /** The leader has proposed the end, and the client's two commands get into the log before it. */
+    @Test
+    void the_end_of_an_earlier_grant_does_not_end_a_later_one() throws IOException {
+        server.pass(1);
+        grant(7, 6);
+        server.backend().pass(Duration.ofSeconds(7));
+        LeaseExpiry late = server.backend().leaseClock().ended(3);
+        assertThat(late.getLeasesList()).hasSize(1);
+        revoke(7);
+        grant(7, 6);
+        put("a", 7);
+
+        server.backend()
+                .write(Command.newBuilder().setLeaseExpiry(late), Deadline.after(1, TimeUnit.DAYS))
+                .join();
+
+        assertThat(keys()).containsExactly("a");
+        ByteArrayOutputStream file = new ByteArrayOutputStream();
+        SnapshotFormat.write(
+                file,
+                new SnapshotFormat.Position(1, 1, 1, ByteString.EMPTY),
+                server.backend().currentState());
+        assertThat(SnapshotFormat.read(new ByteArrayInputStream(file.toByteArray()))
+                        .state())
+                .isEqualTo(server.backend().currentState());
     }
 
     /** The leases may have been renewed while the member did not lead. */

@@ -6,8 +6,10 @@ import io.grpc.Server;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -27,7 +29,9 @@ final class LocalServices {
         InProcessServerBuilder builder = InProcessServerBuilder.forName(name);
         services = new EtcdServices(backend, TestServer.allOn(executor, eachSecond::add), EtcdServices.DEFAULT_TIMEOUT);
         services.definitions().forEach(builder::addService);
-        server = builder.build().start();
+        server = builder.fallbackHandlerRegistry(EtcdServices.missingMethods())
+                .build()
+                .start();
         channel = InProcessChannelBuilder.forName(name).build();
     }
 
@@ -54,9 +58,15 @@ final class LocalServices {
         });
     }
 
+    /** Waits until the thread that sends events has done what it has been given. */
+    void awaitSender() {
+        CompletableFuture.runAsync(() -> {}, executor).join();
+    }
+
     /** Lets some seconds pass for the services. */
     void pass(int seconds) {
         for (int second = 0; second < seconds; second++) {
+            backend.pass(Duration.ofSeconds(1));
             eachSecond.forEach(Runnable::run);
         }
     }

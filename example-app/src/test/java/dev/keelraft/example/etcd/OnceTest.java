@@ -140,7 +140,7 @@ class OnceTest {
         assertThatThrownBy(() -> call(with("keel-lease", "7"), KvService.PUT, PUT))
                 .hasMessageContaining("keel-command");
         assertThatThrownBy(() -> call(with("keel-lease", "x", "keel-command", "1"), KvService.PUT, PUT))
-                .hasMessageContaining("keel-lease must be a number");
+                .hasMessageContaining("keel-lease must be a decimal number");
         backend.registerOldMember("old");
         assertThatThrownBy(() -> call(command(1), KvService.PUT, PUT)).hasMessageContaining("[old]");
     }

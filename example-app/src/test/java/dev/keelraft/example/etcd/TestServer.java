@@ -6,6 +6,7 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -64,7 +65,7 @@ public final class TestServer {
             }
 
             @Override
-            public void eachSecond(Runnable task) {
+            public void every(Duration pause, Runnable task) {
                 eachSecond.accept(task);
             }
         };

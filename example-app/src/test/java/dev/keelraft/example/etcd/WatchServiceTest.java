@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.ByteString;
+import dev.keelraft.example.etcd.wire.CompactionRequest;
 import dev.keelraft.example.etcd.wire.DeleteRangeRequest;
 import dev.keelraft.example.etcd.wire.Event;
 import dev.keelraft.example.etcd.wire.Event.EventType;
@@ -60,7 +61,7 @@ class WatchServiceTest {
         Client(boolean needsLeader) {
             Metadata headers = new Metadata();
             if (needsLeader) {
-                headers.put(WatchService.HAS_LEADER, "true");
+                headers.put(LeaderNeed.HAS_LEADER, "true");
             }
             requests = ClientCalls.asyncBidiStreamingCall(
                     MetadataUtils.newAttachHeadersInterceptor(headers)
@@ -220,6 +221,7 @@ class WatchServiceTest {
         for (int i = 2; i <= 40; i++) {
             put("a", large + i);
         }
+        backend.history().shrinkTo(16 << 20);
         Client client = new Client(false);
         WatchResponse created = client.create(watch("a", "").setStartRevision(2));
         WatchResponse cancelled = client.next();
@@ -287,8 +289,123 @@ class WatchServiceTest {
         assertThat(event.getWatchId()).isZero();
         assertThat(event.getEventsCount()).isEqualTo(1);
         client.progress();
+    }
+
+    @Test
+    void a_client_that_sends_no_more_requests_still_gets_its_events() throws InterruptedException {
+        Client client = new Client(false);
+        client.create(watch("a", ""));
         client.requests.onCompleted();
-        assertThat(client.end.join().isOk()).isTrue();
+        new Client(false).progress();
+
+        put("a", "1");
+
+        assertThat(described(client.events(1))).containsExactly("PUT a=1@2");
+    }
+
+    private static void askForProgress(Client client) {
+        client.requests.onNext(WatchRequest.newBuilder()
+                .setProgressRequest(WatchProgressRequest.getDefaultInstance())
+                .build());
+    }
+
+    /** The history has the revision, and the watch has not been told of it. */
+    @Test
+    void a_notice_does_not_overtake_an_event() throws InterruptedException {
+        Client client = new Client(false);
+        Client other = new Client(false);
+        client.create(watch("a", ""));
+        backend.afterPublishing(() -> {
+            askForProgress(client);
+            try {
+                // The streams share one thread, so the first has had its turn when this one has its answer.
+                other.create(watch("b", ""));
+                server.awaitSender();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
+
+        put("a", "1");
+
+        assertThat(described(client.next().getEventsList())).containsExactly("PUT a=1@2");
+        assertThat(client.next().getHeader().getRevision()).isEqualTo(2);
+    }
+
+    @Test
+    void no_notice_is_before_the_start_of_its_watch() throws InterruptedException {
+        server.services().notifyOfProgress(Duration.ofSeconds(1));
+        Client client = new Client(false);
+        client.create(watch("a", "").setStartRevision(4).setProgressNotify(true));
+        askForProgress(client);
+
+        for (int revision = 2; revision <= 4; revision++) {
+            server.pass(2);
+            server.awaitSender();
+            put("b", "1");
+        }
+
+        assertThat(client.next().getHeader().getRevision()).isEqualTo(4);
+    }
+
+    @Test
+    void a_compaction_ends_older_watches_and_the_values_before_it() throws InterruptedException {
+        put("a", "1");
+        put("a", "2");
+        put("a", "3");
+        backend.write(
+                        Command.newBuilder()
+                                .setCompaction(CompactionRequest.newBuilder().setRevision(3)),
+                        SOON)
+                .join();
+        Client client = new Client(false);
+
+        client.create(watch("a", "").setStartRevision(3).setPrevKv(true));
+        assertThat(described(client.events(2))).containsExactly("PUT a=2@3", "PUT a=3@4 was 2");
+        client.create(watch("a", "").setStartRevision(2));
+        assertThat(client.next().getCompactRevision()).isEqualTo(3);
+    }
+
+    @Test
+    void a_long_past_comes_in_responses_of_a_limited_size() throws InterruptedException {
+        for (int i = 0; i < 20; i++) {
+            put("a", "x".repeat(300_000));
+        }
+        Client client = new Client(false);
+        client.create(watch("a", "").setStartRevision(1));
+
+        for (int i = 0; i < 10; i++) {
+            assertThat(client.next().getEventsCount()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void watches_beyond_the_memory_for_clients_are_refused_until_others_end() throws InterruptedException {
+        WatchCreateRequest.Builder large = watch("k".repeat(1_000_000), "");
+        Client client = new Client(false);
+        for (int i = 0; i < DirectBackend.CLIENT_BYTES / 1_000_000; i++) {
+            assertThat(client.create(large).getCanceled()).isFalse();
+        }
+
+        assertThat(client.create(large).getCancelReason()).contains("no memory for another watch");
+        client.requests.onNext(WatchRequest.newBuilder()
+                .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(0))
+                .build());
+        client.next();
+        assertThat(client.create(large).getCanceled()).isFalse();
+    }
+
+    @Test
+    void a_member_that_has_just_started_lets_watches_wait_for_its_first_leader() throws InterruptedException {
+        backend.loseLeader();
+        Client early = new Client(true);
+        early.create(watch("a", ""));
+
+        server.pass(LeaderNeed.FIRST_TICKS - 1);
+        early.progress();
+        server.pass(1);
+
+        assertThat(early.end.join().getDescription()).isEqualTo("etcdserver: no leader");
     }
 
     @Test

@@ -175,7 +175,7 @@ class SnapshotFormatTest {
     @Test
     void another_version_is_refused() throws IOException {
         byte[] bytes = write(KeyValueState.EMPTY);
-        ByteBuffer.wrap(bytes).putInt(8, 3);
+        ByteBuffer.wrap(bytes).putInt(8, 4);
 
         assertRefused(bytes, Reason.UNKNOWN_VERSION);
     }

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Issues certificates for tests, with the keytool of this JDK. */
 public final class TestAuthority {
@@ -29,13 +30,14 @@ public final class TestAuthority {
     }
 
     private void keytool(String... arguments) throws IOException, InterruptedException {
+        run(Stream.concat(Stream.of("-genkeypair", "-keyalg", "EC", "-validity", "30"), Stream.of(arguments))
+                .toArray(String[]::new));
+    }
+
+    private void run(String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
-                "-genkeypair",
-                "-keyalg",
-                "EC",
-                "-validity",
-                "30",
+                "-J-XX:TieredStopAtLevel=1",
                 "-storetype",
                 "PKCS12",
                 "-keystore",
@@ -76,8 +78,25 @@ public final class TestAuthority {
      */
     public TlsFiles issue(String name, String hosts)
             throws IOException, InterruptedException, GeneralSecurityException {
+        return issue(name, hosts, "secp256r1");
+    }
+
+    /** Writes a list that revokes a certificate, and returns its file. */
+    public Path revoke(TlsFiles files) throws IOException, InterruptedException {
+        Path list = directory.resolve("revoked.pem");
+        String number = PemFiles.certificates(files.certificate())
+                .get(0)
+                .getSerialNumber()
+                .toString();
+        run("-gencrl", "-alias", "ca", "-id", number, "-rfc", "-file", list.toString());
+        return list;
+    }
+
+    /** Issues a certificate for a key on this curve. */
+    public TlsFiles issue(String name, String hosts, String curve)
+            throws IOException, InterruptedException, GeneralSecurityException {
         String alias = name + ++issued;
-        keytool("-alias", alias, "-dname", "CN=" + name, "-ext", "san=" + hosts, "-signer", "ca");
+        keytool("-alias", alias, "-dname", "CN=" + name, "-ext", "san=" + hosts, "-signer", "ca", "-groupname", curve);
         KeyStore keys = read();
         return new TlsFiles(
                 write(name + ".pem", "CERTIFICATE", keys.getCertificate(alias).getEncoded()),

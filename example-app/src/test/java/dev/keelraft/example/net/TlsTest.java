@@ -21,6 +21,7 @@ import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
@@ -58,7 +59,8 @@ class TlsTest {
         TlsFiles files = authority.issue("m1", "ip:127.0.0.1");
         Tls tls = new Tls(new TlsFiles(files.certificate(), files.key(), Optional.empty()));
         Server server = NettyServerBuilder.forAddress(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls.ofServer())
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                        new Entrance(Optional.of(tls), (method, path, query) -> new CompletableFuture<>()).forGrpc())
                 .build()
                 .start();
         try {
@@ -101,7 +103,8 @@ class TlsTest {
             assertThat(CertificateNames.isFor(certificate, host)).as(host).isFalse();
         }
         assertThat(CertificateNames.isFor(read(authority.certificate()), "anything"))
-                .isTrue();
+                .as("without hosts")
+                .isFalse();
     }
 
     @Test

@@ -2,7 +2,9 @@ package dev.keelraft.example.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.example.etcd.ServerStatus;
 import dev.keelraft.example.etcd.wire.KeyValue;
+import dev.keelraft.example.files.Directories;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;
@@ -10,6 +12,7 @@ import java.io.StringWriter;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -73,6 +76,73 @@ class BackupTest {
             }
             cluster.awaitEqualStates();
         }
+    }
+
+    private void restore(Path source, ServerOptions options, String... more) {
+        List<String> arguments = new ArrayList<>(List.of(
+                "restore",
+                source.toString(),
+                "--name=" + options.name(),
+                "--data-dir=" + options.dataDirectory(),
+                "--initial-cluster-token=test",
+                "--initial-cluster=" + text(options)));
+        arguments.addAll(List.of(more));
+        assertThat(run(arguments.toArray(String[]::new))).as(output::toString).isZero();
+    }
+
+    @Test
+    void the_survivor_of_a_lost_majority_gives_a_backup_for_a_cluster_with_other_ids() throws Exception {
+        try (TestCluster cluster = new TestCluster(directory.resolve("two"), 2, 1 << 20).startAll()) {
+            ServerStatus old = cluster.server(1).status();
+            try (TestClient client = new TestClient(cluster.clientUrl(1));
+                    OutputStream out = Files.newOutputStream(file)) {
+                client.put("last", "1");
+                cluster.stop(2);
+                client.save(out);
+            }
+            cluster.stop(1);
+            for (int member = 1; member <= 2; member++) {
+                Directories.delete(cluster.options(member).dataDirectory());
+                restore(file, cluster.options(member));
+            }
+
+            cluster.startAll();
+            assertThat(cluster.server(1).status().clusterId())
+                    .as("with the same flags")
+                    .isNotEqualTo(old.clusterId());
+            assertThat(cluster.server(1).status().memberId()).isNotEqualTo(old.memberId());
+            assertThat(cluster.server(2).state().keyCount()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void the_directory_of_a_stopped_member_is_restored_with_a_higher_revision() throws Exception {
+        Path stopped = directory.resolve("old").resolve("m1");
+        assertThat(run("restore", stopped.toString(), "--bump-revision=5")).isEqualTo(2);
+        assertThat(output.toString()).contains("--mark-compacted");
+
+        try (TestCluster cluster = new TestCluster(directory.resolve("new"), 1, 1 << 20)) {
+            restore(stopped, cluster.options(1), "--bump-revision=1000", "--mark-compacted");
+            cluster.startAll();
+            try (TestClient client = new TestClient(cluster.clientUrl(1))) {
+                assertThat(client.prefix("").getKvsList()).isEqualTo(saved);
+                assertThat(client.put("more", "1").getHeader().getRevision()).isEqualTo(1302);
+            }
+            assertThat(cluster.server(1).state().compacted()).isEqualTo(1301);
+            assertThat(run("status", cluster.options(1).dataDirectory().toString()))
+                    .as("while it runs")
+                    .isEqualTo(2);
+        }
+    }
+
+    @Test
+    void a_file_of_etcd_is_refused_with_the_way_to_its_data() throws IOException {
+        byte[] firstPage = new byte[4096];
+        firstPage[8] = 4;
+        Files.write(file, firstPage);
+
+        assertThat(run("status", file.toString())).isEqualTo(2);
+        assertThat(output.toString()).contains("etcdctl make-mirror");
     }
 
     @Test

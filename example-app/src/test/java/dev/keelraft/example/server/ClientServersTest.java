@@ -10,6 +10,11 @@ import dev.keelraft.testsupport.Await;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -18,7 +23,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class ClientServersTest {
-    private final ClientServers servers = new ClientServers(Duration.ofSeconds(10), "test");
+    private final PeriodicTasks tasks = new PeriodicTasks(Thread::new, Throwable::printStackTrace);
+    private final ClientServers servers = new ClientServers(Duration.ofSeconds(10), "test", tasks);
+    private final DirectBackend backend = new DirectBackend();
     private List<URI> urls = List.of();
 
     @BeforeEach
@@ -26,7 +33,8 @@ class ClientServersTest {
         urls = TestCluster.freeUrls(2);
         servers.start(
                 ListenAddresses.of("--listen-client-urls", urls),
-                new DirectBackend(),
+                backend,
+                new MonitorPages(backend, new Measurements(), Duration.ofSeconds(1)),
                 new ConnectionLimit("clients", 3),
                 Optional.empty(),
                 Retention.UNLIMITED,
@@ -35,16 +43,18 @@ class ClientServersTest {
 
     @AfterEach
     void stop() {
+        tasks.close();
         servers.close(Duration.ofSeconds(5));
     }
 
     /**
-     * Connects, and returns the connection if the server sends first, as each HTTP/2 server does; returns empty if the
+     * Connects, and returns the connection if the server answers the beginning of HTTP/2; returns empty if the
      * server has closed the connection.
      */
     private static Optional<Socket> connect(URI url) throws IOException {
         Socket socket = new Socket(url.getHost(), url.getPort());
         try {
+            socket.getOutputStream().write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
             if (socket.getInputStream().read() >= 0) {
                 return Optional.of(socket);
             }
@@ -53,6 +63,22 @@ class ClientServersTest {
         }
         socket.close();
         return Optional.empty();
+    }
+
+    @Test
+    void the_port_for_clients_also_has_the_pages() throws Exception {
+        HttpClient http = HttpClient.newHttpClient();
+        HttpResponse<String> version = http.send(
+                HttpRequest.newBuilder(urls.get(0).resolve("/version")).build(), BodyHandlers.ofString());
+        HttpResponse<String> gateway = http.send(
+                HttpRequest.newBuilder(urls.get(0).resolve("/v3/kv/put"))
+                        .POST(HttpRequest.BodyPublishers.ofString("{}"))
+                        .build(),
+                BodyHandlers.ofString());
+
+        assertThat(version.body()).startsWith("{\"etcdserver\":\"3.6.");
+        assertThat(gateway.statusCode()).isEqualTo(501);
+        assertThat(gateway.body()).contains("no JSON gateway");
     }
 
     @Test

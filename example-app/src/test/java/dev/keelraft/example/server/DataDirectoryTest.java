@@ -136,7 +136,7 @@ class DataDirectoryTest {
     @Test
     void a_first_start_that_died_before_the_log_was_there_is_repeated() throws Exception {
         Files.createDirectory(directory());
-        Cluster cluster = Cluster.of("t", THREE, "m1");
+        Cluster cluster = Cluster.of("t", "", THREE, "m1");
         new ClusterFile(cluster, false, Optional.empty()).create(directory());
         assertThat(openAndClose(first())).isEqualTo(cluster);
     }
@@ -144,7 +144,7 @@ class DataDirectoryTest {
     @Test
     void a_first_start_that_died_before_the_log_was_noted_is_continued() throws Exception {
         Files.createDirectory(directory());
-        Cluster cluster = Cluster.of("t", THREE, "m1");
+        Cluster cluster = Cluster.of("t", "", THREE, "m1");
         new ClusterFile(cluster, false, Optional.empty()).create(directory());
         Wal wal = Wal.create(directory(), new WalIdentity(cluster.id(), cluster.self()), WalOptions.defaults());
         wal.close();
@@ -218,10 +218,10 @@ class DataDirectoryTest {
 
     @Test
     void ids_depend_on_urls_and_token_and_not_on_the_order_of_flags() {
-        Cluster cluster = Cluster.of("t", THREE, "m1");
-        assertThat(Cluster.of("t", new TreeMap<>(THREE), "m2").id()).isEqualTo(cluster.id());
-        assertThat(Cluster.of("u", THREE, "m1").id()).isNotEqualTo(cluster.id());
-        assertThat(Cluster.of("u", THREE, "m1").self()).isNotEqualTo(cluster.self());
+        Cluster cluster = Cluster.of("t", "", THREE, "m1");
+        assertThat(Cluster.of("t", "", new TreeMap<>(THREE), "m2").id()).isEqualTo(cluster.id());
+        assertThat(Cluster.of("u", "", THREE, "m1").id()).isNotEqualTo(cluster.id());
+        assertThat(Cluster.of("u", "", THREE, "m1").self()).isNotEqualTo(cluster.self());
         assertThat(cluster.memberIds()).doesNotHaveDuplicates().hasSize(3);
         assertThat(cluster.member(cluster.self()).name()).isEqualTo("m1");
         assertThat(Long.toHexString(cluster.id()))

@@ -20,12 +20,20 @@ class EtcdVariablesTest {
     void a_variable_takes_the_place_of_a_flag() {
         ServerOptions options = options(
                 Map.of(
-                        "ETCD_NAME", "m1",
-                        "ETCD_INITIAL_CLUSTER_TOKEN", " t ",
-                        "ETCD_DATA_DIR", "",
-                        "ETCD_HEARTBEAT_INTERVAL", "50",
-                        "ETCD_WATCH_PROGRESS_NOTIFY_INTERVAL", "1m30s",
-                        "PATH", "/bin"),
+                        "ETCD_NAME",
+                        "m1",
+                        "ETCD_INITIAL_CLUSTER_TOKEN",
+                        " t ",
+                        "ETCD_DATA_DIR",
+                        "",
+                        "ETCD_HEARTBEAT_INTERVAL",
+                        "50",
+                        "ETCD_WATCH_PROGRESS_NOTIFY_INTERVAL",
+                        "1m30s",
+                        "ETCD_VERSION",
+                        "3.6.4",
+                        "PATH",
+                        "/bin"),
                 "--heartbeat-interval=20");
         assertThat(options.name()).isEqualTo("m1");
         assertThat(options.initialClusterToken()).isEqualTo("t");
@@ -38,8 +46,8 @@ class EtcdVariablesTest {
     @Test
     void variables_without_a_flag_are_named() {
         Map<String, String> environment =
-                Map.of("ETCD_DISCOVERY_FALLBACK", "periodic", "ETCD_NAME", "m1", "ETCD_DEBUG", "", "ETCDCTL_API", "3");
+                Map.of("ETCD_ENABLE_V2", "true", "ETCD_NAME", "m1", "ETCD_DEBUG", "", "ETCDCTL_API", "3");
         assertThat(new EtcdVariables(environment).unknown(line.getCommandSpec()))
-                .containsExactly("ETCD_DISCOVERY_FALLBACK");
+                .containsExactly("ETCD_ENABLE_V2");
     }
 }

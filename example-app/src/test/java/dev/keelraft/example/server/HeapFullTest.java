@@ -3,15 +3,27 @@ package dev.keelraft.example.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import dev.keelraft.example.etcd.wire.PutRequest;
+import dev.keelraft.example.etcd.wire.RangeRequest;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.protobuf.ProtoUtils;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -55,6 +67,78 @@ class HeapFullTest {
         } catch (StatusRuntimeException e) {
             return Optional.of(String.valueOf(e.getMessage()));
         }
+    }
+
+    /** With this heap G1 gives a region of 1 MiB to each array of more than half of that. */
+    @Test
+    void large_values_and_their_past_do_not_fill_the_heap() throws Exception {
+        ServerProcess member = start("-Xmx128m");
+        ByteString large = ByteString.copyFrom(new byte[540_000]);
+        try (TestClient client = new TestClient(urls.get(1))) {
+            Await.that("the member to serve", () -> errorOfPut(client, "first").isEmpty());
+            for (int i = 0; i < 400; i++) {
+                client.put("k" + i % 90, large);
+            }
+        }
+        assertThat(member.log()).containsOnlyOnce("the past has no more room");
+    }
+
+    @Test
+    void a_client_that_sends_or_asks_for_more_than_the_memory_ends_no_member() throws Exception {
+        ServerProcess member = start("-Xmx64m");
+        try (TestClient client = new TestClient(urls.get(1))) {
+            Await.that("the member to serve", () -> errorOfPut(client, "first").isEmpty());
+            ByteString key = ByteString.copyFromUtf8("first");
+            for (Message request : List.of(
+                    PutRequest.newBuilder().setKey(key).setValue(VALUE).build(),
+                    RangeRequest.newBuilder().setKey(key).setSerializable(true).build())) {
+                ManagedChannel greedy = NettyChannelBuilder.forAddress(
+                                "127.0.0.1", urls.get(1).getPort())
+                        .usePlaintext()
+                        .flowControlWindow(1 << 16)
+                        .build();
+                try {
+                    assertThat(callWithoutReading(greedy, request)).succeedsWithin(Await.PATIENCE);
+                } finally {
+                    greedy.shutdownNow();
+                }
+                Await.that(
+                        "another client is served",
+                        () -> errorOfPut(client, "first").isEmpty());
+            }
+        }
+        assertThat(member.isAlive()).as(member::log).isTrue();
+        assertThat(member.log()).doesNotContain("OutOf");
+    }
+
+    /** Begins 1,000 calls, and returns what completes when one of them fails. */
+    private static CompletableFuture<Status> callWithoutReading(ManagedChannel channel, Message request) {
+        boolean isPut = request instanceof PutRequest;
+        MethodDescriptor<Message, Message> method = MethodDescriptor.newBuilder(
+                        ProtoUtils.marshaller(request), ProtoUtils.marshaller(request))
+                .setType(MethodDescriptor.MethodType.UNARY)
+                .setFullMethodName("etcdserverpb.KV/" + (isPut ? "Put" : "Range"))
+                .build();
+        CompletableFuture<Status> failure = new CompletableFuture<>();
+        for (int i = 0; i < 1000 && !failure.isDone(); i++) {
+            ClientCall<Message, Message> call = channel.newCall(method, CallOptions.DEFAULT);
+            call.start(
+                    new ClientCall.Listener<>() {
+                        @Override
+                        public void onClose(Status status, Metadata trailers) {
+                            if (!status.isOk()) {
+                                failure.complete(status);
+                            }
+                        }
+                    },
+                    new Metadata());
+            call.sendMessage(request);
+            // The member keeps a put whose call is not complete.
+            if (!isPut) {
+                call.halfClose();
+            }
+        }
+        return failure;
     }
 
     @Test

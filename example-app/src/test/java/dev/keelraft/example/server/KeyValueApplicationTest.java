@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.keelraft.example.etcd.History;
 import dev.keelraft.example.etcd.wire.PutRequest;
 import dev.keelraft.example.kv.CommandCodec;
 import dev.keelraft.example.kv.KeyValueState;
@@ -29,7 +28,8 @@ class KeyValueApplicationTest {
     private static final SnapshotPoint POINT = new SnapshotPoint(0xc1, 0, 5, 2, MEMBERS);
 
     private final KeyValueApplication application = new KeyValueApplication(
-            MemberAttributes.newBuilder().setId(7).setName("m7").build(), new History());
+            MemberAttributes.newBuilder().setId(7).setName("m7").build(),
+            new MemberMemory(new HeapBudget(1 << 30), failure -> {}));
 
     private byte[] put(long sequence) {
         return put(new CommandName(3, sequence, sequence));

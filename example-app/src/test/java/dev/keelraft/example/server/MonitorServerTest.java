@@ -1,16 +1,23 @@
 package dev.keelraft.example.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.example.etcd.DirectBackend;
+import dev.keelraft.example.etcd.OtherMember;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -27,9 +34,8 @@ class MonitorServerTest {
         url = TestCluster.freeUrls(1).get(0);
         server.start(
                 ListenAddresses.of("--listen-metrics-urls", List.of(url)),
-                backend,
-                measurements,
-                Duration.ofSeconds(1));
+                Optional.empty(),
+                new MonitorPages(backend, measurements, Duration.ofSeconds(1)));
     }
 
     @AfterEach
@@ -62,11 +68,49 @@ class MonitorServerTest {
     }
 
     @Test
+    void a_probe_chooses_what_counts() throws Exception {
+        backend.say(List.of(), true);
+
+        assertThat(get("/health?serializable=true").body()).contains("ALARM NOSPACE");
+        assertThat(get("/health?exclude=CORRUPT&exclude=NOSPACE").statusCode()).isEqualTo(200);
+        assertThat(get("/readyz?verbose&exclude=data_corruption").body())
+                .isEqualTo("[+]serializable_read ok\n[+]linearizable_read ok\n[+]non_learner ok\nok\n");
+        assertThat(get("/readyz/non_learner").body()).isEqualTo("ok\n");
+        assertThat(get("/livez/non_learner").statusCode()).isEqualTo(404);
+    }
+
+    @Test
+    void silent_connections_and_uploads_keep_no_probe_out() throws Exception {
+        List<Socket> sockets = new ArrayList<>();
+        try {
+            for (int i = 0; i < 2 * MonitorServer.MAX_CONNECTIONS; i++) {
+                sockets.add(new Socket(url.getHost(), url.getPort()));
+                String head = i % 2 == 0 ? "GET /liv" : "POST /metrics HTTP/1.1\r\nContent-Length: 400000000\r\n\r\n";
+                sockets.get(i).getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
+            }
+
+            assertThat(get("/livez").body()).isEqualTo("ok\n");
+            OutputStream upload = sockets.get(sockets.size() - 1).getOutputStream();
+            assertThatThrownBy(() -> {
+                        for (int i = 0; i < 400; i++) {
+                            upload.write(new byte[1_000_000]);
+                        }
+                    })
+                    .isInstanceOf(IOException.class);
+        } finally {
+            for (Socket socket : sockets) {
+                socket.close();
+            }
+        }
+    }
+
+    @Test
     void the_metrics_are_those_of_the_member() throws Exception {
         measurements.synced(1, 900_000);
         measurements.synced(1, 1_000_001);
         measurements.synced(1, 3_000_000);
         measurements.synced(1, 60_000_000_000L);
+        backend.say(List.of(new OtherMember(2, 41, false)), false);
         measurements.leaderChanged(0, 1, 0);
         measurements.leaderChanged(0, 2, 7);
         String text = get("/metrics").body();
@@ -76,6 +120,9 @@ class MonitorServerTest {
                         "keel_member_info{id=\"8e9e05c52164694d\",name=\"n1\",clients=\"http://127.0.0.1:2379\",learner=\"false\","
                                 + "leads=\"true\",self=\"true\"} 1",
                         "etcd_server_is_leader 1",
+                        "etcd_server_quota_backend_bytes 1073741824",
+                        "keel_member_lag_entries{member=\"2\"} 0",
+                        "keel_member_lag_entries{member=\"8e9e05c52164694d\"} 40",
                         "etcd_server_leader_changes_seen_total 1",
                         "etcd_debugging_mvcc_current_revision 1",
                         "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"0.001\"} 1",

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
 
 @LongRun
 class SecureClusterTest {
@@ -69,6 +70,30 @@ class SecureClusterTest {
             assertThat(third.state().revision()).isEqualTo(1);
             assertThat(third.status().leader()).isZero();
         }
+    }
+
+    @Test
+    void a_certificate_need_only_be_for_the_url_that_answers() throws Exception {
+        TlsFiles files = new TestAuthority(directory).issue("member", "dns:localhost");
+        try (TestCluster cluster = new TestCluster(directory, 2, 1 << 20)
+                .secured(new TlsOptions(Optional.of(files), Optional.of(files)))
+                .withPeerHost("localhost")
+                .startAll()) {
+            cluster.awaitEqualStates();
+            assertThat(cluster.server(2).status().leader()).isNotZero();
+        }
+    }
+
+    @Test
+    void settings_that_cannot_work_stop_the_start() throws Exception {
+        TlsFiles large = new TestAuthority(directory).issue("member", "ip:127.0.0.1", "secp521r1");
+        TestCluster cluster = new TestCluster(directory, 1, 1 << 20);
+        cluster.secured(new TlsOptions(Optional.of(large), Optional.of(large)));
+        assertThatThrownBy(() -> cluster.start(1)).hasMessageContaining("of the kind P-521");
+
+        ServerCommand command = new ServerCommand();
+        new CommandLine(command).parseArgs("--cert-file=a", "--key-file=a", "--trusted-ca-file=a");
+        assertThatThrownBy(() -> Certificates.of(command.options())).hasMessageContaining("would keep nobody out");
     }
 
     @Test

@@ -88,6 +88,13 @@ class ServerCommandTest {
     }
 
     @Test
+    void clients_are_not_told_to_call_all_addresses() {
+        assertThat(options("--listen-client-urls=http://0.0.0.0:1", "--initial-advertise-peer-urls=http://m1:2")
+                        .advertiseClientUrls())
+                .containsExactly(URI.create("http://m1:1"));
+    }
+
+    @Test
     void urls_are_taken_as_people_write_them() {
         ServerOptions options = options(
                 "--name=m_2",
@@ -112,7 +119,11 @@ class ServerCommandTest {
                 "--peer-client-cert-auth=true | --peer-client-cert-auth | --peer-trusted-ca-file",
                 "--auto-compaction-retention=soon | --auto-compaction-retention soon | 1h30m",
                 "--auto-compaction-mode=revision --auto-compaction-retention=5m | revision | 1000",
-                "--quota-backend-bytes=-1 | --quota-backend-bytes -1 | 2147483648",
+                "--trusted-ca-file=ca.pem | --trusted-ca-file | requires --cert-file",
+                "--peer-cert-allowed-cn=a | --peer-cert-allowed-cn | --peer-trusted-ca-file",
+                "--tls-min-version=TLS1.1 | --tls-min-version TLS1.1 | TLS1.2 or TLS1.3",
+                "--cipher-suites=NONE | --cipher-suites: NONE | TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
+                "--initial-cluster=default=http://b:1,default=http://a:1 | has [http://a:1, http://b:1] | they must be the same",
                 "--watch-progress-notify-interval=soon | --watch-progress-notify-interval soon | 10m",
                 "--log-level=loud | --log-level loud | debug",
                 "--log-format=xml | --log-format xml | json",

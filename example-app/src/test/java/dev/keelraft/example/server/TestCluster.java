@@ -67,6 +67,16 @@ final class TestCluster implements AutoCloseable {
         return this;
     }
 
+    /** Gives each member a peer URL at which nobody listens, before its own, which has this host. */
+    TestCluster withPeerHost(String host) throws IOException {
+        for (Map.Entry<String, List<URI>> member : peerUrls.entrySet()) {
+            URI own = member.getValue().get(0);
+            hiddenUrls.put(member.getKey(), List.of(own));
+            member.setValue(List.of(secure(freeUrls(1).get(0)), URI.create("https://" + host + ":" + own.getPort())));
+        }
+        return this;
+    }
+
     private static URI secure(URI url) {
         return URI.create(url.toString().replace("http://", "https://"));
     }
