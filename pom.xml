@@ -802,6 +802,27 @@
       </build>
     </profile>
     <profile>
+      <!-- Kubernetes on keel-kv: see example-app/docs/kubernetes.md. -->
+      <id>kubernetes</id>
+      <properties>
+        <test>KubernetesTest</test>
+        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+        <keel.test25.skip>true</keel.test25.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <systemPropertyVariables>
+                <keel.kubernetes>true</keel.kubernetes>
+              </systemPropertyVariables>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!--
         Ten minutes of faults for a cluster of real processes, whose clients check everything they are told. For Linux; full disks and
         failing syncs need root and strace: mvn -B -ntp verify -Pchaos [-Dkeel.chaos.seconds=N -Dkeel.chaos.seed=N]
