@@ -2,6 +2,7 @@ package dev.keelraft.example.net;
 
 import com.google.protobuf.MessageLite;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -32,9 +33,18 @@ public final class NetworkMemory implements ServerInterceptor {
     private static final Status SHORT = Status.RESOURCE_EXHAUSTED.withDescription(
             "keel: the member has no memory for this answer at present. Ask for fewer keys, or try again later");
 
-    private final long maxBytes = PlatformDependent.maxDirectMemory();
+    private final long maxBytes;
     private final AtomicLong answerBytes = new AtomicLong();
     private volatile LongSupplier usedBytes = () -> 0;
+
+    /** Creates the limit of this JVM. */
+    public NetworkMemory() {
+        this(PlatformDependent.maxDirectMemory());
+    }
+
+    NetworkMemory(long maxBytes) {
+        this.maxBytes = maxBytes;
+    }
 
     /** Returns the first handler for a new connection. */
     public ChannelHandler forConnection() {
@@ -83,12 +93,23 @@ public final class NetworkMemory implements ServerInterceptor {
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-        return next.startCall(new Answers<>(call), headers);
+        Answers<Q, R> answers = new Answers<>(call);
+        return new SimpleForwardingServerCallListener<>(next.startCall(answers, headers)) {
+            @Override
+            public void onComplete() {
+                if (answers.isRefused) {
+                    super.onCancel();
+                } else {
+                    super.onComplete();
+                }
+            }
+        };
     }
 
-    /** Ends a call in place of an answer for which there is no room. */
+    /** Ends a call in place of an answer for which there is no room. To its service the call is cancelled then. */
     private final class Answers<Q, R> extends SimpleForwardingServerCall<Q, R> {
         private boolean isClosed;
+        private volatile boolean isRefused;
 
         Answers(ServerCall<Q, R> call) {
             super(call);
@@ -99,8 +120,14 @@ public final class NetworkMemory implements ServerInterceptor {
             if (!isClosed && hasRoomFor(((MessageLite) answer).getSerializedSize())) {
                 super.sendMessage(answer);
             } else {
+                isRefused = true;
                 close(SHORT, new Metadata());
             }
+        }
+
+        @Override
+        public boolean isCancelled() {
+            return isRefused || super.isCancelled();
         }
 
         @Override

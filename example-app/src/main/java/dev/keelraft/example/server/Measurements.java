@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
@@ -71,7 +72,9 @@ final class Measurements implements HostListener {
         CompletableFuture<List<PeerMarks>> peers = backend.peers()
                 .exceptionally(failure -> List.of())
                 .completeOnTimeout(List.of(), PEERS_MILLIS, TimeUnit.MILLISECONDS);
-        return peers.thenCombineAsync(backend.others(), (marks, others) -> text(backend, marks, others));
+        // With few processors, the default executor of a future would start a thread for each request.
+        return peers.thenCombineAsync(
+                backend.others(), (marks, others) -> text(backend, marks, others), ForkJoinPool.commonPool()::execute);
     }
 
     private String text(KeyValueBackend backend, List<PeerMarks> peers, List<OtherMember> others) {
