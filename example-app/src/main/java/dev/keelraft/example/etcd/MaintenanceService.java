@@ -84,8 +84,10 @@ final class MaintenanceService {
     private CompletableFuture<AlarmResponse> alarm(AlarmRequest request) {
         boolean isKnown = services.backend().currentState().hasUpkeep();
         if (request.getAction() == AlarmAction.GET || !isKnown) {
-            CompletableFuture<Set<Alarm>> alarms =
-                    services.state(false).thenCombine(services.backend().others(), this::alarmsOf);
+            // A member with a full disk cannot catch up with the others, and its own alarm says that it is not healthy.
+            CompletableFuture<Set<Alarm>> alarms = services.state(
+                            services.backend().status().diskFull())
+                    .thenCombine(services.backend().others(), this::alarmsOf);
             return services.then(
                     alarms,
                     all -> AlarmResponse.newBuilder()

@@ -98,6 +98,9 @@ class EachCallTest {
                         .getAlarmsList())
                 .extracting(AlarmMember::getMemberID)
                 .containsExactly(2L, DirectBackend.MEMBER);
+        assertThat(server.backend().linearizableReads())
+                .as("for which a full member would wait in vain")
+                .isEmpty();
     }
 
     @Test
