@@ -67,6 +67,7 @@ final class Measurements implements HostListener {
     }
 
     /** Returns all values. */
+    @SuppressWarnings("UnnecessaryMethodReference") // a future replaces the common pool itself by its default executor
     CompletableFuture<String> text(KeyValueBackend backend) {
         // A busy member has no time to say what it knows about the others.
         CompletableFuture<List<PeerMarks>> peers = backend.peers()
