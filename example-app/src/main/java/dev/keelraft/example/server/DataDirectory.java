@@ -220,8 +220,13 @@ record DataDirectory(Cluster cluster, boolean isJoined, boolean isNew, Wal wal) 
         return (int) Math.max(MIN_SEGMENT_BYTES, Math.min(MAX_SEGMENT_BYTES, quarter));
     }
 
+    /** Returns whether a directory has the files of an etcd server. */
+    static boolean isOfEtcd(Path directory) {
+        return Files.exists(directory.resolve("member").resolve("snap"));
+    }
+
     private static void refuseOthersData(Path directory) throws ServerFailure {
-        if (Files.exists(directory.resolve("member").resolve("snap")) && !Files.exists(ClusterFile.in(directory))) {
+        if (isOfEtcd(directory) && !Files.exists(ClusterFile.in(directory))) {
             throw new ServerFailure(
                     Kind.USAGE,
                     "--data-dir " + directory + " holds the data of an etcd server, which this server cannot read. Name"

@@ -34,7 +34,7 @@ final class StoppedMember {
     static Loaded read(Path directory) throws IOException {
         Cluster cluster = ClusterFile.read(directory)
                 .orElseThrow(() -> new IOException(
-                        Files.exists(directory.resolve("member").resolve("snap"))
+                        DataDirectory.isOfEtcd(directory)
                                 ? BackupFile.FROM_ETCD
                                 : "it is not the data directory of a member: there is no file CLUSTER"))
                 .cluster();
