@@ -9,7 +9,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 
 /**
  * Applies the committed entries of a group in their order, and not longer than a turn may take. The rest waits for the next turn of the group,
@@ -67,7 +66,7 @@ final class Applier<S, R> {
     private final Group<S, R> group;
     private final AppliedState<S, R> state;
     private final long tickNanos;
-    private final LongSupplier nanoTime;
+    private final Clock clock;
     private final Executor ownThread;
 
     /** The Readys whose committed entries are not all applied, and how many of the first one are. */
@@ -95,17 +94,17 @@ final class Applier<S, R> {
      *
      * @param ownThread executes slow commands. It gets the next ones of this group when it has executed the last ones
      */
-    Applier(Group<S, R> group, AppliedState<S, R> state, long tickNanos, LongSupplier nanoTime, Executor ownThread) {
+    Applier(Group<S, R> group, AppliedState<S, R> state, long tickNanos, Clock clock, Executor ownThread) {
         this.group = group;
         this.state = state;
         this.tickNanos = tickNanos;
-        this.nanoTime = nanoTime;
+        this.clock = clock;
         this.ownThread = ownThread;
     }
 
     /** Begins a turn. */
     void begin() {
-        deadline = nanoTime.getAsLong() + TURN_NANOS;
+        deadline = clock.nanos() + TURN_NANOS;
         hasApplied = false;
     }
 
@@ -153,7 +152,7 @@ final class Applier<S, R> {
 
     /** Applies entries until there are none, or the time of the turn is over, or the next ones are away. */
     void run() {
-        while (!isAway && !readys.isEmpty() && (!hasApplied || nanoTime.getAsLong() - deadline < 0)) {
+        while (!isAway && !readys.isEmpty() && (!hasApplied || clock.nanos() - deadline < 0)) {
             hasApplied = true;
             Ready ready = readys.element();
             Entry entry = ready.committedEntries().get(next);
@@ -166,9 +165,9 @@ final class Applier<S, R> {
     }
 
     private Outcome<S, R> execute(Entry entry) {
-        long begin = nanoTime.getAsLong();
+        long begin = clock.nanos();
         Outcome<S, R> outcome = state.execute(state.state(), entry);
-        owe(slowPart(nanoTime.getAsLong() - begin));
+        owe(slowPart(clock.nanos() - begin));
         return outcome;
     }
 
@@ -207,7 +206,7 @@ final class Applier<S, R> {
     /* On the group's own thread. What is thrown counts as if the host's thread had met it. */
     private void execute(S from, List<Entry> commands, CompletableFuture<Boolean> done) {
         List<Outcome<S, R>> outcomes = new ArrayList<>();
-        long begin = nanoTime.getAsLong();
+        long begin = clock.nanos();
         long now = begin;
         long slow = 0;
         Runnable report;
@@ -217,7 +216,7 @@ final class Applier<S, R> {
                 Outcome<S, R> outcome = state.execute(current, commands.get(outcomes.size()));
                 outcomes.add(outcome);
                 current = outcome.state();
-                long end = nanoTime.getAsLong();
+                long end = clock.nanos();
                 slow += slowPart(end - now);
                 now = end;
             }

@@ -22,7 +22,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Puts what other members send into the inbox of the host's thread that it is for. */
@@ -36,7 +35,11 @@ final class Entrance implements TransportHandler {
     static final Duration PATIENCE = Duration.ofSeconds(30);
 
     /* What a member needs to know about a group to receive for it. */
-    private record Group<S>(GroupLoop<S, ?, ?> loop, Application<S, ?, ?> application, long cluster) {}
+    private record Group<S>(ScheduledGroup<S, ?, ?> scheduled, Application<S, ?, ?> application) {
+        GroupLoop<S, ?, ?> loop() {
+            return scheduled.loop();
+        }
+    }
 
     /** Takes the messages for groups that this member does not run. */
     interface Absent {
@@ -47,7 +50,7 @@ final class Entrance implements TransportHandler {
     private final SnapshotFiles files;
     private final Preparation preparation;
     private final Duration patience;
-    private final LongSupplier nanoTime;
+    private final Clock clock;
     private final Absent absent;
     private final HostThreads threads;
     private final Map<Long, Group<?>> groups = new ConcurrentHashMap<>();
@@ -69,21 +72,21 @@ final class Entrance implements TransportHandler {
             SnapshotFiles files,
             Preparation preparation,
             Duration patience,
-            LongSupplier nanoTime,
+            Clock clock,
             HostThreads threads,
             Absent absent) {
         this.loops = loops;
         this.files = files;
         this.preparation = preparation;
         this.patience = patience;
-        this.nanoTime = nanoTime;
+        this.clock = clock;
         this.threads = threads;
         this.absent = absent;
     }
 
     /** Receives for a group from now on. */
-    <S> void add(GroupLoop<S, ?, ?> loop, Application<S, ?, ?> application, long cluster) {
-        groups.put(loop.group(), new Group<>(loop, application, cluster));
+    <S> void add(ScheduledGroup<S, ?, ?> group, Application<S, ?, ?> application) {
+        groups.put(group.loop().id(), new Group<>(group, application));
     }
 
     /** Receives for a group no longer. */
@@ -111,8 +114,7 @@ final class Entrance implements TransportHandler {
         if (receiver == null || message.type() == MessageType.PROPOSE) {
             return false;
         }
-        HostLoop host = receiver.loop.host();
-        return host.inbox().offer(() -> host.receive(receiver.loop, message), bytesOf(message));
+        return receiver.scheduled.inbox().offer(() -> receiver.scheduled.receive(message), bytesOf(message));
     }
 
     private static long bytesOf(Message message) {
@@ -130,33 +132,32 @@ final class Entrance implements TransportHandler {
             return CompletableFuture.failedFuture(new IllegalArgumentException("this member has no group " + group));
         }
         try {
-            if (data.length > 0 && !GroupLoop.isConfChange(data) && !receiver.application.isCommand(data)) {
+            if (data.length > 0 && !ForwardedChange.isOne(data) && !receiver.application.isCommand(data)) {
                 // No member could apply it.
                 throw new IllegalArgumentException("the data is no command");
             }
         } catch (Throwable thrown) {
             return CompletableFuture.failedFuture(thrown);
         }
-        long deadline = nanoTime.getAsLong() + Reception.nanosOf(timeout);
+        long deadline = clock.nanos() + Reception.nanosOf(timeout);
         CompletableFuture<ProposalResult> answer = new CompletableFuture<>();
         Runnable propose = () -> {
             // If it is late, the other member has proposed it again, or given up.
-            if (deadline - nanoTime.getAsLong() <= 0) {
+            if (deadline - clock.nanos() <= 0) {
                 answer.completeExceptionally(new TimeoutException("the proposal has waited too long"));
             } else {
-                answer.complete(receiver.loop.propose(data));
+                answer.complete(receiver.loop().propose(data));
             }
         };
-        HostLoop host = receiver.loop.host();
         Inbox.Task task = Inbox.Task.of(
                 () -> {
-                    host.run(receiver.loop, propose);
+                    receiver.scheduled.run(propose);
                     if (!answer.isDone()) {
                         answer.completeExceptionally(new IllegalStateException("the group has ended on this member"));
                     }
                 },
                 () -> answer.completeExceptionally(new IllegalStateException("the member stops")));
-        return host.inbox().offer(task, data.length)
+        return receiver.scheduled.inbox().offer(task, data.length)
                 ? answer
                 : CompletableFuture.failedFuture(new IllegalStateException("the member has too much to do"));
     }
@@ -164,7 +165,7 @@ final class Entrance implements TransportHandler {
     @Override
     public SnapshotSink receiveSnapshot(long group, Message message, long bytes) throws IOException {
         Group<?> receiver = groups.get(group);
-        if (receiver == null || receiver.loop.ended().isDone()) {
+        if (receiver == null || receiver.loop().ended().isDone()) {
             throw new IOException("this member has no group " + group);
         }
         if (stuck.contains(group) || !receiving.compareAndSet(null, receiver)) {
@@ -179,15 +180,16 @@ final class Entrance implements TransportHandler {
     }
 
     private <S> SnapshotSink receive(Group<S> receiver, Message message, long bytes) throws IOException {
-        long group = receiver.loop.group();
+        long group = receiver.loop().id();
+        long cluster = receiver.scheduled.thread().host().cluster();
         return new ReceivedSnapshot<S>(
                 files,
                 group,
                 message,
                 bytes,
-                (in, snapshot) -> read(receiver, in, SnapshotPoint.of(receiver.cluster, group, snapshot)),
+                (in, snapshot) -> read(receiver, in, SnapshotPoint.of(cluster, group, snapshot)),
                 preparation,
-                arrived -> handOver(receiver.loop, arrived),
+                arrived -> handOver(receiver.scheduled, arrived),
                 () -> {
                     receiving.compareAndSet(receiver, null);
                     stuck.remove(group);
@@ -216,15 +218,14 @@ final class Entrance implements TransportHandler {
         }
     }
 
-    private <S> void handOver(GroupLoop<S, ?, ?> loop, Arrived<S> arrived) throws IOException {
+    private <S> void handOver(ScheduledGroup<S, ?, ?> group, Arrived<S> arrived) throws IOException {
         CompletableFuture<Boolean> taken = new CompletableFuture<>();
         AtomicBoolean claimed = new AtomicBoolean();
-        boolean added = loop.host()
-                .inbox()
+        boolean added = group.inbox()
                 .add(Inbox.Task.of(
                         () -> {
                             if (claimed.compareAndSet(false, true)) {
-                                loop.host().run(loop, () -> loop.step(arrived));
+                                group.run(() -> group.loop().step(arrived));
                                 taken.complete(true);
                             }
                         },
@@ -255,9 +256,8 @@ final class Entrance implements TransportHandler {
     public void snapshotSent(long group, long member, boolean arrived) {
         Group<?> sender = groups.get(group);
         if (sender != null) {
-            HostLoop host = sender.loop.host();
-            host.inbox()
-                    .add(() -> host.run(sender.loop, () -> sender.loop.node().reportSnapshot(member, arrived)));
+            Runnable report = () -> sender.loop().node().reportSnapshot(member, arrived);
+            sender.scheduled.inbox().add(() -> sender.scheduled.run(report));
         }
     }
 }

@@ -94,8 +94,8 @@ final class Founding {
      * @param number a random number, so that no answer to an earlier start counts
      * @param needsAll whether a majority of the founders is not enough
      */
-    Founding(GroupLoop.Parts parts, RaftConfig config, List<Long> founders, long number, boolean needsAll) {
-        this.group = parts.group();
+    Founding(HostParts parts, long group, RaftConfig config, List<Long> founders, long number, boolean needsAll) {
+        this.group = group;
         this.self = parts.member();
         this.config = config;
         this.electionTicks = parts.timing().electionTicks();

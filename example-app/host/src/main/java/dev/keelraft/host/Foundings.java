@@ -1,10 +1,9 @@
 package dev.keelraft.host;
 
 import dev.keelraft.model.Message;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -13,64 +12,55 @@ final class Foundings {
     /** How many groups ask again in one tick. All at once would keep the other processes busy. */
     private static final int MOST_ASKING = 2000;
 
-    private final Map<GroupLoop<?, ?, ?>, Founding> waiting = new LinkedHashMap<>();
-    private final Set<GroupLoop<?, ?, ?>> awaited = new LinkedHashSet<>();
-    private final Consumer<GroupLoop<?, ?, ?>> decided;
+    private final Set<ScheduledGroup<?, ?, ?>> waiting = new LinkedHashSet<>();
+    private final Set<ScheduledGroup<?, ?, ?>> awaited = new LinkedHashSet<>();
     private long now;
 
-    /** Begins without groups. A group that takes part from now on goes to {@code decided}. */
-    Foundings(Consumer<GroupLoop<?, ?, ?>> decided) {
-        this.decided = decided;
-    }
-
     /** Adds a group, which asks the other founders. */
-    void add(GroupLoop<?, ?, ?> group, Founding founding) {
-        waiting.put(group, founding);
-        decideAfter(group, each -> each.begin(now));
+    void add(ScheduledGroup<?, ?, ?> group) {
+        waiting.add(group);
+        decideAfter(group, founding -> founding.begin(now));
     }
 
     /** Notes that a client waits for a group. */
-    void awaits(GroupLoop<?, ?, ?> group) {
+    void awaits(ScheduledGroup<?, ?, ?> group) {
         awaited.add(group);
     }
 
     /** Takes a message for a group. */
-    void heard(GroupLoop<?, ?, ?> group, Message message) {
+    void heard(ScheduledGroup<?, ?, ?> group, Message message) {
         decideAfter(group, founding -> founding.heard(message));
     }
 
     /** Lets a tick pass. */
     void tick(long nowNanos) {
         now++;
-        for (GroupLoop<?, ?, ?> group :
-                waiting.keySet().stream().limit(MOST_ASKING).toList()) {
+        for (ScheduledGroup<?, ?, ?> group : waiting.stream().limit(MOST_ASKING).toList()) {
             // To the end of the queue.
-            waiting.put(group, waiting.remove(group));
+            waiting.remove(group);
+            waiting.add(group);
             decideAfter(group, founding -> founding.tick(now));
         }
-        awaited.removeIf(group -> !waiting.containsKey(group) || !group.isAwaited());
-        List.copyOf(awaited).forEach(group -> group.host().run(group, () -> group.tick(nowNanos)));
+        awaited.removeIf(group -> !waiting.contains(group) || !group.loop().isAwaited());
+        List.copyOf(awaited).forEach(group -> group.run(() -> group.loop().tick(nowNanos)));
     }
 
-    private void decideAfter(GroupLoop<?, ?, ?> group, Consumer<Founding> news) {
-        Founding founding = waiting.get(group);
-        if (founding == null) {
+    private void decideAfter(ScheduledGroup<?, ?, ?> group, Consumer<Founding> news) {
+        if (!waiting.contains(group)) {
             return;
         }
-        group.host().guard(group, () -> {
-            news.accept(founding);
-            group.follow(founding.decision());
-        });
-        if (group.hasEnded() || group.founding().isEmpty()) {
+        GroupLoop<?, ?, ?> loop = group.loop();
+        group.guard(() -> loop.founder().decideAfter(news));
+        if (loop.hasEnded() || !loop.founder().waits()) {
             waiting.remove(group);
-            if (!group.hasEnded()) {
-                decided.accept(group);
+            if (!loop.hasEnded()) {
+                group.takePart();
             }
         }
     }
 
-    /** Returns all groups that wait. */
-    List<GroupLoop<?, ?, ?>> all() {
-        return List.copyOf(waiting.keySet());
+    /** Ends all groups that wait, because the host stops. */
+    void end() {
+        List.copyOf(waiting).forEach(group -> group.loop().end(Optional.empty()));
     }
 }

@@ -29,16 +29,16 @@ public final class GroupClient<S, C, R> {
 
     private final GroupLoop<S, C, R> loop;
     private final Application<S, C, R> application;
-    private final HostLoop host;
+    private final ScheduledGroup<S, C, R> group;
     private final Reception reception;
     private final int maxEntryBytes;
 
-    GroupClient(GroupLoop<S, C, R> loop, Application<S, C, R> application, Reception reception, int maxEntryBytes) {
-        this.loop = loop;
-        this.application = application;
-        this.host = loop.host();
+    GroupClient(Groups.Started<S, C, R> started, Reception reception) {
+        this.group = started.group();
+        this.loop = group.loop();
+        this.application = started.application();
         this.reception = reception;
-        this.maxEntryBytes = maxEntryBytes;
+        this.maxEntryBytes = started.maxEntryBytes();
     }
 
     /**
@@ -56,7 +56,7 @@ public final class GroupClient<S, C, R> {
         }
         C copy = application.copyOf(command);
         CompletableFuture<R> answer = reception.future(deadline);
-        submit(answer, Math.min(bytes, maxEntryBytes), () -> loop.writes().add(copy, bytes, deadline, answer));
+        group.submit(answer, Math.min(bytes, maxEntryBytes), () -> loop.writes().add(copy, bytes, deadline, answer));
         return answer;
     }
 
@@ -84,7 +84,7 @@ public final class GroupClient<S, C, R> {
                 answer.completeExceptionally(thrown);
             }
         });
-        submit(state, 0, () -> loop.reads().add(deadline, state));
+        group.submit(state, 0, () -> loop.reads().add(deadline, state));
         return answer;
     }
 
@@ -94,27 +94,8 @@ public final class GroupClient<S, C, R> {
     public CompletableFuture<S> linearizableState(Duration timeout) {
         long deadline = reception.deadline(timeout);
         CompletableFuture<S> state = reception.future(deadline);
-        submit(state, 0, () -> loop.reads().add(deadline, state));
+        group.submit(state, 0, () -> loop.reads().add(deadline, state));
         return state;
-    }
-
-    private void submit(CompletableFuture<?> answer, long bytes, Runnable request) {
-        Inbox inbox = host.inbox();
-        Runnable stopped = () -> answer.completeExceptionally(loop.stopped());
-        Inbox.Task task = Inbox.Task.of(
-                () -> {
-                    if (!loop.hasEnded()) {
-                        host.serve(loop, request);
-                    }
-                    if (loop.hasEnded()) {
-                        stopped.run();
-                    }
-                },
-                stopped);
-        if (!inbox.offer(task, bytes)) {
-            answer.completeExceptionally(new RequestFailedException(
-                    inbox.isClosed() ? RequestFailure.STOPPED : RequestFailure.TOO_MANY_REQUESTS));
-        }
     }
 
     /**
@@ -176,9 +157,9 @@ public final class GroupClient<S, C, R> {
      */
     public CompletableFuture<?> take(Move move, String address, Duration timeout) {
         requireNonNull(address, "address");
-        if (requireNonNull(move, "move").group() != loop.group()) {
+        if (requireNonNull(move, "move").group() != loop.id()) {
             throw new IllegalArgumentException(
-                    "the move is for group " + move.group() + ", and this is group " + loop.group());
+                    "the move is for group " + move.group() + ", and this is group " + loop.id());
         }
         return switch (move.kind()) {
             case TRANSFER_LEADERSHIP -> transferLeadership(move.member(), timeout);
@@ -200,7 +181,7 @@ public final class GroupClient<S, C, R> {
         NodeId.check(member);
         long deadline = reception.deadline(timeout);
         CompletableFuture<Void> done = reception.future(deadline);
-        submit(done, 0, () -> loop.transferLeadership(member, deadline, done));
+        group.submit(done, 0, () -> loop.handOvers().give(member, deadline, done));
         return done;
     }
 
@@ -214,18 +195,18 @@ public final class GroupClient<S, C, R> {
         reception.checkAddress(wish.address());
         long deadline = reception.deadline(timeout);
         CompletableFuture<List<GroupMember>> done = reception.future(deadline);
-        submit(done, 0, () -> loop.memberChanges().add(wish, isPatient, deadline, done));
+        group.submit(done, 0, () -> loop.memberChanges().add(wish, isPatient, deadline, done));
         return done;
     }
 
     /** Returns the id of the group. */
     long group() {
-        return loop.group();
+        return loop.id();
     }
 
     /** Returns the status of the group on this member. */
     public GroupStatus status() {
-        return loop.status();
+        return loop.view().status();
     }
 
     /**
@@ -234,7 +215,7 @@ public final class GroupClient<S, C, R> {
      */
     public CompletableFuture<Status> kernelStatus() {
         CompletableFuture<Status> answer = reception.future(reception.deadline(STATUS_TIMEOUT));
-        submit(answer, 0, () -> answer.complete(loop.node().status()));
+        group.submit(answer, 0, () -> answer.complete(loop.node().status()));
         return answer;
     }
 

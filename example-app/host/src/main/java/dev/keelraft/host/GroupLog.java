@@ -101,6 +101,10 @@ final class GroupLog {
         return thread.listener();
     }
 
+    Clock clock() {
+        return thread.clock();
+    }
+
     // For the thread of the log
 
     long id() {

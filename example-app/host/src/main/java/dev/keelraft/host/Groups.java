@@ -6,6 +6,8 @@ import dev.keelraft.Applied;
 import dev.keelraft.RaftConfig;
 import dev.keelraft.RawNode;
 import dev.keelraft.host.SnapshotFiles.Stored;
+import dev.keelraft.host.StateMachineApplication.Proposal;
+import dev.keelraft.host.StateMachineApplication.Replica;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.wal.Recovered;
 import dev.keelraft.wal.Wal;
@@ -24,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** The groups that the application has started on a host: starts them, starts them again, and deletes them. Any thread may call all methods. */
@@ -33,23 +36,34 @@ final class Groups {
 
     private static final Duration DELETE_TIMEOUT = Duration.ofMinutes(10);
 
-    /** What all groups of a host share. */
+    /**
+     * The settings of the kernels.
+     *
+     * @param random draws the seeds of their time-outs
+     * @param maxEntryBytes how many bytes an encoded command may have
+     * @param requiresAllFounders whether a majority of the founders is not enough to found a group
+     */
+    record Settings(
+            long member, int electionTicks, int maxEntryBytes, boolean requiresAllFounders, RandomGenerator random) {
+        /* An entry that the transport cannot carry would stay in the leader's log, and nothing after it could be committed. */
+        RaftConfig configOf(long incarnation, Transport transport) {
+            int carried = transport.maxMessageBytes() - MESSAGE_OVERHEAD_BYTES;
+            return RaftConfig.builder(member, new Random(random.nextLong()))
+                    .incarnation(incarnation)
+                    .electionTicks(electionTicks)
+                    .asyncStorageWrites(true)
+                    .maxEntryBytes(Math.min(maxEntryBytes, carried))
+                    .maxMessageBytes(Math.min(1 << 20, carried / 2))
+                    .build();
+        }
+    }
+
+    /** What a start needs beside the parts that groups share. */
     record Shared(
-            long cluster,
-            long member,
-            Wal wal,
-            Transport transport,
-            HostOptions options,
-            Timing timing,
-            SnapshotFiles files,
-            LogThread log,
-            HostLoops loops,
-            Entrance entrance,
-            NewGroups newGroups,
-            Reception reception,
-            Executor snapshotWriter,
-            Executor logReader,
-            Executor slowCommands) {}
+            Settings settings, Wal wal, HostLoops loops, Entrance entrance, Reception reception, Executor logReader) {}
+
+    /** A group that has started, and how many bytes its entries may have. */
+    record Started<S, C, R>(ScheduledGroup<S, C, R> group, Application<S, C, R> application, int maxEntryBytes) {}
 
     /** Waits for the work of the host. */
     interface Waiting {
@@ -57,8 +71,9 @@ final class Groups {
         void await(CompletableFuture<?> future);
     }
 
+    private final HostParts host;
     private final Shared shared;
-    private final Map<Long, GroupLoop<?, ?, ?>> groups;
+    private final Map<Long, ScheduledGroup<?, ?, ?>> groups;
     private final Waiting waiting;
 
     /** By the incarnation of this member. Groups share them, to save memory. */
@@ -70,52 +85,38 @@ final class Groups {
     private final Set<Long> splits = ConcurrentHashMap.newKeySet();
 
     /** Keeps the groups in a map that is empty so far, and that others read too. */
-    Groups(Shared shared, Map<Long, GroupLoop<?, ?, ?>> groups, Waiting waiting) {
+    Groups(HostParts host, Shared shared, Map<Long, ScheduledGroup<?, ?, ?>> groups, Waiting waiting) {
+        this.host = host;
         this.shared = shared;
         this.groups = groups;
         this.waiting = waiting;
     }
 
-    /* An entry that the transport cannot carry would stay in the leader's log, and nothing after it could be committed. */
-    static RaftConfig configOf(long member, long incarnation, HostOptions options, Transport transport) {
-        int carried = transport.maxMessageBytes() - MESSAGE_OVERHEAD_BYTES;
-        return RaftConfig.builder(member, new Random(options.random().nextLong()))
-                .incarnation(incarnation)
-                .electionTicks(options.electionTicks())
-                .asyncStorageWrites(true)
-                .maxEntryBytes(Math.min(options.maxEntryBytes(), carried))
-                .maxMessageBytes(Math.min(1 << 20, carried / 2))
-                .build();
-    }
-
     /** Starts a state machine. */
-    <M extends StateMachine> RaftGroup<M> start(long id, Supplier<M> machines, Map<Long, String> given, boolean joins)
-            throws IOException {
+    <M extends StateMachine> Started<Replica<M>, Proposal, byte[]> start(
+            long id, Supplier<M> machines, Map<Long, String> given, boolean joins) throws IOException {
         requireNonNull(machines, "machines");
         Map<Long, String> members = shared.reception.checkMembers(given);
-        GroupClient<StateMachineApplication.Replica<M>, StateMachineApplication.Proposal, byte[]> client =
-                claimed(id, () -> {
-                    long incarnation = shared.wal.recovered(id).incarnation().getMostSignificantBits();
-                    MemberInfo self = new MemberInfo(members.getOrDefault(shared.member, ""), incarnation);
-                    StateMachineApplication<M> application =
-                            new StateMachineApplication<>(machines, shared.member, self);
-                    GroupLoop<?, ?, ?> earlier = groups.get(id);
-                    if (earlier != null && earlier.state() instanceof StateMachineApplication.Replica<?> used) {
-                        application.hasUsed(used.machine());
-                    }
-                    int least = application.encodeRegistration(new CommandName(0, 0, 0), 0).length;
-                    if (configOf(incarnation).maxEntryBytes() < least) {
-                        throw new IllegalArgumentException(
-                                "maxEntryBytes is too low: the host's own entries have " + least + " bytes");
-                    }
-                    return start(id, application, members, joins, incarnation);
-                });
-        return new RaftGroup<>(client, this, shared.options.requestTimeout());
+        return claimed(id, () -> {
+            long incarnation = shared.wal.recovered(id).incarnation().getMostSignificantBits();
+            MemberInfo self = new MemberInfo(members.getOrDefault(host.member(), ""), incarnation);
+            StateMachineApplication<M> application = new StateMachineApplication<>(machines, host.member(), self);
+            ScheduledGroup<?, ?, ?> earlier = groups.get(id);
+            if (earlier != null && earlier.loop().state() instanceof Replica<?> used) {
+                application.hasUsed(used.machine());
+            }
+            int least = application.encodeRegistration(new CommandName(0, 0, 0), 0).length;
+            if (configOf(incarnation).maxEntryBytes() < least) {
+                throw new IllegalArgumentException(
+                        "maxEntryBytes is too low: the host's own entries have " + least + " bytes");
+            }
+            return start(id, application, members, joins, incarnation);
+        });
     }
 
     /** Starts an application of the user. */
-    <S, C, R> GroupClient<S, C, R> start(
-            long id, Application<S, C, R> application, Map<Long, String> given, boolean joins) throws IOException {
+    <S, C, R> Started<S, C, R> start(long id, Application<S, C, R> application, Map<Long, String> given, boolean joins)
+            throws IOException {
         requireNonNull(application, "application");
         Map<Long, String> members = shared.reception.checkMembers(given);
         return claimed(id, () -> start(id, new GuardedApplication<>(application), members, joins, 0));
@@ -123,7 +124,7 @@ final class Groups {
 
     private <T> T claimed(long id, HostThreads.Reading<T> start) throws IOException {
         Reception.checkGroup(id);
-        shared.newGroups.claim(id);
+        host.newGroups().claim(id);
         try {
             return start.read();
         } catch (RuntimeException e) {
@@ -131,77 +132,52 @@ final class Groups {
                     ? new IllegalStateException("the host has stopped: open another one to start group " + id, e)
                     : e;
         } finally {
-            shared.newGroups.release(id);
+            host.newGroups().release(id);
         }
     }
 
     private RaftConfig configOf(long incarnation) {
-        return configs.computeIfAbsent(
-                incarnation, any -> configOf(shared.member, incarnation, shared.options, shared.transport));
+        return configs.computeIfAbsent(incarnation, any -> shared.settings.configOf(incarnation, host.transport()));
     }
 
-    private <S, C, R> GroupClient<S, C, R> start(
+    private <S, C, R> Started<S, C, R> start(
             long id, Application<S, C, R> application, Map<Long, String> members, boolean joins, long incarnation)
             throws IOException {
         Stored newest = newestSnapshot(id, joins);
         WalStorage storage = shared.wal.storage(id);
         boolean founds = storage.isNew() && !joins;
         List<Long> founders = founds ? foundersOf(members) : List.of();
-        AppliedState<S, R> applied = stateOf(shared.cluster, id, application, newest, shared.files, Observer.NONE);
+        AppliedState<S, R> applied = stateOf(host.cluster(), id, application, newest, host.files(), Observer.NONE);
         RaftConfig config = configOf(incarnation);
         RawNode node = storage.isNew()
                 ? RawNode.join(config, storage)
                 : RawNode.restart(config, storage, new Applied(applied.index(), applied.confState()));
-        HostLoop loop = shared.loops.of(id);
-        GroupLoop.Parts parts = new GroupLoop.Parts(
-                shared.cluster,
-                id,
-                shared.member,
-                incarnation,
-                shared.transport,
-                loop,
-                shared.timing,
-                shared.options.random(),
-                shared.options.clock(),
-                shared.slowCommands,
-                shared.newGroups);
-        GroupLoop<S, C, R> group = new GroupLoop<>(
-                parts,
-                application,
-                node,
-                storage,
-                applied,
-                members,
-                listener -> new GroupLog(shared.log, loop.inbox(), id, newest, listener, Observer.NONE),
-                (groupLog, safeCompactIndex) -> new Snapshots(
-                        id,
-                        groupLog,
-                        shared.files,
-                        newest,
-                        shared.options.snapshotLogBytes(),
-                        safeCompactIndex,
-                        shared.snapshotWriter,
-                        loop.inbox()));
+        HostLoop thread = shared.loops.of(id);
+        ScheduledGroup<S, C, R> group = new ScheduledGroup<>(
+                thread,
+                new GroupStart<>(id, incarnation, application, node, storage, applied, newest, members, Observer.NONE));
+        GroupLoop<S, C, R> loop = group.loop();
         storage.readInBackground(
                 shared.logReader,
-                () -> loop.inbox().add(() -> loop.run(group, () -> group.node().entriesFetched())));
+                () -> thread.inbox().add(() -> group.run(() -> loop.node().entriesFetched())));
         if (founds) {
-            long number = shared.options.random().nextLong();
-            group.askFirst(new Founding(parts, config, founders, number, shared.options.requiresAllFounders()));
-        } else if (shared.newGroups.wasLed(id)) {
-            group.leadFirst();
+            long number = host.random().nextLong();
+            loop.founder()
+                    .askFirst(new Founding(host, id, config, founders, number, shared.settings.requiresAllFounders));
+        } else if (host.newGroups().wasLed(id)) {
+            loop.campaigns().leadFirst();
         }
-        loop.moved().given(members);
+        host.moved().given(members);
         groups.put(id, group);
-        shared.entrance.add(group, application, shared.cluster);
-        loop.addLater(group);
-        return new GroupClient<>(group, application, shared.reception, config.maxEntryBytes());
+        shared.entrance.add(group, application);
+        thread.addLater(group);
+        return new Started<>(group, application, config.maxEntryBytes());
     }
 
     private List<Long> foundersOf(Map<Long, String> members) {
         List<Long> founders = List.copyOf(new TreeSet<>(members.keySet()));
-        if (!founders.contains(shared.member)) {
-            throw new IllegalArgumentException("this member is " + shared.member + ", and the founders are " + founders
+        if (!founders.contains(host.member())) {
+            throw new IllegalArgumentException("this member is " + host.member() + ", and the founders are " + founders
                     + ". A member that is not one of them joins.");
         }
         return founders;
@@ -209,9 +185,9 @@ final class Groups {
 
     /** Returns the snapshot that a group begins with, when the log has done all that an earlier run of the group has asked for. */
     private Stored newestSnapshot(long id, boolean joins) {
-        GroupLoop<?, ?, ?> earlier = groups.get(id);
+        ScheduledGroup<?, ?, ?> earlier = groups.get(id);
         if (earlier != null) {
-            return afterEarlierRun(earlier);
+            return afterEarlierRun(earlier.loop());
         }
         if (shared.wal.isRemoved(id)) {
             if (!joins) {
@@ -225,7 +201,7 @@ final class Groups {
     }
 
     private Stored afterEarlierRun(GroupLoop<?, ?, ?> earlier) {
-        long id = earlier.group();
+        long id = earlier.id();
         if (!earlier.ended().isDone()) {
             throw new IllegalStateException("group " + id + " runs on this member already");
         }
@@ -296,7 +272,7 @@ final class Groups {
     private void beginToDelete(long id, CompletableFuture<Void> deleted) {
         try {
             // No start may come in between.
-            shared.newGroups.claim(id);
+            host.newGroups().claim(id);
         } catch (IllegalStateException e) {
             deletions.remove(id);
             deleted.completeExceptionally(e);
@@ -307,28 +283,28 @@ final class Groups {
             if (failure == null) {
                 groups.remove(id);
             }
-            shared.newGroups.release(id);
+            host.newGroups().release(id);
             deletions.remove(id);
             Reception.forward(removed, deleted);
         });
-        GroupLoop<?, ?, ?> group = groups.get(id);
+        ScheduledGroup<?, ?, ?> group = groups.get(id);
         Runnable stopped = () -> removed.completeExceptionally(new IllegalStateException("the member stops"));
-        HostLoop loop = group == null ? shared.loops.first() : group.host();
+        HostLoop loop = group == null ? shared.loops.first() : group.thread();
         if (!loop.inbox().add(Inbox.Task.of(() -> delete(id, group, removed), stopped))) {
             stopped.run();
         }
     }
 
-    private void delete(long id, @Nullable GroupLoop<?, ?, ?> group, CompletableFuture<Void> done) {
+    private void delete(long id, @Nullable ScheduledGroup<?, ?, ?> group, CompletableFuture<Void> done) {
         shared.entrance.remove(id);
         if (group == null) {
-            shared.log.delete(id, done);
+            host.log().delete(id, done);
             return;
         }
         // In this way the host forgets the group also if it rests.
-        group.host().run(group, () -> group.end(Optional.of(new MemberRemovedException(shared.member, id))));
-        group.host().addresses().update(id, Map.of());
+        group.run(() -> group.loop().end(Optional.of(new MemberRemovedException(host.member(), id))));
+        host.addresses().update(id, Map.of());
         // A new state machine of this group must not meet a command of this one.
-        var unused = group.lastCommand().thenRun(() -> shared.log.delete(id, done));
+        var unused = group.loop().lastCommand().thenRun(() -> host.log().delete(id, done));
     }
 }

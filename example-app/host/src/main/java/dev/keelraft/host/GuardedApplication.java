@@ -30,7 +30,7 @@ final class GuardedApplication<S, C, R> implements Application<S, C, R> {
     /* No member could apply other data, and each would stop at this entry again after a restart. */
     private byte[] command(byte[] encoded, String method) {
         byte[] data = returned(encoded, method).clone();
-        if (data.length == 0 || GroupLoop.isConfChange(data) || !application.isCommand(encoded)) {
+        if (data.length == 0 || ForwardedChange.isOne(data) || !application.isCommand(encoded)) {
             throw new IllegalArgumentException(
                     "Application." + method + " has returned " + data.length
                             + " bytes that are no command: they are empty, begin with 0xff, or Application.isCommand refuses them");

@@ -1,9 +1,6 @@
 package dev.keelraft.host;
 
-import dev.keelraft.model.Message;
-import dev.keelraft.model.MessageType;
 import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
@@ -28,11 +25,8 @@ final class HostLoop {
     /** How many groups may begin in one turn. More would make turns long, and the first command of a group needs about twenty turns. */
     private static final int BEGINNINGS_PER_TURN = 16;
 
+    private final HostParts host;
     private final Inbox inbox;
-    private final LogThread log;
-    private final AddressBook addresses;
-    private final MovedMembers moved;
-    private final Timing timing;
     private final RestingGroups groups;
     private final int logSegments;
     private final Consumer<Throwable> onFailure;
@@ -43,16 +37,16 @@ final class HostLoop {
     private final boolean isFirst;
 
     /** The groups that have been touched since their last turn. */
-    private final ArrayDeque<GroupLoop<?, ?, ?>> due = new ArrayDeque<>();
+    private final ArrayDeque<ScheduledGroup<?, ?, ?>> due = new ArrayDeque<>();
 
     /** The groups that take part from one of the next turns on. */
-    private final Queue<GroupLoop<?, ?, ?>> arrived = new ConcurrentLinkedQueue<>();
+    private final Queue<ScheduledGroup<?, ?, ?>> arrived = new ConcurrentLinkedQueue<>();
 
-    private final Foundings foundings = new Foundings(this::takePart);
+    private final Foundings foundings = new Foundings();
 
     private List<GroupMember> lastMembers = List.of();
 
-    /** When the next tick is due, as {@link System#nanoTime}. */
+    /** When the next tick is due, by the {@link Clock}. */
     private long nextTick;
 
     /** When the next batch of {@link Recoveries} is due. */
@@ -63,44 +57,31 @@ final class HostLoop {
     /**
      * Does nothing before {@link #run}.
      *
-     * @param timing the length of a tick, and the time between two attempts on a full disk
      * @param groups without any group yet
      * @param logSegments how many segments the log may have with few groups: see {@link OldSegments}
      * @param onFailure hears first what a group has failed with
      */
-    HostLoop(
-            Inbox inbox,
-            LogThread log,
-            AddressBook addresses,
-            MovedMembers moved,
-            Timing timing,
-            RestingGroups groups,
-            int logSegments,
-            Consumer<Throwable> onFailure) {
+    HostLoop(HostParts host, Inbox inbox, RestingGroups groups, int logSegments, Consumer<Throwable> onFailure) {
+        this.host = host;
         this.inbox = inbox;
-        this.log = log;
-        this.addresses = addresses;
-        this.moved = moved;
-        this.timing = timing;
         this.groups = groups;
         this.logSegments = logSegments;
         this.onFailure = onFailure;
-        this.disk = new DiskRoom(log, inbox, timing.electionTicks());
-        this.oldSegments = new OldSegments(log, inbox, groups, logSegments, timing.electionTicks());
+        this.disk = new DiskRoom(host.log(), inbox, host.timing().electionTicks());
+        this.oldSegments = new OldSegments(
+                host.log(), inbox, groups, logSegments, host.timing().electionTicks());
         this.isFirst = true;
     }
 
     private HostLoop(HostLoop first) {
+        this.host = first.host;
         this.inbox = first.inbox.another();
-        this.log = first.log;
-        this.addresses = first.addresses;
-        this.moved = first.moved;
-        this.timing = first.timing;
         this.groups = first.groups.another();
         this.logSegments = first.logSegments;
         this.onFailure = first.onFailure;
         this.disk = first.disk.another(inbox);
-        this.oldSegments = new OldSegments(log, inbox, groups, logSegments, timing.electionTicks());
+        this.oldSegments = new OldSegments(
+                host.log(), inbox, groups, logSegments, host.timing().electionTicks());
         this.isFirst = false;
     }
 
@@ -116,14 +97,14 @@ final class HostLoop {
      */
     void run() {
         try {
-            begin(System.nanoTime());
+            begin(host.clock().nanos());
             Worker worker = Worker.current();
             while (!stopping) {
                 failWithLog();
                 worker.works();
-                turn(System.nanoTime());
+                turn(host.clock().nanos());
                 worker.waits();
-                inbox.await(isDue() ? 0 : nextTurn() - System.nanoTime());
+                inbox.await(isDue() ? 0 : nextTurn() - host.clock().nanos());
             }
         } finally {
             end();
@@ -132,7 +113,7 @@ final class HostLoop {
 
     /** Begins to count time. Only for a caller that turns the loop by hand, as all public steps of {@link #run}. */
     void begin(long nowNanos) {
-        nextTick = nowNanos + timing.tickNanos();
+        nextTick = nowNanos + host.timing().tickNanos();
         nextBatch = nowNanos;
     }
 
@@ -144,7 +125,7 @@ final class HostLoop {
      */
     void turn(long nowNanos) {
         for (int i = 0; i < BEGINNINGS_PER_TURN && !arrived.isEmpty(); i++) {
-            add(arrived.remove());
+            arrived.remove().begin();
         }
         boolean tick = nowNanos - nextTick >= 0;
         takeTasks(tick ? Inbox.MAX_TASKS : TASKS_PER_TURN);
@@ -152,15 +133,12 @@ final class HostLoop {
             tick(nowNanos);
         }
         if (nowNanos - nextBatch >= 0) {
-            nextBatch = nowNanos + Recoveries.pauseNanos(timing);
+            nextBatch = nowNanos + Recoveries.pauseNanos(host.timing());
             groups.recoveries().nextBatch();
         }
         groups.recover();
         for (int left = due.size(); left > 0; left--) {
-            GroupLoop<?, ?, ?> group = due.remove();
-            group.isDue = false;
-            guard(group, group::turn);
-            groups.turned(group);
+            due.remove().turn();
         }
     }
 
@@ -169,7 +147,7 @@ final class HostLoop {
         return !due.isEmpty() || !arrived.isEmpty() || groups.canRecover();
     }
 
-    /** Returns when the next turn is due if no task arrives, as {@link System#nanoTime}. */
+    /** Returns when the next turn is due if no task arrives, by the {@link Clock}. */
     long nextTurn() {
         return groups.recoveries().pauses() && nextBatch - nextTick < 0 ? nextBatch : nextTick;
     }
@@ -182,8 +160,8 @@ final class HostLoop {
     /** Ends all groups, which answers all clients. */
     void end() {
         stopping = true;
-        groups.all().forEach(group -> group.end(Optional.empty()));
-        foundings.all().forEach(group -> group.end(Optional.empty()));
+        groups.all().forEach(group -> group.work().end(Optional.empty()));
+        foundings.end();
         endArrived();
     }
 
@@ -193,24 +171,10 @@ final class HostLoop {
         inbox.wakeUp();
     }
 
-    /** Adds a group, which takes part from the next turn on, if it does not yet. */
-    void add(GroupLoop<?, ?, ?> group) {
-        if (!group.hasBegun && !group.hasEnded()) {
-            group.hasBegun = true;
-            proceed(group, group::begin);
-            group.founding().ifPresentOrElse(founding -> foundings.add(group, founding), () -> takePart(group));
-        }
-    }
-
-    private void takePart(GroupLoop<?, ?, ?> group) {
-        groups.add(group);
-        touch(group);
-    }
-
     /**
      * Adds a group, which takes part from one of the next turns on. Any thread. There may be more groups at once than the inbox has room for.
      */
-    void addLater(GroupLoop<?, ?, ?> group) {
+    void addLater(ScheduledGroup<?, ?, ?> group) {
         arrived.add(group);
         if (inbox.isClosed()) {
             endArrived();
@@ -226,14 +190,14 @@ final class HostLoop {
     }
 
     private void endArrived() {
-        for (GroupLoop<?, ?, ?> group = arrived.poll(); group != null; group = arrived.poll()) {
-            group.end(Optional.empty());
+        for (ScheduledGroup<?, ?, ?> group = arrived.poll(); group != null; group = arrived.poll()) {
+            group.loop().end(Optional.empty());
         }
     }
 
     /** Tells the leaders here that messages to a member are being lost. */
     void reportUnreachable(long member) {
-        groups.awake().forEach(group -> run(group, () -> group.node().reportUnreachable(member)));
+        groups.awake().forEach(group -> group.scheduler().run(() -> group.reportUnreachable(member)));
     }
 
     /** Returns where other threads leave tasks for this one. */
@@ -246,17 +210,16 @@ final class HostLoop {
         return groups;
     }
 
-    /** Returns the addresses of the members of all groups. */
-    AddressBook addresses() {
-        return addresses;
+    /** Returns the groups of this thread that are not founded yet. */
+    Foundings foundings() {
+        return foundings;
     }
 
-    /** Returns the members that are no longer at their stored addresses. */
-    MovedMembers moved() {
-        return moved;
+    HostParts host() {
+        return host;
     }
 
-    /** Returns an equal list. Most groups have the same members, and need no list of their own. */
+    /** See {@link Scheduler#shared}. */
     List<GroupMember> shared(List<GroupMember> members) {
         if (!members.isEmpty() && !members.equals(lastMembers)) {
             lastMembers = members;
@@ -264,117 +227,19 @@ final class HostLoop {
         return members.isEmpty() ? members : lastMembers;
     }
 
-    /** Returns what hears of this host. */
-    HostListener listener() {
-        return log.listener();
-    }
-
     /** Returns the room on the disk, which all groups share. */
     DiskRoom disk() {
         return disk;
     }
 
-    /** Runs something that may give a group work. If it fails, the group ends. */
-    void run(GroupLoop<?, ?, ?> group, Runnable task) {
-        groups.disturb(group);
-        proceed(group, task);
-    }
-
-    /** Runs the request of a client. Its group need not wait for its turn to begin. */
-    void serve(GroupLoop<?, ?, ?> group, Runnable request) {
-        add(group);
-        if (group.founding().isPresent()) {
-            foundings.awaits(group);
-        }
-        served(group);
-        groups.prepareForClient(group);
-        run(group, request);
-    }
-
-    /** Notes that a group works for a client of any member. A client of a group without a leader gains nothing if other groups wait. */
-    void served(GroupLoop<?, ?, ?> group) {
-        if (group.hasLeader()) {
-            groups.recoveries().served();
-        }
-    }
-
-    /** Runs something that continues the work of a group. The group gets a turn, but no ticks for it. */
-    void proceed(GroupLoop<?, ?, ?> group, Runnable task) {
-        guard(group, task);
-        touch(group);
-    }
-
-    /** Gives a group a message. The last answers to the heartbeats of a leader that rests by now wake nobody. */
-    void receive(GroupLoop<?, ?, ?> group, Message message) {
-        add(group);
-        if (Founding.isOurs(message) && Founding.isQuestion(message)) {
-            answerFounder(group, message);
-        }
-        if (group.founding().isPresent()) {
-            foundings.heard(group, message);
-        } else if (!Founding.isOurs(message)) {
-            step(group, message);
-        }
-    }
-
-    private void answerFounder(GroupLoop<?, ?, ?> group, Message question) {
-        try {
-            group.answerFounder(question);
-        } catch (Throwable thrown) {
-            fail(group, thrown);
-        }
-    }
-
-    private void step(GroupLoop<?, ?, ?> group, Message message) {
-        if (!group.rest.isResting || message.type() != MessageType.HEARTBEAT_RESPONSE) {
-            groups.prepareFor(group, message.type());
-            proceed(group, () -> group.step(message));
-        }
-    }
-
-    /** Runs something for a group on the host's thread, later. Any thread. See {@link Inbox#offer}. */
-    boolean offer(GroupLoop<?, ?, ?> group, Runnable task, long bytes) {
-        return inbox.offer(() -> run(group, task), bytes);
-    }
-
     /** Gives a group a turn, after all others that wait for theirs. */
-    void touch(GroupLoop<?, ?, ?> group) {
-        if (!group.isDue) {
-            group.isDue = true;
-            due.add(group);
-        }
+    void queue(ScheduledGroup<?, ?, ?> group) {
+        due.add(group);
     }
 
-    /** Runs something that gives a group no work. If it fails, the group ends. */
-    void guard(GroupLoop<?, ?, ?> group, Runnable task) {
-        // The host may have been closed by code of the user on this very thread.
-        if (stopping) {
-            group.end(Optional.empty());
-        }
-        if (group.hasEnded()) {
-            return;
-        }
-        try {
-            task.run();
-        } catch (Throwable thrown) {
-            fail(group, thrown);
-        }
-    }
-
-    /** Ends a group because something was thrown. If the JVM may be damaged, it ends the host by throwing that again. */
-    void fail(GroupLoop<?, ?, ?> group, Throwable thrown) {
-        if (UserCode.isFatal(thrown)) {
-            throw (Error) thrown;
-        }
-        if (stopping || group.hasEnded()) {
-            group.end(Optional.empty());
-            return;
-        }
+    /** Tells the application what a group has failed with. */
+    void report(Throwable thrown) {
         onFailure.accept(thrown);
-        LOG.log(Level.ERROR, "group " + group.group() + " stops on this member: " + thrown.getMessage(), thrown);
-        group.end(Optional.of(thrown));
-        // The host forgets it with the next tick, also if it rests.
-        groups.disturb(group);
     }
 
     private void takeTasks(int max) {
@@ -391,22 +256,20 @@ final class HostLoop {
     private void tick(long now) {
         if (isFirst) {
             disk.tick();
-            addresses.tick();
-            moved.tick();
-            log.tick();
+            host.addresses().tick();
+            host.moved().tick();
+            host.log().tick();
         }
         oldSegments.tick();
         foundings.tick(now);
-        for (GroupLoop<?, ?, ?> group : groups.tick(addresses.members())) {
-            run(group, () -> group.tick(now));
-        }
-        long next = nextTick + timing.tickNanos();
-        nextTick = next - now > 0 ? next : now + timing.tickNanos();
+        groups.tick(host.addresses().members()).forEach(group -> group.tick(now));
+        long next = nextTick + host.timing().tickNanos();
+        nextTick = next - now > 0 ? next : now + host.timing().tickNanos();
     }
 
     /* Nothing that waits for the log would ever be done. */
     private void failWithLog() {
-        Throwable failure = log.failure();
+        Throwable failure = host.log().failure();
         if (failure instanceof Error error) {
             throw error;
         }

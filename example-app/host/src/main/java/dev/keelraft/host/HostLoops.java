@@ -13,9 +13,6 @@ import java.util.function.Consumer;
  * one group has one, and pays nothing for the others.
  */
 final class HostLoops implements Iterable<HostLoop> {
-    /** 2 to the power of 64, divided by the golden ratio. The products with ids that follow one another are spread evenly. */
-    private static final long GOLDEN = 0x9e3779b97f4a7c15L;
-
     private final HostLoop first;
     private final int most;
     private final HostThreads threads;
@@ -60,7 +57,7 @@ final class HostLoops implements Iterable<HostLoop> {
 
     /** Returns the thread that a group belongs to, and starts it if this is its first group. */
     synchronized HostLoop of(long group) {
-        int place = place(group, most);
+        int place = Campaigns.place(group, most);
         if (origin < 0) {
             origin = place;
         }
@@ -76,12 +73,6 @@ final class HostLoops implements Iterable<HostLoop> {
         start(added);
         loops.put(number, added);
         return added;
-    }
-
-    /** Returns a number from 0 on for a group, so that groups with ids in a row are spread evenly. */
-    static int place(long group, int places) {
-        long spread = (group * GOLDEN) >>> 32;
-        return (int) ((spread * places) >>> 32);
     }
 
     private void start(HostLoop loop) {

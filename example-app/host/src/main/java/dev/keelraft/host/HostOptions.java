@@ -8,7 +8,6 @@ import java.util.Optional;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
-import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /** The settings of a {@link RaftHost}. */
@@ -26,7 +25,7 @@ public final class HostOptions {
     private final LongConsumer onNewGroup;
     private final RestingGroups.Limits limits;
     private final RandomGenerator random;
-    private final LongSupplier clock;
+    private final Clock clock;
     private final boolean requiresAllFounders;
 
     private HostOptions(Builder builder) {
@@ -132,7 +131,7 @@ public final class HostOptions {
         return requiresAllFounders;
     }
 
-    LongSupplier clock() {
+    Clock clock() {
         return clock;
     }
 
@@ -169,7 +168,7 @@ public final class HostOptions {
         private LongConsumer onNewGroup = group -> {};
         private RestingGroups.Limits limits = RestingGroups.Limits.USUAL;
         private RandomGenerator random = new SecureRandom();
-        private LongSupplier clock = System::nanoTime;
+        private Clock clock = Clock.SYSTEM;
         private boolean requiresAllFounders;
 
         private Builder() {}
@@ -292,8 +291,8 @@ public final class HostOptions {
         }
 
         /** Sets what the host reads in place of {@link System#nanoTime}. */
-        Builder clock(LongSupplier nanoTime) {
-            clock = nanoTime;
+        Builder clock(Clock source) {
+            clock = source;
             return this;
         }
 

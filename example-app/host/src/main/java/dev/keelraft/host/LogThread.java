@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * to send heartbeats, and hear through their inboxes what is durable.
  *
  * <p>It does its jobs in the order in which they come. The Readys that arrive during a sync share the next sync, whatever group they
- * belong to. The kernels bound how much can wait: a leader bounds the entries that it accepts, and those that it sends a follower without
+ * belong to (group commit). The kernels bound how much can wait: a leader bounds the entries that it accepts, and those that it sends a follower without
  * an answer.
  */
 final class LogThread {
@@ -108,6 +108,7 @@ final class LogThread {
     private final SnapshotFiles files;
     private final boolean hasThread;
     private final HostListener listener;
+    private final Clock clock;
     private final List<Watcher> watchers = new CopyOnWriteArrayList<>();
 
     /** Has no lock that the host's threads would share. */
@@ -140,17 +141,13 @@ final class LogThread {
     private volatile boolean stopping;
     private volatile @Nullable Throwable failure;
 
-    /** Writes nothing before {@link #run}. */
-    LogThread(Wal wal, SnapshotFiles files, HostListener listener) {
-        this(wal, files, true, listener);
-    }
-
     /**
      * Writes the log on the host's thread or on another.
      *
      * @param hasThread false if the host's thread calls {@link #runPending}, between its turns
      */
-    LogThread(Wal wal, SnapshotFiles files, boolean hasThread, HostListener listener) {
+    LogThread(Wal wal, SnapshotFiles files, boolean hasThread, HostListener listener, Clock clock) {
+        this.clock = clock;
         this.hasThread = hasThread;
         this.wal = wal;
         this.files = files;
@@ -281,6 +278,10 @@ final class LogThread {
     /** Returns what hears of this host. */
     HostListener listener() {
         return listener;
+    }
+
+    Clock clock() {
+        return clock;
     }
 
     /** Returns what has ended {@link #run}; null if nothing has. Any thread. */
@@ -453,9 +454,9 @@ final class LogThread {
             return;
         }
         if (mustSync) {
-            long begin = System.nanoTime();
+            long begin = clock.nanos();
             wal.sync();
-            long took = System.nanoTime() - begin;
+            long took = clock.nanos() - begin;
             listener.synced(unsynced.size(), took);
             if (took > SLOW_SYNC_NANOS) {
                 LOG.log(

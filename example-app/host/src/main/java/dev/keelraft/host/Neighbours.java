@@ -1,10 +1,12 @@
 package dev.keelraft.host;
 
 import dev.keelraft.model.Body;
+import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -165,6 +167,33 @@ final class Neighbours {
             return 0;
         }
         return neighbour == null ? mostTicks : neighbour.silentTicks;
+    }
+
+    /** Returns a new list of the other members of a group whose processes are not lost. */
+    List<Long> running(RestableGroup group) {
+        List<Long> running = group.others();
+        running.removeIf(this::isLost);
+        return running;
+    }
+
+    /** Returns whether this member votes in a group, and the processes of a majority are running. */
+    boolean canLead(RestableGroup group) {
+        return group.confState().voters().contains(group.member()) && !isLong(silenceOfQuorum(group));
+    }
+
+    /** Returns for how many ticks a majority of the voters of a group has not been heard. */
+    int silenceOfQuorum(RestableGroup group) {
+        ConfState members = group.confState();
+        return Math.max(silenceOfMajority(members.voters()), silenceOfMajority(members.votersOutgoing()));
+    }
+
+    private int silenceOfMajority(List<Long> voters) {
+        int[] silence = new int[voters.size()];
+        for (int i = 0; i < silence.length; i++) {
+            silence[i] = silentTicks(voters.get(i));
+        }
+        Arrays.sort(silence);
+        return silence.length == 0 ? 0 : silence[silence.length / 2];
     }
 
     /** Sends news of a group with the next tick. */

@@ -15,7 +15,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -34,7 +33,7 @@ final class NewGroups {
     private final LongPredicate runs;
     private final LongConsumer application;
     private final long patienceNanos;
-    private final LongSupplier nanoTime;
+    private final Clock clock;
 
     /** The groups that the application is starting, or that are being stored here. So no group is both. */
     private final Set<Long> claimed = new HashSet<>();
@@ -60,14 +59,14 @@ final class NewGroups {
             LongPredicate runs,
             LongConsumer application,
             long patienceNanos,
-            LongSupplier nanoTime) {
+            Clock clock) {
         this.log = log;
         this.files = files;
         this.background = background;
         this.runs = runs;
         this.application = application;
         this.patienceNanos = patienceNanos;
-        this.nanoTime = nanoTime;
+        this.clock = clock;
     }
 
     /**
@@ -180,7 +179,7 @@ final class NewGroups {
             return;
         }
         synchronized (this) {
-            long now = nanoTime.getAsLong();
+            long now = clock.nanos();
             if (unknown.size() >= MOST_UNKNOWN) {
                 unknown.clear();
             }

@@ -27,7 +27,7 @@ final class OldSegments {
     private int ticks;
     private boolean isAsking;
     private final ArrayDeque<Long> holders = new ArrayDeque<>();
-    private final List<GroupLoop<?, ?, ?>> busy = new ArrayList<>();
+    private final List<RestableGroup> busy = new ArrayList<>();
 
     /**
      * Watches the log.
@@ -45,12 +45,12 @@ final class OldSegments {
 
     /** Lets a tick pass. */
     void tick() {
-        busy.removeIf(group -> group.hasEnded() || !group.snapshots().mustRelease());
+        busy.removeIf(group -> group.work().hasEnded() || !group.work().mustReleaseLog());
         while (busy.size() < MAX_BUSY && !holders.isEmpty()) {
-            GroupLoop<?, ?, ?> holder = groups.find(holders.remove());
+            RestableGroup holder = groups.find(holders.remove());
             if (holder != null) {
                 busy.add(holder);
-                holder.releaseLog();
+                holder.work().releaseLog();
             }
         }
         if (++ticks >= pauseTicks && !isAsking && holders.isEmpty() && groups.count() > 1) {

@@ -25,38 +25,28 @@ final class Orphans {
      *
      * @param isLate whether the chosen member has had its time
      */
-    private record Decision(GroupLoop<?, ?, ?> group, boolean isLate) {}
+    private record Decision(RestableGroup group, boolean isLate) {}
 
     private final int electionTicks;
-    private final ToLongFunction<GroupLoop<?, ?, ?>> chosen;
+    private final ToLongFunction<RestableGroup> chosen;
 
     /** By the tick at which it is time to decide about them. */
     private final TreeMap<Long, Queue<Decision>> waiting = new TreeMap<>();
 
     /** The groups for which this member is to campaign, as soon as there is room. */
-    private final Queue<GroupLoop<?, ?, ?>> ours = new ArrayDeque<>();
+    private final Queue<RestableGroup> ours = new ArrayDeque<>();
 
     /** The groups for which the chosen member has had its time. */
-    private final ArrayDeque<GroupLoop<?, ?, ?>> late = new ArrayDeque<>();
+    private final ArrayDeque<RestableGroup> late = new ArrayDeque<>();
 
     /**
      * Begins without groups.
      *
      * @param chosen returns the member that is to lead a group
      */
-    Orphans(int electionTicks, ToLongFunction<GroupLoop<?, ?, ?>> chosen) {
+    Orphans(int electionTicks, ToLongFunction<RestableGroup> chosen) {
         this.electionTicks = electionTicks;
         this.chosen = chosen;
-    }
-
-    /**
-     * Returns which of these voters is to lead a group that has no leader. Each gets its share of the groups, and so does each survivor when
-     * one of them stops.
-     */
-    static long chosen(long group, List<Long> voters) {
-        // With the same factor for each number of voters, one survivor would get all groups.
-        long factor = 2L * voters.size() + 1;
-        return voters.get(HostLoops.place(group * factor, voters.size()));
     }
 
     /**
@@ -64,8 +54,8 @@ final class Orphans {
      *
      * @param since the tick at which the group has last heard of a leader, or has asked for one
      */
-    void add(GroupLoop<?, ?, ?> group, long since) {
-        if (group.leadsFirst()) {
+    void add(RestableGroup group, long since) {
+        if (group.campaigns().leadsFirst()) {
             ours.add(group);
         } else {
             decideAt(since + electionTicks, new Decision(group, false));
@@ -73,10 +63,10 @@ final class Orphans {
     }
 
     /** Returns how many ticks a group has still to make up for: less than an election time-out, after which the member could campaign. */
-    int ticksToPass(GroupLoop<?, ?, ?> group, long now) {
-        int passed = group.rest.passedTicks;
-        group.rest.passedTicks = (int) Math.min(now - group.rest.orphanedAt, electionTicks - 1);
-        return group.rest.passedTicks - passed;
+    int ticksToPass(RestableGroup group, long now) {
+        int passed = group.passedTicks;
+        group.passedTicks = (int) Math.min(now - group.orphanedAt, electionTicks - 1);
+        return group.passedTicks - passed;
     }
 
     private void decideAt(long tick, Decision decision) {
@@ -85,7 +75,7 @@ final class Orphans {
 
     /** Chooses again for all groups, because a member that was chosen may be lost. */
     void chooseAgain(long now) {
-        List<GroupLoop<?, ?, ?>> all = new ArrayList<>(late);
+        List<RestableGroup> all = new ArrayList<>(late);
         late.clear();
         waiting.values().forEach(decisions -> decisions.removeIf(next -> next.isLate && all.add(next.group)));
         all.forEach(group -> decideAt(now, new Decision(group, false)));
@@ -115,17 +105,17 @@ final class Orphans {
 
     /** Removes and returns the next group to wake; null if there is none. */
     @Nullable
-    GroupLoop<?, ?, ?> next() {
+    RestableGroup next() {
         while (!ours.isEmpty()) {
-            GroupLoop<?, ?, ?> next = ours.remove();
+            RestableGroup next = ours.remove();
             if (next.isOrphan()) {
-                next.leadFirst();
+                next.campaigns().leadFirst();
                 return next;
             }
         }
         // These wait for their time-outs. The chosen member may only be slow, and it begins at the other end.
         while (!late.isEmpty()) {
-            GroupLoop<?, ?, ?> next = late.removeLast();
+            RestableGroup next = late.removeLast();
             if (next.isOrphan()) {
                 return next;
             }
@@ -134,7 +124,7 @@ final class Orphans {
     }
 
     private void choose(Decision due, long now) {
-        GroupLoop<?, ?, ?> group = due.group;
+        RestableGroup group = due.group;
         if (due.isLate) {
             late.add(group);
         } else if (chosen.applyAsLong(group) == group.member()) {

@@ -3,6 +3,8 @@ package dev.keelraft.host;
 import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.host.HostThreads.Job;
+import dev.keelraft.host.StateMachineApplication.Proposal;
+import dev.keelraft.host.StateMachineApplication.Replica;
 import dev.keelraft.model.NodeId;
 import dev.keelraft.wal.SnapshotFile;
 import dev.keelraft.wal.Wal;
@@ -109,7 +111,7 @@ public final class RaftHost implements AutoCloseable {
     private final LogThread log;
     private final HostLoops loops;
     private final Entrance entrance;
-    private final Map<Long, GroupLoop<?, ?, ?>> running = new ConcurrentHashMap<>();
+    private final Map<Long, ScheduledGroup<?, ?, ?>> running = new ConcurrentHashMap<>();
     private final Groups groups;
 
     /** Held during a turn of a host that is turned by hand. */
@@ -218,7 +220,13 @@ public final class RaftHost implements AutoCloseable {
         this.threads = threads;
         this.background = background;
         transport = new GuardedTransport(given, code);
-        timing = Timing.of(options.tick(), Groups.configOf(member, 0, options, transport));
+        Groups.Settings settings = new Groups.Settings(
+                member,
+                options.electionTicks(),
+                options.maxEntryBytes(),
+                options.requiresAllFounders(),
+                options.random());
+        timing = Timing.of(options.tick(), settings.configOf(0, transport));
         HostListener listener = code.guard(options.listener());
         reception = new Reception(threads, deadlines, transport, options.clock(), timing.election());
         watchdog = new Watchdog(
@@ -230,16 +238,10 @@ public final class RaftHost implements AutoCloseable {
                 timing.election());
         files = new SnapshotFiles(wal.snapshotDirectory(), wal.recovered().bootCount());
         files.begin(referencedSnapshots(wal));
-        log = new LogThread(wal, files, !options.isTurnedByHand(), listener);
-        loops = new HostLoops(firstLoop(member), options.loopThreads(), threads, this::fail, this::end);
-        NewGroups newGroups = new NewGroups(
-                log,
-                files,
-                background.inTurn(Job.NEW_GROUPS),
-                running::containsKey,
-                options.onNewGroup(),
-                UNKNOWN_TIMEOUTS * timing.election().toNanos(),
-                options.clock());
+        log = new LogThread(wal, files, !options.isTurnedByHand(), listener, options.clock());
+        HostParts parts = partsOf(cluster, member);
+        NewGroups newGroups = parts.newGroups();
+        loops = new HostLoops(firstLoop(parts), options.loopThreads(), threads, this::fail, this::end);
         entrance = new Entrance(
                 loops, files, wal::prepare, Entrance.PATIENCE, options.clock(), threads, (group, message) -> {
                     if (!Founding.isOurs(message)) {
@@ -250,39 +252,50 @@ public final class RaftHost implements AutoCloseable {
                     }
                 });
         groups = new Groups(
-                new Groups.Shared(
-                        cluster,
-                        member,
-                        wal,
-                        transport,
-                        options,
-                        timing,
-                        files,
-                        log,
-                        loops,
-                        entrance,
-                        newGroups,
-                        reception,
-                        background.inTurn(Job.SNAPSHOTS),
-                        background.inTurn(Job.OLD_ENTRIES),
-                        background.sideBySide(Job.SLOW_COMMANDS)),
+                parts,
+                new Groups.Shared(settings, wal, loops, entrance, reception, background.inTurn(Job.OLD_ENTRIES)),
                 running,
                 future -> await(future, PATIENCE.toNanos()));
     }
 
-    private HostLoop firstLoop(long member) {
+    private HostParts partsOf(long cluster, long member) {
+        MovedMembers moved = new MovedMembers(transport, Math.max(1, options.electionTicks() / 2));
+        NewGroups newGroups = new NewGroups(
+                log,
+                files,
+                background.inTurn(Job.NEW_GROUPS),
+                running::containsKey,
+                options.onNewGroup(),
+                UNKNOWN_TIMEOUTS * timing.election().toNanos(),
+                options.clock());
+        return new HostParts(
+                cluster,
+                member,
+                transport,
+                timing,
+                options.clock(),
+                options.random(),
+                new AddressBook(moved::stored, member, LEAVING_TIMEOUTS * options.electionTicks()),
+                moved,
+                log,
+                files,
+                newGroups,
+                options.snapshotLogBytes(),
+                background.inTurn(Job.SNAPSHOTS),
+                background.sideBySide(Job.SLOW_COMMANDS));
+    }
+
+    private HostLoop firstLoop(HostParts parts) {
         Inbox inbox = options.wakeUp()
                 .map(action -> new Inbox(() -> code.run("the action of turnedByHand", action)))
                 .orElseGet(Inbox::new);
-        MovedMembers moved = new MovedMembers(transport, Math.max(1, options.electionTicks() / 2));
-        AddressBook addresses = new AddressBook(moved::stored, member, LEAVING_TIMEOUTS * options.electionTicks());
         RestingGroups resting = new RestingGroups(
-                member,
+                parts.member(),
                 options.random().nextLong(),
                 options.electionTicks(),
                 message -> transport.send(Neighbours.GROUP, message),
                 options.limits());
-        return new HostLoop(inbox, log, addresses, moved, timing, resting, logSegments(options), this::report);
+        return new HostLoop(parts, inbox, resting, logSegments(options), this::report);
     }
 
     private RaftHost start() throws IOException {
@@ -293,7 +306,7 @@ public final class RaftHost implements AutoCloseable {
             throw thrown;
         }
         if (options.isTurnedByHand()) {
-            lookNanos = options.clock().getAsLong();
+            lookNanos = options.clock().nanos();
             loops.first().begin(lookNanos);
         } else {
             threads.start(Job.WATCHDOG, watchdog::run);
@@ -338,7 +351,7 @@ public final class RaftHost implements AutoCloseable {
      */
     public <M extends StateMachine> RaftGroup<M> group(long id, Supplier<M> machines, Map<Long, String> founders)
             throws IOException {
-        return groups.start(id, machines, founders, false);
+        return groupOf(groups.start(id, machines, founders, false));
     }
 
     /**
@@ -352,19 +365,23 @@ public final class RaftHost implements AutoCloseable {
      */
     public <M extends StateMachine> RaftGroup<M> join(long id, Supplier<M> machines, Map<Long, String> members)
             throws IOException {
-        return groups.start(id, machines, members, true);
+        return groupOf(groups.start(id, machines, members, true));
+    }
+
+    private <M extends StateMachine> RaftGroup<M> groupOf(Groups.Started<Replica<M>, Proposal, byte[]> started) {
+        return new RaftGroup<>(new GroupClient<>(started, reception), groups, options.requestTimeout());
     }
 
     /** Starts an application with its own formats, as {@link #group(long, Supplier, Map)} does for a state machine. */
     public <S, C, R> GroupClient<S, C, R> group(long id, Application<S, C, R> application, Map<Long, String> founders)
             throws IOException {
-        return groups.start(id, application, founders, false);
+        return new GroupClient<>(groups.start(id, application, founders, false), reception);
     }
 
     /** Lets an application with its own formats join, as {@link #join(long, Supplier, Map)} does for a state machine. */
     public <S, C, R> GroupClient<S, C, R> join(long id, Application<S, C, R> application, Map<Long, String> members)
             throws IOException {
-        return groups.start(id, application, members, true);
+        return new GroupClient<>(groups.start(id, application, members, true), reception);
     }
 
     /**
@@ -436,12 +453,12 @@ public final class RaftHost implements AutoCloseable {
             return Long.MAX_VALUE;
         }
         boolean hasMore = loop.isDue() || background.hasNext() || !loop.inbox().rest();
-        return hasMore ? 0 : Math.max(0, loop.nextTurn() - options.clock().getAsLong());
+        return hasMore ? 0 : Math.max(0, loop.nextTurn() - options.clock().nanos());
     }
 
     private void work(HostLoop loop) {
-        loop.turn(options.clock().getAsLong());
-        long now = options.clock().getAsLong();
+        loop.turn(options.clock().nanos());
+        long now = options.clock().nanos();
         if (!log.isBlocked() || now - retryNanos >= 0) {
             log.runPending();
             retryNanos = now + TimeUnit.MILLISECONDS.toNanos(LogThread.RETRY_MILLIS);
@@ -521,7 +538,7 @@ public final class RaftHost implements AutoCloseable {
      * runs groups or the log, it begins the hand-over and returns at once.
      */
     public void handOver() {
-        Map<GroupLoop<?, ?, ?>, CompletableFuture<Boolean>> all = new LinkedHashMap<>();
+        Map<ScheduledGroup<?, ?, ?>, CompletableFuture<Boolean>> all = new LinkedHashMap<>();
         running.values().forEach(group -> all.put(group, new CompletableFuture<>()));
         Runnable none = () -> all.values().forEach(done -> done.complete(false));
         // One task for all groups of a thread, as there may be more than the inbox has room for.
@@ -540,15 +557,15 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    private static void handOver(HostLoop loop, Map<GroupLoop<?, ?, ?>, CompletableFuture<Boolean>> all) {
+    private static void handOver(HostLoop loop, Map<ScheduledGroup<?, ?, ?>, CompletableFuture<Boolean>> all) {
         all.forEach((group, done) -> {
-            if (group.host() != loop) {
+            if (group.thread() != loop) {
                 return;
             }
-            if (group.leads()) {
-                loop.run(group, () -> group.handOver(done));
+            if (group.loop().view().leads()) {
+                group.run(() -> group.loop().handOvers().leave(done));
             }
-            if (!group.leads() || group.hasEnded()) {
+            if (!group.loop().view().leads() || group.loop().hasEnded()) {
                 done.complete(false);
             }
         });
@@ -597,7 +614,7 @@ public final class RaftHost implements AutoCloseable {
         }
         // Only if a thread of the host is the caller, or is stuck, are there futures left.
         deadlines.close();
-        running.values().forEach(group -> group.ended().complete(Optional.empty()));
+        running.values().forEach(group -> group.loop().ended().complete(Optional.empty()));
         ended.complete(Optional.ofNullable(failure.get()));
     }
 

@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.LongSupplier;
 
 /** Checks the arguments of requests before the host sees them, and makes their futures. Any thread may call all methods. */
 final class Reception {
@@ -20,7 +19,7 @@ final class Reception {
     private final HostThreads threads;
     private final Deadlines deadlines;
     private final Transport transport;
-    private final LongSupplier nanoTime;
+    private final Clock clock;
     private final long graceNanos;
 
     /**
@@ -28,17 +27,17 @@ final class Reception {
      *
      * @param grace how long after its time-out a request is overdue. Until then, the thread of its group can give a more exact answer
      */
-    Reception(HostThreads threads, Deadlines deadlines, Transport transport, LongSupplier nanoTime, Duration grace) {
+    Reception(HostThreads threads, Deadlines deadlines, Transport transport, Clock clock, Duration grace) {
         this.threads = threads;
         this.deadlines = deadlines;
         this.transport = transport;
-        this.nanoTime = nanoTime;
+        this.clock = clock;
         this.graceNanos = grace.toNanos();
     }
 
     /** Returns when a time-out is over. One of zero or less is over now, as the rest of a deadline may be. */
     long deadline(Duration timeout) {
-        return nanoTime.getAsLong() + nanosOf(requireNonNull(timeout, "timeout"));
+        return clock.nanos() + nanosOf(requireNonNull(timeout, "timeout"));
     }
 
     /** Returns the nanoseconds of any time-out. */

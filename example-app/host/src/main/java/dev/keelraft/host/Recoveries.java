@@ -36,10 +36,10 @@ final class Recoveries {
     private final int electionTicks;
 
     /** The groups that recover, and the last tick for which each keeps its place. */
-    private final Map<GroupLoop<?, ?, ?>, Long> running = new LinkedHashMap<>();
+    private final Map<RestableGroup, Long> running = new LinkedHashMap<>();
 
     /** The leaders that are to wake, because a process was lost or has come back. */
-    private final Queue<GroupLoop<?, ?, ?>> leaders = new ArrayDeque<>();
+    private final Queue<RestableGroup> leaders = new ArrayDeque<>();
 
     /** Whether this thread has served a client since its last tick. */
     private boolean hasServed;
@@ -122,19 +122,19 @@ final class Recoveries {
      * @param now the number of the current tick
      * @param canLead whether this member votes, and a majority is running. Otherwise the group cannot finish, and soon leaves its place
      */
-    void begin(GroupLoop<?, ?, ?> group, long now, boolean canLead) {
+    void begin(RestableGroup group, long now, boolean canLead) {
         inBatch++;
-        if (!group.leads()) {
+        if (!group.view().leads()) {
             electionsLeft--;
         }
         running.put(group, now + (canLead ? (long) PATIENCE * electionTicks : electionTicks / 2));
     }
 
-    boolean isRunning(GroupLoop<?, ?, ?> group) {
+    boolean isRunning(RestableGroup group) {
         return !running.isEmpty() && running.containsKey(group);
     }
 
-    void finish(GroupLoop<?, ?, ?> group) {
+    void finish(RestableGroup group) {
         running.remove(group);
     }
 
@@ -143,10 +143,12 @@ final class Recoveries {
      *
      * @param awake the groups that get ticks
      */
-    void tick(long now, List<GroupLoop<?, ?, ?>> awake) {
+    void tick(long now, List<RestableGroup> awake) {
         long requests = 0;
-        for (GroupLoop<?, ?, ?> group : awake) {
-            requests += group.hasLeader() && !group.hasEnded() ? group.waitingRequests() : 0;
+        for (RestableGroup group : awake) {
+            requests += group.view().hasLeader() && !group.work().hasEnded()
+                    ? group.work().waitingRequests()
+                    : 0;
         }
         electionsLeft = requests >= BUSY_REQUESTS ? batch : Integer.MAX_VALUE;
         long served = hasServed ? servedTicks.incrementAndGet() : servedTicks.get();
@@ -154,23 +156,23 @@ final class Recoveries {
         seenServedTicks = served;
         hasServed = false;
         running.entrySet()
-                .removeIf(each -> each.getKey().rest.isResting || each.getKey().hasEnded() || each.getValue() < now);
+                .removeIf(each ->
+                        each.getKey().isResting() || each.getKey().work().hasEnded() || each.getValue() < now);
     }
 
     /**
      * Adds a leader that is to wake when it is its turn, unless all members agree on another rest before that.
      *
-     * @param member see {@link Rest#wakesFor}
+     * @param member see {@link RestableGroup#wakesFor}
      */
-    void addLeader(GroupLoop<?, ?, ?> group, long member) {
-        group.rest.agreedIndex = 0;
-        List<Long> members = group.rest.wakesFor;
+    void addLeader(RestableGroup group, long member) {
+        group.agreedIndex = 0;
+        List<Long> members = group.wakesFor;
         if (members.isEmpty()) {
-            group.rest.wakesFor = List.of(member);
+            group.wakesFor = List.of(member);
             leaders.add(group);
         } else if (!members.contains(member)) {
-            group.rest.wakesFor =
-                    Stream.concat(members.stream(), Stream.of(member)).toList();
+            group.wakesFor = Stream.concat(members.stream(), Stream.of(member)).toList();
         }
     }
 
@@ -184,12 +186,12 @@ final class Recoveries {
      * would send to that process at once.
      */
     @Nullable
-    GroupLoop<?, ?, ?> nextLeader(LongPredicate isLost) {
+    RestableGroup nextLeader(LongPredicate isLost) {
         while (!leaders.isEmpty()) {
-            GroupLoop<?, ?, ?> next = leaders.remove();
-            boolean isNeeded = !next.rest.wakesFor.stream().allMatch(isLost::test);
-            next.rest.wakesFor = List.of();
-            if (isNeeded && next.rest.isResting && next.leads() && next.rest.agreedIndex == 0) {
+            RestableGroup next = leaders.remove();
+            boolean isNeeded = !next.wakesFor.stream().allMatch(isLost::test);
+            next.wakesFor = List.of();
+            if (isNeeded && next.isResting() && next.view().leads() && next.agreedIndex == 0) {
                 return next;
             }
         }

@@ -191,7 +191,7 @@ final class Snapshots {
     }
 
     private void write(Snapshot point, SnapshotWriter writer, long old, long unneeded) {
-        long begin = System.nanoTime();
+        long begin = log.clock().nanos();
         try {
             Stored stored = files.write(group, point, writer);
             PreparedSnapshot prepared = log.prepare(stored.file());
@@ -199,8 +199,9 @@ final class Snapshots {
                     Level.INFO,
                     "group " + group + ": snapshot at index " + point.index() + " written: "
                             + stored.file().bytes() + " bytes in "
-                            + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin) + " ms");
-            log.hostListener().snapshotWritten(group, stored.file().bytes(), System.nanoTime() - begin);
+                            + TimeUnit.NANOSECONDS.toMillis(log.clock().nanos() - begin) + " ms");
+            log.hostListener()
+                    .snapshotWritten(group, stored.file().bytes(), log.clock().nanos() - begin);
             inbox.add(() -> written(stored, prepared, old, unneeded));
         } catch (Throwable thrown) {
             // Errors too: the memory may be too small for this now, and sufficient the next time.

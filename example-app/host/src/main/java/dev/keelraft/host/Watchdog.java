@@ -10,7 +10,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 
 /**
  * Notices threads of the host that do not get further, usually because code of the user does not return. It logs the stack of such a thread,
@@ -32,7 +31,7 @@ final class Watchdog {
     private final Deadlines deadlines;
     private final HostListener listener;
     private final Executor lateAnswers;
-    private final LongSupplier nanoTime;
+    private final Clock clock;
     private final long stuckNanos;
     private final CountDownLatch stopped = new CountDownLatch(1);
     private Map<Worker, Seen> seen = new HashMap<>();
@@ -47,13 +46,13 @@ final class Watchdog {
             Deadlines deadlines,
             HostListener listener,
             Executor lateAnswers,
-            LongSupplier nanoTime,
+            Clock clock,
             Duration election) {
         this.threads = threads;
         this.deadlines = deadlines;
         this.listener = listener;
         this.lateAnswers = lateAnswers;
-        this.nanoTime = nanoTime;
+        this.clock = clock;
         this.stuckNanos = Math.max(LEAST_STUCK_NANOS, STUCK_TIMEOUTS * election.toNanos());
     }
 
@@ -76,7 +75,7 @@ final class Watchdog {
 
     /** Reports the threads that have become stuck, and fails the requests that are overdue. */
     void look() {
-        long now = nanoTime.getAsLong();
+        long now = clock.nanos();
         Map<Worker, Seen> next = new HashMap<>();
         for (Worker worker : threads.workers()) {
             long progress = worker.progress();

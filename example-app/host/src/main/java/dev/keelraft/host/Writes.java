@@ -228,7 +228,7 @@ final class Writes<C, R> {
      * Adds a command.
      *
      * @param bytes the size of the command
-     * @param deadlineNanos when the client needs an answer at the latest, as {@link System#nanoTime}
+     * @param deadlineNanos when the client needs an answer at the latest, by the {@link Clock}
      * @param future gets the result, or a {@link RequestFailedException}
      */
     void add(C command, long bytes, long deadlineNanos, CompletableFuture<R> future) {

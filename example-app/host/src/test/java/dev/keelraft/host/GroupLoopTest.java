@@ -81,7 +81,7 @@ class GroupLoopTest {
         SingleMember member = new SingleMember(
                 disk, snapshots, new Random(SEED), List.of(SingleMember.ID, 8L, 9L), others, SingleMember.STEADY);
         others.answerTo(member);
-        member.group().leadFirst();
+        member.group().campaigns().leadFirst();
         tick(member, 10);
         assertThat(member.status().leader()).isEqualTo(SingleMember.ID);
         assertThat(member.status().term()).isEqualTo(2);
@@ -122,15 +122,15 @@ class GroupLoopTest {
 
         member.group().releaseLog();
         tick(member, 20);
-        assertThat(member.group().snapshots().mustRelease()).isTrue();
+        assertThat(member.group().mustReleaseLog()).isTrue();
 
         // The disk of this test has no files, so the first attempt fails.
         waiting.remove().run();
         tick(member, 2);
-        assertThat(member.group().snapshots().mustRelease()).isTrue();
+        assertThat(member.group().mustReleaseLog()).isTrue();
         member.hasNewGroups();
         tick(member, 20);
-        assertThat(member.group().snapshots().mustRelease()).isFalse();
+        assertThat(member.group().mustReleaseLog()).isFalse();
         member.start().close();
     }
 

@@ -24,7 +24,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class LogThreadTest {
     private final MemoryLogDisk disk = new MemoryLogDisk(new WalIdentity(1, 1), new Random(1));
     private final Wal wal = disk.open();
-    private final LogThread log = new LogThread(wal, new SnapshotFiles(Path.of("unused"), 1), false, HostListener.NONE);
+    private final LogThread log =
+            new LogThread(wal, new SnapshotFiles(Path.of("unused"), 1), false, HostListener.NONE, Clock.SYSTEM);
     private final List<Ready> reported = new ArrayList<>();
 
     private GroupLog group(long id) {

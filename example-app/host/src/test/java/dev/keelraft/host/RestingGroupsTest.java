@@ -350,7 +350,7 @@ class RestingGroupsTest {
             member.tick();
         }
         long wanted = groups.keySet().stream()
-                .filter(group -> Orphans.chosen(group, voters) == 1)
+                .filter(group -> Campaigns.chosen(group, voters) == 1)
                 .findFirst()
                 .orElseThrow();
         var unused =
@@ -563,7 +563,7 @@ class RestingGroupsTest {
         mostRecovering = 0;
         moreTurns = 20;
         startAll();
-        long chosen = Orphans.chosen(SingleMember.GROUP, List.of(1L, 2L, 3L));
+        long chosen = Campaigns.chosen(SingleMember.GROUP, List.of(1L, 2L, 3L));
         lost = packet -> packet.message().from() == chosen && packet.message().type() == MessageType.PRE_VOTE;
         CompletableFuture<byte[]> answer =
                 client(chosen, 0).propose(Proposal.of(Store.put("k", 1)), Duration.ofHours(1));

@@ -26,6 +26,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
@@ -88,7 +89,11 @@ public final class SimulatedHost<S, C, R> implements Host {
     private boolean writing;
 
     /** One group on this host. */
-    private record Member<S, C, R>(RawNode node, GroupLoop<S, C, R> loop) {}
+    private record Member<S, C, R>(RawNode node, ScheduledGroup<S, C, R> scheduled) {
+        GroupLoop<S, C, R> loop() {
+            return scheduled.loop();
+        }
+    }
 
     /** Returns the settings for simulations of hosts with a state machine. */
     public static <M extends StateMachine> SimulationOptions simulation(
@@ -181,7 +186,7 @@ public final class SimulatedHost<S, C, R> implements Host {
         Map<Long, List<SnapshotFile>> referenced = new HashMap<>();
         wal.groups().forEach(group -> referenced.put(group, wal.referencedSnapshots(group)));
         files.begin(referenced);
-        log = new LogThread(wal, files, HostListener.NONE);
+        log = new LogThread(wal, files, true, HostListener.NONE, () -> nanos);
         timing = Timing.of(TICK, site.config());
         newGroups = new NewGroups(
                 log,
@@ -191,17 +196,10 @@ public final class SimulatedHost<S, C, R> implements Host {
                 this::begin,
                 timing.election().toNanos(),
                 () -> nanos);
-        host = new HostLoop(
-                inbox,
-                log,
-                new AddressBook(addresses -> {}, 0, 100),
-                new MovedMembers(new NoTransport() {}, 100),
-                timing,
-                resting(),
-                2,
-                SimulatedHost::fail);
+        RestingGroups resting = resting();
+        List<HostLoop> loops = new ArrayList<>();
         entrance = new Entrance(
-                List.of(host),
+                loops,
                 files,
                 wal::prepare,
                 Entrance.PATIENCE,
@@ -209,6 +207,23 @@ public final class SimulatedHost<S, C, R> implements Host {
                 new HostThreads(Optional.empty()),
                 newGroups::heard);
         transport = new SimulatedTransport(site, entrance, this::receive, clients);
+        HostParts parts = new HostParts(
+                CLUSTER,
+                site.config().id(),
+                transport,
+                timing,
+                this::clock,
+                clients.random(),
+                new AddressBook(addresses -> {}, 0, 100),
+                new MovedMembers(new NoTransport() {}, 100),
+                log,
+                files,
+                newGroups,
+                40L * site.snapshotEntries(),
+                this::inBackground,
+                this::inBackground);
+        host = new HostLoop(parts, inbox, resting, 2, SimulatedHost::fail);
+        loops.add(host);
         for (long id = 0; id < clients.groups(); id++) {
             add(id);
         }
@@ -244,8 +259,8 @@ public final class SimulatedHost<S, C, R> implements Host {
         Member<S, C, R> group =
                 start(id, id == SimulatedTransport.FIRST_GROUP ? new SiteObserver() : clients.agreement(id));
         groups.put(id, group);
-        entrance.add(group.loop, application, CLUSTER);
-        host.add(group.loop);
+        entrance.add(group.scheduled, application);
+        group.scheduled.begin();
     }
 
     /** Starts a group that was split off, or that others have and this member does not. */
@@ -257,7 +272,7 @@ public final class SimulatedHost<S, C, R> implements Host {
         clients.agreement(id).begins(wal.recovered(id).snapshot());
         add(id);
         if (newGroups.wasLed(id)) {
-            member(id).loop.leadFirst();
+            member(id).loop().campaigns().leadFirst();
         }
         newGroups.release(id);
     }
@@ -276,30 +291,20 @@ public final class SimulatedHost<S, C, R> implements Host {
             observer.installed(recovered.snapshot());
         }
         RawNode node = start(id, storage, applied);
-        long logBytes = 40L * site.snapshotEntries();
-        GroupLoop<S, C, R> loop = new GroupLoop<>(
-                new GroupLoop.Parts(
-                        CLUSTER,
+        ScheduledGroup<S, C, R> group = new ScheduledGroup<>(
+                host,
+                new GroupStart<>(
                         id,
-                        site.config().id(),
                         site.config().incarnation(),
-                        transport,
-                        host,
-                        timing,
-                        clients.random(),
-                        this::clock,
-                        this::inBackground,
-                        newGroups),
-                application,
-                node,
-                storage,
-                applied,
-                Map.of(),
-                listener -> new GroupLog(log, inbox, id, newest, listener, observer),
-                (groupLog, safe) ->
-                        new Snapshots(id, groupLog, files, newest, logBytes, safe, this::inBackground, inbox));
-        storage.readInBackground(this::inBackground, () -> inbox.add(() -> host.run(loop, node::entriesFetched)));
-        return new Member<>(node, loop);
+                        application,
+                        node,
+                        storage,
+                        applied,
+                        newest,
+                        Map.of(),
+                        observer));
+        storage.readInBackground(this::inBackground, () -> inbox.add(() -> group.run(node::entriesFetched)));
+        return new Member<>(node, group);
     }
 
     /* In a real host the group ends, and the others go on. The simulator must see the failure. */
@@ -375,7 +380,7 @@ public final class SimulatedHost<S, C, R> implements Host {
 
     @Override
     public void step(Message message) {
-        GroupLoop<S, C, R> first = member(SimulatedTransport.FIRST_GROUP).loop;
+        RestableGroup first = member(SimulatedTransport.FIRST_GROUP).loop().rest();
         boolean rested = host.groups().restsAsAgreed(first);
         transport.receive(message);
         turn();
@@ -397,7 +402,7 @@ public final class SimulatedHost<S, C, R> implements Host {
                     file.remaining(),
                     (in, snapshot) -> application.read(in, SnapshotPoint.of(CLUSTER, id, snapshot)),
                     wal::prepare,
-                    arrived -> handOver(member(id).loop, arrived),
+                    arrived -> handOver(member(id).scheduled, arrived),
                     () -> {});
             received.write(file);
             received.finish();
@@ -406,42 +411,43 @@ public final class SimulatedHost<S, C, R> implements Host {
         }
     }
 
-    private void handOver(GroupLoop<S, C, R> group, Arrived<S> arrived) {
-        inbox.add(() -> host.run(group, () -> group.step(arrived)));
+    private void handOver(ScheduledGroup<S, C, R> group, Arrived<S> arrived) {
+        inbox.add(() -> group.run(() -> group.loop().step(arrived)));
     }
 
     @Override
     public void submit(byte[] command, Reply reply) {
-        GroupLoop<S, C, R> group = member(clients.groupOf(command)).loop;
-        clients.write(command, reply, group.status().leader(), (own, future) -> write(group, own, future));
+        ScheduledGroup<S, C, R> group = member(clients.groupOf(command)).scheduled;
+        clients.write(
+                command, reply, group.loop().view().status().leader(), (own, future) -> write(group, own, future));
         clients.background((id, own) -> {
             if (groups.containsKey(id)) {
-                write(member(id).loop, own, new CompletableFuture<>());
+                write(member(id).scheduled, own, new CompletableFuture<>());
             }
         });
         turn();
     }
 
-    private void write(GroupLoop<S, C, R> group, C command, CompletableFuture<R> future) {
+    private void write(ScheduledGroup<S, C, R> group, C command, CompletableFuture<R> future) {
         long bytes = application.sizeOf(command);
-        inbox.add(() -> host.serve(group, () -> group.writes().add(command, bytes, nanos + PATIENCE_NANOS, future)));
+        inbox.add(() -> group.serve(() -> group.loop().writes().add(command, bytes, nanos + PATIENCE_NANOS, future)));
     }
 
     @Override
     public void query(byte[] question, boolean lease, Reply reply) {
-        GroupLoop<S, C, R> group = member(clients.groupOfQuestion(question)).loop;
+        ScheduledGroup<S, C, R> group = member(clients.groupOfQuestion(question)).scheduled;
         clients.read(
                 question,
                 reply,
-                group.status().leader(),
-                future -> inbox.add(() -> host.serve(group, () -> group.reads().add(nanos + PATIENCE_NANOS, future))));
+                group.loop().view().status().leader(),
+                future -> inbox.add(() -> group.serve(() -> group.loop().reads().add(nanos + PATIENCE_NANOS, future))));
         turn();
     }
 
     @Override
     public void tell(Consumer<RawNode> call) {
         Member<S, C, R> first = member(SimulatedTransport.FIRST_GROUP);
-        host.run(first.loop, () -> call.accept(first.node));
+        first.scheduled.run(() -> call.accept(first.node));
         turn();
     }
 

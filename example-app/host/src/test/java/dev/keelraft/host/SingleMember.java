@@ -29,7 +29,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 
 /**
  * One run of a member with one group: a {@link HostLoop} on its thread, with a log on a disk that can fail. Its snapshots are real
@@ -84,11 +83,11 @@ final class SingleMember implements AutoCloseable {
     /** More than one only after {@link #addLoop}. */
     private final List<HostLoop> loops = new ArrayList<>();
 
-    private final GroupLoop<Replica<Store>, Proposal, byte[]> group;
+    private final ScheduledGroup<Replica<Store>, Proposal, byte[]> group;
     private final GroupClient<Replica<Store>, Proposal, byte[]> client;
 
     /** By which the groups measure how long they work, and how long proposals of other members wait. */
-    private LongSupplier nanoTime = System::nanoTime;
+    private Clock clock = Clock.SYSTEM;
 
     /** Executes the commands of groups whose commands are slow. */
     private Executor ownThreads = Runnable::run;
@@ -129,22 +128,36 @@ final class SingleMember implements AutoCloseable {
         wal = disk.open();
         files = new SnapshotFiles(snapshots, wal.recovered().bootCount());
         files.begin(Map.of());
-        log = new LogThread(wal, files, HostListener.NONE);
+        log = new LogThread(wal, files, true, HostListener.NONE, Clock.SYSTEM);
         RestingGroups groups = new RestingGroups(
                 id,
                 random.nextLong(),
                 timing.electionTicks(),
                 message -> transport.send(Neighbours.GROUP, message),
                 limits);
-        host = new HostLoop(
-                inbox,
-                log,
+        HostParts parts = new HostParts(
+                CLUSTER,
+                id,
+                transport,
+                timing,
+                () -> clock.nanos(),
+                random,
                 new AddressBook(addresses -> {}, 0, 100),
                 new MovedMembers(transport, 100),
-                timing,
-                groups,
-                NEVER,
-                failure -> {});
+                log,
+                files,
+                new NewGroups(
+                        log,
+                        files,
+                        task -> storesNewGroups.execute(task),
+                        any -> hasNewGroups,
+                        any -> {},
+                        Long.MAX_VALUE,
+                        Clock.SYSTEM),
+                Long.MAX_VALUE,
+                Runnable::run,
+                task -> ownThreads.execute(task));
+        host = new HostLoop(parts, inbox, groups, NEVER, failure -> {});
         loops.add(host);
         this.voters = voters;
         this.transport = transport;
@@ -153,14 +166,15 @@ final class SingleMember implements AutoCloseable {
         group = groupOf(GROUP);
         client = clientOf(group);
         entrance = newEntrance(Entrance.PATIENCE);
-        host.add(group);
+        group.begin();
         host.begin(now);
         logThread = new Thread(log::run, "single-member-log");
         logThread.setDaemon(true);
     }
 
-    /** Starts the threads. Until then, the test can do their work. */
+    /** Starts the threads. Until then, the test can do their work. They take their ticks from the real clock. */
     SingleMember start() {
+        clock = Clock.SYSTEM;
         logThread.start();
         Thread thread = new Thread(this::run, "single-member");
         thread.setDaemon(true);
@@ -169,8 +183,8 @@ final class SingleMember implements AutoCloseable {
     }
 
     /** Lets time be measured by another clock. */
-    void clock(LongSupplier clock) {
-        nanoTime = clock;
+    void clock(Clock another) {
+        clock = another;
     }
 
     /** Lets slow commands be executed elsewhere than on the host's thread. */
@@ -211,14 +225,8 @@ final class SingleMember implements AutoCloseable {
     /** Returns another entrance, at which a received snapshot waits for some time. */
     final Entrance newEntrance(Duration patience) {
         Entrance another = new Entrance(
-                loops,
-                files,
-                MemoryLogDisk::unprepared,
-                patience,
-                () -> nanoTime.getAsLong(),
-                threads,
-                (any, message) -> {});
-        another.add(group, APPLICATION, CLUSTER);
+                loops, files, MemoryLogDisk::unprepared, patience, () -> clock.nanos(), threads, (any, message) -> {});
+        another.add(group, APPLICATION);
         return another;
     }
 
@@ -231,18 +239,19 @@ final class SingleMember implements AutoCloseable {
 
     /** Adds another group, before the threads start. */
     GroupClient<Replica<Store>, Proposal, byte[]> addGroup(long id) {
-        GroupLoop<Replica<Store>, Proposal, byte[]> added = groupOf(id);
-        added.host().add(added);
-        entrance.add(added, APPLICATION, CLUSTER);
+        ScheduledGroup<Replica<Store>, Proposal, byte[]> added = groupOf(id);
+        added.begin();
+        entrance.add(added, APPLICATION);
         return clientOf(added);
     }
 
-    private GroupClient<Replica<Store>, Proposal, byte[]> clientOf(GroupLoop<Replica<Store>, Proposal, byte[]> loop) {
+    private GroupClient<Replica<Store>, Proposal, byte[]> clientOf(
+            ScheduledGroup<Replica<Store>, Proposal, byte[]> scheduled) {
         Reception reception = new Reception(threads, new Deadlines(), transport, System::nanoTime, Duration.ZERO);
-        return new GroupClient<>(loop, APPLICATION, reception, 1 << 20);
+        return new GroupClient<>(new Groups.Started<>(scheduled, APPLICATION, 1 << 20), reception);
     }
 
-    private GroupLoop<Replica<Store>, Proposal, byte[]> groupOf(long group) {
+    private ScheduledGroup<Replica<Store>, Proposal, byte[]> groupOf(long group) {
         HostLoop loop = loops.get(loops.size() - 1);
         WalStorage storage = wal.storage(group);
         AppliedState<Replica<Store>, byte[]> applied = new AppliedState<>(
@@ -257,34 +266,18 @@ final class SingleMember implements AutoCloseable {
         RawNode node = first
                 ? RawNode.bootstrap(config, storage, voters)
                 : RawNode.restart(config, storage, new Applied(applied.index(), applied.confState()));
-        return new GroupLoop<>(
-                new GroupLoop.Parts(
-                        CLUSTER,
+        return new ScheduledGroup<>(
+                loop,
+                new GroupStart<>(
                         group,
-                        id,
                         config.incarnation(),
-                        transport,
-                        loop,
-                        timing,
-                        random,
-                        () -> nanoTime.getAsLong(),
-                        task -> ownThreads.execute(task),
-                        new NewGroups(
-                                log,
-                                files,
-                                task -> storesNewGroups.execute(task),
-                                id -> hasNewGroups,
-                                id -> {},
-                                Long.MAX_VALUE,
-                                nanoTime)),
-                APPLICATION,
-                node,
-                storage,
-                applied,
-                Map.of(),
-                listener -> new GroupLog(log, loop.inbox(), group, NO_SNAPSHOT, listener, Observer.NONE),
-                (groupLog, safe) -> new Snapshots(
-                        group, groupLog, files, NO_SNAPSHOT, Long.MAX_VALUE, () -> 0, Runnable::run, loop.inbox()));
+                        APPLICATION,
+                        node,
+                        storage,
+                        applied,
+                        NO_SNAPSHOT,
+                        Map.of(),
+                        Observer.NONE));
     }
 
     /** Returns the result, which is there or about to be. */
@@ -350,9 +343,9 @@ final class SingleMember implements AutoCloseable {
     /** Does something on the host's thread, and waits for it. */
     void onHostThread(Consumer<GroupLoop<Replica<Store>, Proposal, byte[]>> task) {
         CompletableFuture<Boolean> done = new CompletableFuture<>();
-        inbox.add(() -> host.run(group, () -> {
+        inbox.add(() -> group.run(() -> {
             try {
-                task.accept(group);
+                task.accept(group.loop());
                 done.complete(true);
             } catch (Throwable thrown) {
                 done.completeExceptionally(thrown);
@@ -367,11 +360,11 @@ final class SingleMember implements AutoCloseable {
     }
 
     GroupStatus status() {
-        return group.status();
+        return group.loop().view().status();
     }
 
     GroupLoop<Replica<Store>, Proposal, byte[]> group() {
-        return group;
+        return group.loop();
     }
 
     GroupClient<Replica<Store>, Proposal, byte[]> client() {
@@ -381,9 +374,9 @@ final class SingleMember implements AutoCloseable {
     /** Lets a group fail, as a defect in it would. */
     void fail(long failing) {
         for (HostLoop loop : loops) {
-            GroupLoop<?, ?, ?> found = loop.groups().find(failing);
+            RestableGroup found = loop.groups().find(failing);
             if (found != null) {
-                loop.run(found, () -> {
+                found.scheduler().run(() -> {
                     throw new IllegalStateException("a defect in one group");
                 });
             }

@@ -77,7 +77,7 @@ class SnapshotsTest {
             this.wal = wal;
             files = new SnapshotFiles(directory, wal.recovered().bootCount());
             files.begin(Map.of(GROUP, wal.referencedSnapshots()));
-            thread = new LogThread(wal, files, HostListener.NONE);
+            thread = new LogThread(wal, files, true, HostListener.NONE, Clock.SYSTEM);
             Stored newest =
                     new Stored(wal.recovered().snapshot(), wal.recovered().snapshotFile());
             log = new GroupLog(thread, inbox, GROUP, newest, this, Observer.NONE);

@@ -101,7 +101,7 @@ class TroublesTest {
 
     /** Makes a leader hand over, and returns the member that it hands over to. */
     private long handOver(SingleMember member, CompletableFuture<Boolean> done) {
-        member.onHostThread(group -> group.handOver(done));
+        member.onHostThread(group -> group.handOvers().leave(done));
         Await.that("the order to campaign", () -> others.count(MessageType.TIMEOUT_NOW) == 1);
         return others.lastReceiver(MessageType.TIMEOUT_NOW);
     }
@@ -221,7 +221,7 @@ class TroublesTest {
     void a_follower_has_nothing_to_hand_over() {
         SingleMember member = start(SingleMember.STEADY);
         CompletableFuture<Boolean> handedOver = new CompletableFuture<>();
-        member.onHostThread(group -> group.handOver(handedOver));
+        member.onHostThread(group -> group.handOvers().leave(handedOver));
         assertThat(get(handedOver)).isFalse();
     }
 

@@ -9,6 +9,6 @@ public final class VirtualOptions {
 
     /** Returns settings with which a host reads no real clock, and draws the same numbers in each run. */
     public static HostOptions of(HostOptions.Builder options, LongSupplier nanoTime, RandomGenerator random) {
-        return options.clock(nanoTime).random(random).build();
+        return options.clock(nanoTime::getAsLong).random(random).build();
     }
 }

@@ -1,0 +1,88 @@
+package dev.keelraft.host;
+
+import dev.keelraft.RawNode;
+import dev.keelraft.wal.WalStorage;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+
+/** What all parts of one group work with: its kernel, its log, its applied state, its thread and its host. */
+final class GroupContext {
+    private static final Logger LOG = System.getLogger(GroupContext.class.getName());
+
+    private final long group;
+    private final HostParts host;
+    private final Scheduler scheduler;
+    private final DiskRoom disk;
+    private final WalStorage storage;
+    private final AppliedState<?, ?> applied;
+    private RawNode node;
+
+    GroupContext(
+            long group,
+            HostParts host,
+            Scheduler scheduler,
+            RawNode node,
+            WalStorage storage,
+            AppliedState<?, ?> applied) {
+        this.group = group;
+        this.host = host;
+        this.scheduler = scheduler;
+        this.disk = scheduler.disk();
+        this.node = node;
+        this.storage = storage;
+        this.applied = applied;
+    }
+
+    /** Returns the id of the group. */
+    long group() {
+        return group;
+    }
+
+    /** Returns the id of this member. */
+    long member() {
+        return host.member();
+    }
+
+    HostParts host() {
+        return host;
+    }
+
+    Transport transport() {
+        return host.transport();
+    }
+
+    Timing timing() {
+        return host.timing();
+    }
+
+    Scheduler scheduler() {
+        return scheduler;
+    }
+
+    DiskRoom disk() {
+        return disk;
+    }
+
+    WalStorage storage() {
+        return storage;
+    }
+
+    AppliedState<?, ?> applied() {
+        return applied;
+    }
+
+    /** Returns the kernel. Do not keep it: see {@link #found}. */
+    RawNode node() {
+        return node;
+    }
+
+    /** Replaces the kernel by that of a founder. Only before the first one has handed anything out. */
+    void found(RawNode founder) {
+        node = founder;
+    }
+
+    /** Logs a line about the group. */
+    void log(Level level, String text) {
+        LOG.log(level, () -> "group " + group + ": " + text);
+    }
+}
