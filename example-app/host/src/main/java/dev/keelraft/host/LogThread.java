@@ -3,7 +3,6 @@ package dev.keelraft.host;
 import dev.keelraft.Ready;
 import dev.keelraft.host.SnapshotFiles.Stored;
 import dev.keelraft.wal.PreparedSnapshot;
-import dev.keelraft.wal.ReadyBatch;
 import dev.keelraft.wal.SnapshotFile;
 import dev.keelraft.wal.SpareStatus;
 import dev.keelraft.wal.Wal;
@@ -49,54 +48,6 @@ final class LogThread {
     private interface Job {
         /** Returns false if there is no room for it. Then it has had no effect, and must be tried again. */
         boolean run();
-    }
-
-    /** Appends a Ready without a snapshot. The Readys of the same group that are next in the queue go into the same batch. */
-    private final class Append implements Job {
-        private final GroupLog group;
-        private final Ready ready;
-
-        /** Whether the group needs a confirmation that the Ready is durable. */
-        private final boolean isAwaited;
-
-        Append(GroupLog group, Ready ready, boolean isAwaited) {
-            this.group = group;
-            this.ready = ready;
-            this.isAwaited = isAwaited;
-        }
-
-        @Override
-        public boolean run() {
-            ReadyBatch batch = new ReadyBatch(ready);
-            // A full disk may still have room for a vote, but not for the entries after the vote.
-            int joined = isBlocked || toldFull ? 0 : addNextJobs(batch);
-            if (!write(group, batch.readys(), () -> wal.appendAll(group.id(), batch))) {
-                return false;
-            }
-            written();
-            for (int i = 0; i < joined; i++) {
-                ((Append) jobs.remove()).written();
-            }
-            return true;
-        }
-
-        /** Returns how many jobs were added. They stay in the queue until the log has the batch. */
-        private int addNextJobs(ReadyBatch batch) {
-            int count = 0;
-            for (Job job : jobs) {
-                if (!(job instanceof Append later && later.group == group && batch.add(later.ready))) {
-                    break;
-                }
-                count++;
-            }
-            return count;
-        }
-
-        private void written() {
-            if (isAwaited) {
-                confirmLater(group, ready);
-            }
-        }
     }
 
     private record Durable(GroupLog group, List<Ready> readys) {}
@@ -167,12 +118,12 @@ final class LogThread {
     }
 
     void append(GroupLog group, Ready ready, Optional<PreparedSnapshot> prepared) {
-        submit(prepared.isPresent() ? () -> install(group, ready, prepared.get()) : new Append(group, ready, true));
+        submit(prepared.isPresent() ? () -> install(group, ready, prepared.get()) : () -> appendAwaited(group, ready));
     }
 
     /** Appends a Ready that has only a commit index, when this thread wakes up for something else, or with the next {@link #tick}. */
     void note(GroupLog group, Ready ready) {
-        jobs.add(new Append(group, ready, false));
+        jobs.add(() -> write(group, ready, () -> wal.append(group.id(), ready)));
     }
 
     /** Lets a tick pass: this thread does what has waited so far. */
@@ -406,13 +357,21 @@ final class LogThread {
         return true;
     }
 
+    private boolean appendAwaited(GroupLog group, Ready ready) {
+        if (!write(group, ready, () -> wal.append(group.id(), ready))) {
+            return false;
+        }
+        confirmLater(group, ready);
+        return true;
+    }
+
     /** Returns false if there is no room. */
-    private boolean write(GroupLog group, List<Ready> readys, Runnable append) {
-        readys.forEach(group.observer()::appends);
+    private boolean write(GroupLog group, Ready ready, Runnable append) {
+        group.observer().appends(ready);
         try {
             append.run();
         } catch (WalSpaceExhausted e) {
-            readys.forEach(ready -> group.observer().undone());
+            group.observer().undone();
             // There was room for what was appended before.
             confirm();
             if (!isBlocked) {
@@ -428,7 +387,7 @@ final class LogThread {
     }
 
     private boolean install(GroupLog group, Ready ready, PreparedSnapshot prepared) {
-        if (!write(group, List.of(ready), () -> wal.append(group.id(), ready, prepared))) {
+        if (!write(group, ready, () -> wal.append(group.id(), ready, prepared))) {
             return false;
         }
         confirmLater(group, ready);

@@ -22,7 +22,7 @@ interface Observer {
     /** Everything so far is durable. */
     default void synced() {}
 
-    /** Reports that the disk had no room for an announced write. Called once for each such write, the newest first. */
+    /** The disk had no room for the write that was announced last. */
     default void undone() {}
 
     /** The member has applied an entry. */

@@ -19,7 +19,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Tests how the Readys that wait for the log share batches. */
+/** Tests the order in which the log stores and reports Readys. */
 @ExtendWith(QuietHosts.class)
 class LogThreadTest {
     private final MemoryLogDisk disk = new MemoryLogDisk(new WalIdentity(1, 1), new Random(1));
@@ -59,17 +59,13 @@ class LogThreadTest {
     }
 
     @Test
-    void readys_that_wait_share_a_frame_and_the_awaited_ones_are_reported_when_they_are_durable() {
+    void the_awaited_readys_are_reported_when_they_are_durable() {
         GroupLog group = group(0);
-        long before = wal.remainingBytes();
         group.note(commit(0));
         List<Ready> awaited = List.of(entry(1, 8), entry(2, 8), commit(1));
         persist(group, awaited);
         log.runPending();
 
-        assertThat(before - wal.remainingBytes())
-                .as("one header, two entries and one hard state")
-                .isEqualTo(48 + 2 * 40 + 40);
         assertThat(reported).isEqualTo(awaited);
         assertThat(afterCrash().storage().lastIndex()).isEqualTo(2);
     }
@@ -86,13 +82,11 @@ class LogThreadTest {
     }
 
     @Test
-    void without_room_for_a_batch_the_readys_that_fit_are_stored_and_the_others_wait() {
+    void on_a_full_disk_the_readys_that_fit_are_stored_and_the_others_wait() {
         GroupLog group = group(0);
         List<Ready> readys = List.of(commit(0), entry(1, 8), entry(2, 64 << 10), entry(3, 8));
         disk.fill();
         persist(group, readys.subList(0, 3));
-        assertThat(log.runPending()).isFalse();
-        assertThat(reported).isEmpty();
         assertThat(log.runPending()).isFalse();
         assertThat(reported).isEqualTo(readys.subList(0, 2));
         persist(group, readys.subList(3, 4));
