@@ -91,7 +91,7 @@ final class Raft {
         this.timer = new ElectionTimer(config.electionTicks(), config.timeouts());
         this.outbox = new Outbox(this, config);
         this.reads = new Reads(this);
-        this.membership = config.shared(membership);
+        this.membership = membership;
         this.leavingVoters = new LeavingVoters(this);
         this.role = new Follower(this);
     }
@@ -561,7 +561,7 @@ final class Raft {
             log.commitTo(snapshot.index());
             return false;
         }
-        Membership restored = config.shared(Membership.of(snapshot.confState()));
+        Membership restored = Membership.of(snapshot.confState());
         log.restore(snapshot);
         membership = restored;
         // A node that is sent a snapshot is a member, also if the snapshot was made before the node was added.
@@ -592,7 +592,7 @@ final class Raft {
             return Optional.of(refused.reason());
         }
         Changer.Changed changed = (Changer.Changed) outcome;
-        switchTo(config.shared(changed.membership()), changed.created(), index);
+        switchTo(changed.membership(), changed.created(), index);
         return Optional.empty();
     }
 

@@ -1,6 +1,5 @@
 package dev.keelraft;
 
-import dev.keelraft.confchange.Membership;
 import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.EntryType;
@@ -58,9 +57,6 @@ public final class RaftConfig {
     /** One bit for each {@link Deviation} that is on. */
     private final long deviations;
 
-    /** The members that a node with these settings has last adopted. A race of threads is harmless, because a Membership is immutable. */
-    private Membership lastMembers = Membership.EMPTY;
-
     private RaftConfig(Builder builder) {
         id = builder.id;
         random = builder.random;
@@ -88,16 +84,6 @@ public final class RaftConfig {
         leaseDriftTicks = builder.leaseDriftTicks;
         validateConfChanges = builder.validateConfChanges;
         deviations = builder.deviations.stream().mapToLong(RaftConfig::bit).sum();
-    }
-
-    /** Returns equal members. Nodes that adopt the same members one after the other share one object, which saves each node 150 bytes. */
-    Membership shared(Membership members) {
-        Membership last = lastMembers;
-        if (last.equals(members)) {
-            return last;
-        }
-        lastMembers = members;
-        return members;
     }
 
     /**

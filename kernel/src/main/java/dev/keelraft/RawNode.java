@@ -62,10 +62,8 @@ public final class RawNode {
     /** The soft state of the last Ready. */
     private SoftState handedOutSoftState;
 
-    // The hard state of the last Ready. As an object it would cost each idle node 24 bytes more.
-    private long handedOutTerm;
-    private long handedOutVote;
-    private long handedOutCommit;
+    /** The hard state of the last Ready. */
+    private HardState handedOutHardState;
 
     /** Readys that are not durable yet, in order; at most one without asynchronous storage writes. */
     private final ShortQueue<Ready> toPersist = new ShortQueue<>();
@@ -101,7 +99,7 @@ public final class RawNode {
         this.config = config;
         this.raft = raft;
         this.handedOutSoftState = AT_START;
-        handOut(stored);
+        this.handedOutHardState = stored;
     }
 
     // Create a node
@@ -582,7 +580,7 @@ public final class RawNode {
     private boolean hasWork() {
         // The most frequent reasons come first.
         return raft.log().unstable().hasNextEntries()
-                || raft.commitToStore() != handedOutCommit
+                || raft.commitToStore() != handedOutHardState.commit()
                 || !raft.outbox().isEmpty()
                 || raft.hasMessagesToBuild()
                 || softStateChanged()
@@ -597,13 +595,7 @@ public final class RawNode {
     }
 
     private boolean promisesChanged() {
-        return raft.term() != handedOutTerm || raft.vote() != handedOutVote;
-    }
-
-    private void handOut(HardState hardState) {
-        handedOutTerm = hardState.term();
-        handedOutVote = hardState.vote();
-        handedOutCommit = hardState.commit();
+        return raft.term() != handedOutHardState.term() || raft.vote() != handedOutHardState.vote();
     }
 
     private boolean isWaitingForAdvance() {
@@ -662,12 +654,12 @@ public final class RawNode {
         boolean isEnd = end == log.lastIndex();
         long commit = Math.min(raft.commitToStore(), end);
         Invariant.check(
-                commit >= handedOutCommit,
+                commit >= handedOutHardState.commit(),
                 "the commit index to store, %d, does not fall below %d",
                 commit,
-                handedOutCommit);
+                handedOutHardState.commit());
         boolean promisesChanged = promisesChanged();
-        boolean hardStateChanged = promisesChanged || commit != handedOutCommit;
+        boolean hardStateChanged = promisesChanged || commit != handedOutHardState.commit();
         HardState hardState = hardStateChanged ? new HardState(raft.term(), raft.vote(), commit) : HardState.EMPTY;
         long highest = highestToApply(end);
         List<Entry> committed = log.nextCommitted(highest);
@@ -697,7 +689,7 @@ public final class RawNode {
                 marks ? unstable.get(end) : null);
 
         if (hardStateChanged) {
-            handOut(hardState);
+            handedOutHardState = hardState;
         }
         unstable.handOut(isEnd ? unstable.lastIndex() : end);
         if (!committed.isEmpty()) {

@@ -3,7 +3,6 @@ package dev.keelraft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.keelraft.model.ConfState;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Random;
@@ -206,21 +205,5 @@ class RaftConfigTest {
         builder.electionTicks(99).deviations(Set.of());
         assertThat(config.electionTicks()).isEqualTo(10);
         assertThat(config.deviates(Deviation.SNAPSHOT_DEMANDS_SYNC)).isTrue();
-    }
-
-    @Test
-    void nodes_with_the_same_settings_share_their_members_only_if_these_are_equal() {
-        RaftConfig config = PumpedCluster.config(1).build();
-        ConfState first = membersOf(config, 1L, 2L);
-        assertThat(membersOf(config, 2L, 1L)).isSameAs(first);
-        assertThat(membersOf(config, 1L, 3L).voters()).containsExactly(1L, 3L);
-    }
-
-    private static ConfState membersOf(RaftConfig config, Long... voters) {
-        MemoryStorage storage = PumpedCluster.storage(List.of(voters));
-        return RawNode.restart(
-                        config, storage, new Applied(1, storage.snapshot().confState()))
-                .status()
-                .confState();
     }
 }
