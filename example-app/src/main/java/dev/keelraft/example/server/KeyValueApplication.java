@@ -32,9 +32,6 @@ final class KeyValueApplication implements Application<KeyValueState, Command.Bu
     private final MemberAttributes self;
     private final Optional<MemberMemory> memory;
 
-    /** The name of the command that was encoded last. Belongs to the host's thread. */
-    private CommandName last = new CommandName(0, 0, 0);
-
     /**
      * Creates the application.
      *
@@ -78,20 +75,11 @@ final class KeyValueApplication implements Application<KeyValueState, Command.Bu
         return encode(Command.newBuilder().setRegister(registration), name);
     }
 
-    /*
-     * A command does not repeat the acknowledgment of its predecessor, which saves about 4 bytes. If the predecessor is lost, the
-     * acknowledgment arrives with a later command. Until then the state keeps some results, and a command that has timed out can still be
-     * executed, once. A full session needs the acknowledgment in the oldest pending command, whose predecessor always has a lower one.
-     */
     @Override
     public byte[] encode(Command.Builder command, CommandName name) {
-        boolean repeats = name.session() == last.session()
-                && name.sequence() == last.sequence() + 1
-                && name.acknowledgedBelow() == last.acknowledgedBelow();
-        last = name;
         return CommandCodec.encode(command.setSession(name.session())
                 .setSequence(name.sequence())
-                .setAcknowledgedBelow(repeats ? 0 : name.acknowledgedBelow())
+                .setAcknowledgedBelow(name.acknowledgedBelow())
                 .build());
     }
 

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.keelraft.example.etcd.wire.PutRequest;
-import dev.keelraft.example.kv.CommandCodec;
 import dev.keelraft.example.kv.KeyValueState;
 import dev.keelraft.example.kv.wire.Command;
 import dev.keelraft.example.kv.wire.MemberAttributes;
@@ -64,28 +63,13 @@ class KeyValueApplicationTest {
         assertThat(application.apply(later, 4, put(2)).kind()).isEqualTo(Kind.NOT_EXECUTED);
     }
 
-    /** Encodes a put, and returns the acknowledgment that it carries. */
-    private long carried(long session, long sequence, long acknowledgedBelow) throws Exception {
-        return CommandCodec.decode(put(new CommandName(session, sequence, acknowledgedBelow)))
-                .getAcknowledgedBelow();
-    }
-
-    @Test
-    void a_command_does_not_repeat_the_acknowledgment_of_the_command_before_it() throws Exception {
-        assertThat(carried(3, 5, 5)).isEqualTo(5);
-        assertThat(carried(3, 6, 5)).isZero();
-        assertThat(carried(3, 7, 5)).isZero();
-        assertThat(carried(3, 8, 6)).as("a new value").isEqualTo(6);
-        assertThat(carried(3, 6, 6)).as("the oldest pending command again").isEqualTo(6);
-        assertThat(carried(4, 7, 6)).as("another session").isEqualTo(6);
-    }
-
+    /* Release 0.2.0 leaves out an acknowledgment that it has sent before. */
     @Test
     void a_command_without_an_acknowledgment_does_not_let_an_old_copy_be_executed_again() {
         byte[] old = put(2);
         KeyValueState state = application.apply(registered(), 2, old).state();
         state = application.apply(state, 3, put(3)).state();
-        Outcome<KeyValueState, Result> next = application.apply(state, 4, put(new CommandName(3, 4, 3)));
+        Outcome<KeyValueState, Result> next = application.apply(state, 4, put(new CommandName(3, 4, 0)));
         assertThat(next.kind()).isEqualTo(Kind.EXECUTED);
         assertThat(application.apply(next.state(), 5, old).kind()).isEqualTo(Kind.NOT_EXECUTED);
     }
