@@ -146,12 +146,12 @@ final class AppliedState<S, R> {
 
     /** Returns a writer of what a group begins with that was split off from this one. */
     SnapshotWriter snapshot(SplitOff<S> splitOff, Snapshot point) {
-        return writerOf(splitOff.state(), SnapshotPoint.of(cluster, splitOff.group(), point));
+        return writerOf(splitOff.state(), pointOf(cluster, splitOff.group(), point));
     }
 
     /** Returns a writer of the state as it is now. */
     SnapshotWriter snapshot(Snapshot point) {
-        return writerOf(state, SnapshotPoint.of(cluster, group, point));
+        return writerOf(state, pointOf(cluster, group, point));
     }
 
     /* A failure costs only this snapshot, as one of the writer does: the state has not changed. */
@@ -164,5 +164,10 @@ final class AppliedState<S, R> {
                 throw new IOException("the application has given no writer: " + thrown, thrown);
             };
         }
+    }
+
+    /** Returns the place of a snapshot, as an application sees it. */
+    static SnapshotPoint pointOf(long cluster, long group, Snapshot snapshot) {
+        return new SnapshotPoint(cluster, group, snapshot.index(), snapshot.term(), snapshot.confState());
     }
 }

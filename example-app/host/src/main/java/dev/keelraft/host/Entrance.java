@@ -187,7 +187,7 @@ final class Entrance implements TransportHandler {
                 group,
                 message,
                 bytes,
-                (in, snapshot) -> read(receiver, in, SnapshotPoint.of(cluster, group, snapshot)),
+                (in, snapshot) -> read(receiver, in, AppliedState.pointOf(cluster, group, snapshot)),
                 preparation,
                 arrived -> handOver(receiver.scheduled, arrived),
                 () -> {

@@ -235,7 +235,7 @@ final class Groups {
             state = application.initialState();
         } else {
             try (InputStream in = new BufferedInputStream(files.read(stored.file()))) {
-                state = application.read(in, SnapshotPoint.of(cluster, group, snapshot));
+                state = application.read(in, AppliedState.pointOf(cluster, group, snapshot));
             }
         }
         return new AppliedState<>(application, cluster, group, observer, state, snapshot);

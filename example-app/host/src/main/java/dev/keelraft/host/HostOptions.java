@@ -23,7 +23,7 @@ public final class HostOptions {
     private final HostListener listener;
     private final Optional<Runnable> wakeUp;
     private final LongConsumer onNewGroup;
-    private final RestingGroups.Limits limits;
+    private final boolean allowsRest;
     private final RandomGenerator random;
     private final Clock clock;
     private final boolean requiresAllFounders;
@@ -40,7 +40,7 @@ public final class HostOptions {
         this.listener = builder.listener;
         this.wakeUp = builder.wakeUp;
         this.onNewGroup = builder.onNewGroup;
-        this.limits = builder.limits;
+        this.allowsRest = builder.allowsRest;
         this.random = builder.random;
         this.clock = builder.clock;
         this.requiresAllFounders = builder.requiresAllFounders;
@@ -70,7 +70,7 @@ public final class HostOptions {
         builder.listener = listener;
         builder.wakeUp = wakeUp;
         builder.onNewGroup = onNewGroup;
-        builder.limits = limits;
+        builder.allowsRest = allowsRest;
         builder.random = random;
         builder.clock = clock;
         builder.requiresAllFounders = requiresAllFounders;
@@ -123,8 +123,8 @@ public final class HostOptions {
         return onNewGroup;
     }
 
-    RestingGroups.Limits limits() {
-        return limits;
+    boolean allowsRest() {
+        return allowsRest;
     }
 
     boolean requiresAllFounders() {
@@ -166,7 +166,7 @@ public final class HostOptions {
         private HostListener listener = HostListener.NONE;
         private Optional<Runnable> wakeUp = Optional.empty();
         private LongConsumer onNewGroup = group -> {};
-        private RestingGroups.Limits limits = RestingGroups.Limits.USUAL;
+        private boolean allowsRest = true;
         private RandomGenerator random = new SecureRandom();
         private Clock clock = Clock.SYSTEM;
         private boolean requiresAllFounders;
@@ -286,7 +286,7 @@ public final class HostOptions {
 
         /** Lets no group rest, so that a benchmark can measure what resting saves. */
         Builder withoutRest() {
-            limits = RestingGroups.Limits.NO_REST;
+            allowsRest = false;
             return this;
         }
 

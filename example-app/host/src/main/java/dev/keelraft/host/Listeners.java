@@ -13,6 +13,11 @@ final class Listeners implements HostListener {
         this.code = code;
     }
 
+    /** Returns a listener that calls another one, and throws nothing. */
+    static HostListener guarded(HostListener listener, UserCode code) {
+        return listener == HostListener.NONE ? listener : new Listeners(List.of(listener), code);
+    }
+
     private void tell(String place, Consumer<HostListener> call) {
         for (HostListener listener : listeners) {
             code.run(place, () -> call.accept(listener));

@@ -7,7 +7,12 @@ package dev.keelraft.host;
 public final class MemberDataLostException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    MemberDataLostException(long member, long group, long witness) {
+    /**
+     * Names the member and the group.
+     *
+     * @param witness the member that knows of the lost data
+     */
+    public MemberDataLostException(long member, long group, long witness) {
         super("member " + Long.toUnsignedString(member) + " has no data of group " + group + ", but member "
                 + Long.toUnsignedString(witness)
                 + " knows that it has taken part. If its disk is not mounted, mount it. If the"

@@ -4,7 +4,8 @@ package dev.keelraft.host;
 public final class MemberRemovedException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    MemberRemovedException(long member, long group) {
+    /** Names the member and the group. */
+    public MemberRemovedException(long member, long group) {
         super("the member " + Long.toHexString(member) + " was removed from the group " + group
                 + ". To use this machine again, add it as a new member, with a new id and an empty directory.");
     }

@@ -227,7 +227,7 @@ public final class RaftHost implements AutoCloseable {
                 options.requiresAllFounders(),
                 options.random());
         timing = Timing.of(options.tick(), settings.configOf(0, transport));
-        HostListener listener = code.guard(options.listener());
+        HostListener listener = Listeners.guarded(options.listener(), code);
         reception = new Reception(threads, deadlines, transport, options.clock(), timing.election());
         watchdog = new Watchdog(
                 threads,
@@ -294,7 +294,7 @@ public final class RaftHost implements AutoCloseable {
                 options.random().nextLong(),
                 options.electionTicks(),
                 message -> transport.send(Neighbours.GROUP, message),
-                options.limits());
+                options.allowsRest() ? RestingGroups.Limits.USUAL : RestingGroups.Limits.NO_REST);
         return new HostLoop(parts, inbox, resting, logSegments(options), this::report);
     }
 

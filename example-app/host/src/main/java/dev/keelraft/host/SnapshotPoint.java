@@ -1,7 +1,6 @@
 package dev.keelraft.host;
 
 import dev.keelraft.model.ConfState;
-import dev.keelraft.model.Snapshot;
 
 /**
  * The place in the log of a group at which a snapshot is taken. The file of a snapshot names it, so that no file is taken for
@@ -13,8 +12,4 @@ import dev.keelraft.model.Snapshot;
  * @param term the term of that entry
  * @param confState the members after that entry
  */
-public record SnapshotPoint(long cluster, long group, long index, long term, ConfState confState) {
-    static SnapshotPoint of(long cluster, long group, Snapshot snapshot) {
-        return new SnapshotPoint(cluster, group, snapshot.index(), snapshot.term(), snapshot.confState());
-    }
-}
+public record SnapshotPoint(long cluster, long group, long index, long term, ConfState confState) {}

@@ -2,7 +2,6 @@ package dev.keelraft.host;
 
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -35,10 +34,5 @@ final class UserCode {
     /** Returns whether the JVM may be damaged after something was thrown. Then the host cannot go on either. */
     static boolean isFatal(Throwable thrown) {
         return thrown instanceof VirtualMachineError && !(thrown instanceof StackOverflowError);
-    }
-
-    /** Returns a listener that calls another one, and throws nothing. */
-    HostListener guard(HostListener listener) {
-        return listener == HostListener.NONE ? listener : new Listeners(List.of(listener), this);
     }
 }

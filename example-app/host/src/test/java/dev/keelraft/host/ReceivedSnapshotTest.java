@@ -57,7 +57,7 @@ class ReceivedSnapshotTest {
 
     /** Writes what a member of a cluster sends. */
     private void take(long cluster) throws IOException {
-        SnapshotWriter writer = APPLICATION.snapshot(state(40), SnapshotPoint.of(cluster, GROUP, POINT));
+        SnapshotWriter writer = APPLICATION.snapshot(state(40), AppliedState.pointOf(cluster, GROUP, POINT));
         Stored stored = new SnapshotFiles(sender, 1).write(GROUP, POINT, writer);
         snapshot = stored.snapshot();
         bytes = Files.readAllBytes(sender.resolve(stored.file().name()));
@@ -72,7 +72,7 @@ class ReceivedSnapshotTest {
                 GROUP,
                 message,
                 length,
-                (in, snapshotOfFile) -> APPLICATION.read(in, SnapshotPoint.of(CLUSTER, GROUP, snapshotOfFile)),
+                (in, snapshotOfFile) -> APPLICATION.read(in, AppliedState.pointOf(CLUSTER, GROUP, snapshotOfFile)),
                 preparation,
                 destination,
                 () -> ended++);

@@ -400,7 +400,7 @@ public final class SimulatedHost<S, C, R> implements Host {
                     id,
                     message,
                     file.remaining(),
-                    (in, snapshot) -> application.read(in, SnapshotPoint.of(CLUSTER, id, snapshot)),
+                    (in, snapshot) -> application.read(in, AppliedState.pointOf(CLUSTER, id, snapshot)),
                     wal::prepare,
                     arrived -> handOver(member(id).scheduled, arrived),
                     () -> {});

@@ -42,7 +42,7 @@ class SnapshotFilesTest {
 
     /** Returns a writer of a store with as many keys. */
     static SnapshotWriter writer(Snapshot point, int keys) {
-        return APPLICATION.snapshot(state(keys), SnapshotPoint.of(CLUSTER, GROUP, point));
+        return APPLICATION.snapshot(state(keys), AppliedState.pointOf(CLUSTER, GROUP, point));
     }
 
     /** Returns the state with as many keys. */
@@ -79,7 +79,7 @@ class SnapshotFilesTest {
         assertThat(descriptor.bytes()).isEqualTo(stored.file().bytes());
         assertThat(descriptor.crc32c()).isEqualTo(stored.file().crc32c());
         try (InputStream in = new SnapshotFiles(directory, 2).read(stored.file())) {
-            Replica<Store> read = APPLICATION.read(in, SnapshotPoint.of(CLUSTER, GROUP, POINT));
+            Replica<Store> read = APPLICATION.read(in, AppliedState.pointOf(CLUSTER, GROUP, POINT));
             assertThat(read.machine().writes())
                     .hasSize(30)
                     .isEqualTo(state(30).machine().writes());
