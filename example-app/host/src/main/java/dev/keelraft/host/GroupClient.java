@@ -3,7 +3,14 @@ package dev.keelraft.host;
 import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.Status;
-import dev.keelraft.host.MemberChanges.Wish;
+import dev.keelraft.host.internal.group.GroupLoop;
+import dev.keelraft.host.internal.group.MemberChanges;
+import dev.keelraft.host.internal.group.MemberChanges.Wish;
+import dev.keelraft.host.internal.group.Writes;
+import dev.keelraft.host.internal.guard.Reception;
+import dev.keelraft.host.internal.loop.Groups;
+import dev.keelraft.host.internal.loop.ScheduledGroup;
+import dev.keelraft.host.internal.threads.Worker;
 import dev.keelraft.model.NodeId;
 import java.time.Duration;
 import java.util.List;

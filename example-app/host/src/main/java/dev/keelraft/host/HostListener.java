@@ -2,6 +2,7 @@ package dev.keelraft.host;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.keelraft.host.internal.threads.UserCode;
 import java.util.List;
 
 /**

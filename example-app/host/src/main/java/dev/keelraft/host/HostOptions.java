@@ -2,6 +2,7 @@ package dev.keelraft.host;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.keelraft.host.internal.threads.Clock;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,5 +1,6 @@
 package dev.keelraft.host;
 
+import dev.keelraft.host.internal.threads.UserCode;
 import java.util.List;
 import java.util.function.Consumer;
 

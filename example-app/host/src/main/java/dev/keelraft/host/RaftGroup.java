@@ -2,7 +2,10 @@ package dev.keelraft.host;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.keelraft.host.StateMachineApplication.Proposal;
+import dev.keelraft.host.internal.guard.Reception;
+import dev.keelraft.host.internal.loop.Groups;
+import dev.keelraft.host.internal.state.StateMachineApplication;
+import dev.keelraft.host.internal.state.StateMachineApplication.Proposal;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;

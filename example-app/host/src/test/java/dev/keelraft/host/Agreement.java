@@ -1,5 +1,6 @@
 package dev.keelraft.host;
 
+import dev.keelraft.host.internal.disk.Observer;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.Snapshot;

@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /** Members that grant every vote and accept every entry, unless they are silent. They count what the tested member sends. */
-final class Followers implements NoTransport {
+public final class Followers implements NoTransport {
     private final Map<MessageType, AtomicInteger> sent = new ConcurrentHashMap<>();
     private final Map<MessageType, Message> last = new ConcurrentHashMap<>();
     private volatile Consumer<Message> answers = answer -> {};
@@ -21,27 +21,27 @@ final class Followers implements NoTransport {
     private volatile List<Long> hasRoom = List.of();
 
     /** Sends their answers to a member from now on. */
-    void answerTo(SingleMember member) {
+    public void answerTo(SingleMember member) {
         answers = answer -> member.entrance().received(SingleMember.GROUP, answer);
     }
 
     /** Makes them answer nothing any more, or again. */
-    void fallSilent(boolean now) {
+    public void fallSilent(boolean now) {
         silent = now;
     }
 
     /** Makes one of them answer from now on that it could accept commands. */
-    void haveRoomAt(long member) {
+    public void haveRoomAt(long member) {
         hasRoom = List.of(member);
     }
 
     /** Returns how many messages of a type the tested member has sent. */
-    int count(MessageType type) {
+    public int count(MessageType type) {
         return sent.computeIfAbsent(type, ignored -> new AtomicInteger()).get();
     }
 
     /** Returns the receiver of the last message of a type, or 0. */
-    long lastReceiver(MessageType type) {
+    public long lastReceiver(MessageType type) {
         Message message = last.get(type);
         return message == null ? 0 : message.to();
     }

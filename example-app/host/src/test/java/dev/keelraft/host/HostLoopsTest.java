@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Hosts whose groups run on several threads. {@link RestingGroupsOnThreadsTest} tests what these say to other processes. */
+/** Hosts whose groups run on several threads. {@code RestingGroupsOnThreadsTest} tests what these say to other processes. */
 @ExtendWith(QuietHosts.class)
 class HostLoopsTest {
     private static final int THREADS = 4;

@@ -8,20 +8,20 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 
 /** Collects the errors that a class logs, and keeps its log from the console, until it is closed. */
-final class LoggedErrors extends Handler {
+public final class LoggedErrors extends Handler {
     /** The log manager alone would not keep the logger, nor its settings. */
     private final Logger logger;
 
     private final List<String> messages = new CopyOnWriteArrayList<>();
 
-    LoggedErrors(Class<?> source) {
+    public LoggedErrors(Class<?> source) {
         logger = Logger.getLogger(source.getName());
         logger.setLevel(Level.SEVERE);
         logger.setUseParentHandlers(false);
         logger.addHandler(this);
     }
 
-    List<String> messages() {
+    public List<String> messages() {
         return messages;
     }
 

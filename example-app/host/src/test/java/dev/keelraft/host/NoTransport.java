@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /** A transport that reaches no member. Tests override what they need. */
-interface NoTransport extends Transport {
+public interface NoTransport extends Transport {
     @Override
     default void start(TransportHandler handler) {}
 

@@ -1,6 +1,8 @@
 package dev.keelraft.host;
 
 import dev.keelraft.ProposalResult;
+import dev.keelraft.host.internal.loop.Entrance;
+import dev.keelraft.host.internal.rest.Neighbours;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.EntryType;

@@ -6,9 +6,33 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import dev.keelraft.Applied;
 import dev.keelraft.RaftConfig;
 import dev.keelraft.RawNode;
-import dev.keelraft.host.SnapshotFiles.Stored;
-import dev.keelraft.host.StateMachineApplication.Proposal;
-import dev.keelraft.host.StateMachineApplication.Replica;
+import dev.keelraft.host.internal.disk.LogThread;
+import dev.keelraft.host.internal.disk.NewGroups;
+import dev.keelraft.host.internal.disk.Observer;
+import dev.keelraft.host.internal.disk.SnapshotFiles;
+import dev.keelraft.host.internal.disk.SnapshotFiles.Stored;
+import dev.keelraft.host.internal.group.GroupLoop;
+import dev.keelraft.host.internal.group.GroupStart;
+import dev.keelraft.host.internal.guard.Deadlines;
+import dev.keelraft.host.internal.guard.Reception;
+import dev.keelraft.host.internal.loop.Entrance;
+import dev.keelraft.host.internal.loop.Groups;
+import dev.keelraft.host.internal.loop.HostLoop;
+import dev.keelraft.host.internal.loop.ScheduledGroup;
+import dev.keelraft.host.internal.member.AddressBook;
+import dev.keelraft.host.internal.member.HostParts;
+import dev.keelraft.host.internal.member.MovedMembers;
+import dev.keelraft.host.internal.member.Timing;
+import dev.keelraft.host.internal.rest.Neighbours;
+import dev.keelraft.host.internal.rest.RestableGroup;
+import dev.keelraft.host.internal.rest.RestingGroups;
+import dev.keelraft.host.internal.state.AppliedState;
+import dev.keelraft.host.internal.state.StateMachineApplication;
+import dev.keelraft.host.internal.state.StateMachineApplication.Proposal;
+import dev.keelraft.host.internal.state.StateMachineApplication.Replica;
+import dev.keelraft.host.internal.threads.Clock;
+import dev.keelraft.host.internal.threads.HostThreads;
+import dev.keelraft.host.internal.threads.Inbox;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.wal.MemoryLogDisk;
@@ -34,14 +58,14 @@ import java.util.function.Consumer;
  * One run of a member with one group: a {@link HostLoop} on its thread, with a log on a disk that can fail. Its snapshots are real
  * files.
  */
-final class SingleMember implements AutoCloseable {
-    static final long CLUSTER = 0xc1;
-    static final long GROUP = 0;
-    static final long ID = 7;
-    static final StateMachineApplication<Store> APPLICATION =
+public final class SingleMember implements AutoCloseable {
+    public static final long CLUSTER = 0xc1;
+    public static final long GROUP = 0;
+    public static final long ID = 7;
+    public static final StateMachineApplication<Store> APPLICATION =
             new StateMachineApplication<>(Store::new, 1, new MemberInfo("", 0));
-    static final Duration PATIENCE = Await.PATIENCE;
-    static final Stored NO_SNAPSHOT = new Stored(Snapshot.NONE, SnapshotFile.NONE);
+    public static final Duration PATIENCE = Await.PATIENCE;
+    public static final Stored NO_SNAPSHOT = new Stored(Snapshot.NONE, SnapshotFile.NONE);
 
     /** More ticks than a test has. */
     static final int NEVER = 1_000_000;
@@ -55,16 +79,16 @@ final class SingleMember implements AutoCloseable {
     static final int PATIENT_ELECTION = 1000;
 
     /** Reports no trouble, because the machine may be busy. */
-    static final Timing PATIENT = new Timing(TICK_NANOS, ELECTION_TICKS, NEVER, NEVER);
+    public static final Timing PATIENT = new Timing(TICK_NANOS, ELECTION_TICKS, NEVER, NEVER);
 
     /** Takes long to give up a silent leader, or a change of the leader. */
-    static final Timing STEADY = new Timing(TICK_NANOS, 1000, NEVER, NEVER);
+    public static final Timing STEADY = new Timing(TICK_NANOS, 1000, NEVER, NEVER);
 
     /** Soon reports that there is no leader. */
-    static final Timing WANTS_LEADER = new Timing(TICK_NANOS, 50, 200, NEVER);
+    public static final Timing WANTS_LEADER = new Timing(TICK_NANOS, 50, 200, NEVER);
 
     /** Soon reports that the disk completes nothing. */
-    static final Timing WANTS_DISK = new Timing(TICK_NANOS, 100, NEVER, 400);
+    public static final Timing WANTS_DISK = new Timing(TICK_NANOS, 100, NEVER, 400);
 
     private final long id;
     private final List<Long> voters;
@@ -104,18 +128,18 @@ final class SingleMember implements AutoCloseable {
     private final CompletableFuture<Optional<Throwable>> ended = new CompletableFuture<>();
 
     /** Opens what is on the disk. */
-    SingleMember(MemoryLogDisk disk, Path snapshots, Random random) {
+    public SingleMember(MemoryLogDisk disk, Path snapshots, Random random) {
         this(disk, snapshots, random, List.of(ID), new NoTransport() {}, PATIENT);
     }
 
     /** Opens one of several voters, whose messages go to the transport of the test. */
-    SingleMember(
+    public SingleMember(
             MemoryLogDisk disk, Path snapshots, Random random, List<Long> voters, Transport transport, Timing timing) {
         this(ID, disk, snapshots, random, voters, transport, timing, RestingGroups.Limits.NO_REST);
     }
 
     /** Opens a member whose groups can rest. */
-    SingleMember(
+    public SingleMember(
             long id,
             MemoryLogDisk disk,
             Path snapshots,
@@ -173,7 +197,7 @@ final class SingleMember implements AutoCloseable {
     }
 
     /** Starts the threads. Until then, the test can do their work. They take their ticks from the real clock. */
-    SingleMember start() {
+    public SingleMember start() {
         clock = Clock.SYSTEM;
         logThread.start();
         Thread thread = new Thread(this::run, "single-member");
@@ -183,33 +207,33 @@ final class SingleMember implements AutoCloseable {
     }
 
     /** Lets time be measured by another clock. */
-    void clock(Clock another) {
+    public void clock(Clock another) {
         clock = another;
     }
 
     /** Lets slow commands be executed elsewhere than on the host's thread. */
-    void ownThreads(Executor executor) {
+    public void ownThreads(Executor executor) {
         ownThreads = executor;
     }
 
     /** Lets the groups that are split off be stored elsewhere than on the host's thread. */
-    void storesNewGroups(Executor executor) {
+    public void storesNewGroups(Executor executor) {
         storesNewGroups = executor;
     }
 
     /** From now on, this member has all groups that are split off. */
-    void hasNewGroups() {
+    public void hasNewGroups() {
         hasNewGroups = true;
     }
 
     /** Lets a tick pass, and does what the threads would do then. Only before {@link #start}. */
-    void tick() {
+    public void tick() {
         now += TICK_NANOS;
         turn();
     }
 
     /** Does a turn at the time at which the first thread would wake without a task. Returns how many nanoseconds it has slept. */
-    long sleepAndTurn() {
+    public long sleepAndTurn() {
         long slept = loops.get(0).nextTurn() - now;
         now += slept;
         turn();
@@ -217,13 +241,13 @@ final class SingleMember implements AutoCloseable {
     }
 
     /** Does what the threads would do between two ticks. Only before {@link #start}. */
-    void turn() {
+    public void turn() {
         loops.forEach(loop -> loop.turn(now));
         log.runPending();
     }
 
     /** Returns another entrance, at which a received snapshot waits for some time. */
-    final Entrance newEntrance(Duration patience) {
+    public final Entrance newEntrance(Duration patience) {
         Entrance another = new Entrance(
                 loops, files, MemoryLogDisk::unprepared, patience, () -> clock.nanos(), threads, (any, message) -> {});
         another.add(group, APPLICATION);
@@ -231,14 +255,14 @@ final class SingleMember implements AutoCloseable {
     }
 
     /** Lets the groups that are added from now on belong to another thread of the host. Only for a member whose threads do not start. */
-    void addLoop() {
+    public void addLoop() {
         HostLoop added = host.another();
         added.begin(now);
         loops.add(added);
     }
 
     /** Adds another group, before the threads start. */
-    GroupClient<Replica<Store>, Proposal, byte[]> addGroup(long id) {
+    public GroupClient<Replica<Store>, Proposal, byte[]> addGroup(long id) {
         ScheduledGroup<Replica<Store>, Proposal, byte[]> added = groupOf(id);
         added.begin();
         entrance.add(added, APPLICATION);
@@ -281,12 +305,12 @@ final class SingleMember implements AutoCloseable {
     }
 
     /** Returns the result, which is there or about to be. */
-    static <T> T get(CompletableFuture<T> future) {
+    public static <T> T get(CompletableFuture<T> future) {
         return future.orTimeout(PATIENCE.toNanos(), TimeUnit.NANOSECONDS).join();
     }
 
     /** Returns how a request has failed; it must have failed, or be about to. */
-    static RequestFailure errorOf(CompletableFuture<?> future) {
+    public static RequestFailure errorOf(CompletableFuture<?> future) {
         Throwable thrown = catchThrowable(() -> get(future));
         assertThat(thrown).isInstanceOf(CompletionException.class).hasCauseInstanceOf(RequestFailedException.class);
         return ((RequestFailedException) Objects.requireNonNull(thrown.getCause())).failure();
@@ -310,25 +334,25 @@ final class SingleMember implements AutoCloseable {
     }
 
     /** Writes a key. If no other write of the test uses the key, the answer is 1, however often the command is in the log. */
-    CompletableFuture<byte[]> write(String key, int valueBytes) {
+    public CompletableFuture<byte[]> write(String key, int valueBytes) {
         return write(key, valueBytes, PATIENCE);
     }
 
-    CompletableFuture<byte[]> write(String key, int valueBytes, Duration timeout) {
+    public CompletableFuture<byte[]> write(String key, int valueBytes, Duration timeout) {
         return client.propose(Proposal.of(Store.put(key, valueBytes)), timeout);
     }
 
     /** Reads how often each key was written. */
-    CompletableFuture<Map<String, Long>> read() {
+    public CompletableFuture<Map<String, Long>> read() {
         return read(PATIENCE);
     }
 
-    CompletableFuture<Map<String, Long>> read(Duration timeout) {
+    public CompletableFuture<Map<String, Long>> read(Duration timeout) {
         return client.read(replica -> replica.machine().writes(), timeout);
     }
 
     /** Holds the host's thread up before its next task, until the latch is counted down. One turn takes what is added meanwhile. */
-    CountDownLatch hold() {
+    public CountDownLatch hold() {
         CountDownLatch release = new CountDownLatch(1);
         inbox.add(() -> {
             try {
@@ -341,7 +365,7 @@ final class SingleMember implements AutoCloseable {
     }
 
     /** Does something on the host's thread, and waits for it. */
-    void onHostThread(Consumer<GroupLoop<Replica<Store>, Proposal, byte[]>> task) {
+    public void onHostThread(Consumer<GroupLoop<Replica<Store>, Proposal, byte[]>> task) {
         CompletableFuture<Boolean> done = new CompletableFuture<>();
         inbox.add(() -> group.run(() -> {
             try {
@@ -355,24 +379,24 @@ final class SingleMember implements AutoCloseable {
     }
 
     /** Waits until the turn ends that has given the last answer. The status is that of the end of a turn. */
-    void awaitEndOfTurn() {
+    public void awaitEndOfTurn() {
         onHostThread(ignored -> {});
     }
 
-    GroupStatus status() {
+    public GroupStatus status() {
         return group.loop().view().status();
     }
 
-    GroupLoop<Replica<Store>, Proposal, byte[]> group() {
+    public GroupLoop<Replica<Store>, Proposal, byte[]> group() {
         return group.loop();
     }
 
-    GroupClient<Replica<Store>, Proposal, byte[]> client() {
+    public GroupClient<Replica<Store>, Proposal, byte[]> client() {
         return client;
     }
 
     /** Lets a group fail, as a defect in it would. */
-    void fail(long failing) {
+    public void fail(long failing) {
         for (HostLoop loop : loops) {
             RestableGroup found = loop.groups().find(failing);
             if (found != null) {
@@ -383,29 +407,29 @@ final class SingleMember implements AutoCloseable {
         }
     }
 
-    SnapshotFiles files() {
+    public SnapshotFiles files() {
         return files;
     }
 
-    Inbox inbox() {
+    public Inbox inbox() {
         return inbox;
     }
 
-    LogThread log() {
+    public LogThread log() {
         return log;
     }
 
-    Entrance entrance() {
+    public Entrance entrance() {
         return entrance;
     }
 
     /** Waits until the host's thread has ended, and returns what it has thrown. */
-    Optional<Throwable> end() {
+    public Optional<Throwable> end() {
         return get(ended);
     }
 
     /** Ends the process without closing the log. */
-    void kill() {
+    public void kill() {
         host.stop();
         end();
     }

@@ -18,16 +18,16 @@ import java.util.zip.CheckedOutputStream;
  * The state machine of the tests: keys with values, and how often each key was written. If a test writes each key once, a command that
  * was executed twice shows.
  */
-final class Store implements SplittableStateMachine<Store> {
+public final class Store implements SplittableStateMachine<Store> {
     /** A command that has a defect: the store throws. */
-    static final byte[] DEFECT = {};
+    public static final byte[] DEFECT = {};
 
     private record Value(long writes, byte[] content) {}
 
     private final TreeMap<String, Value> values = new TreeMap<>();
 
     /** Returns the command that writes a key, with a value of some size. */
-    static byte[] put(String key, int valueBytes) {
+    public static byte[] put(String key, int valueBytes) {
         byte[] name = key.getBytes(StandardCharsets.UTF_8);
         return ByteBuffer.allocate(1 + name.length + valueBytes)
                 .put((byte) name.length)
@@ -36,7 +36,7 @@ final class Store implements SplittableStateMachine<Store> {
     }
 
     /** Returns how often the key of a command had been written when the command was answered. */
-    static long writesIn(byte[] answer) {
+    public static long writesIn(byte[] answer) {
         return ByteBuffer.wrap(answer).getLong();
     }
 
@@ -54,7 +54,7 @@ final class Store implements SplittableStateMachine<Store> {
     }
 
     /** Returns how often each key was written. */
-    Map<String, Long> writes() {
+    public Map<String, Long> writes() {
         Map<String, Long> writes = new TreeMap<>();
         values.forEach((key, value) -> writes.put(key, value.writes));
         return writes;

@@ -10,6 +10,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.keelraft.host.internal.disk.SnapshotOutput;
 import dev.keelraft.host.tcp.TcpOptions;
 import dev.keelraft.host.tcp.TcpTransport;
 import dev.keelraft.testsupport.Await;

@@ -2,6 +2,7 @@ package dev.keelraft.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.host.internal.rest.Neighbours;
 import dev.keelraft.host.tcp.FreePorts;
 import dev.keelraft.host.tcp.TcpOptions;
 import dev.keelraft.host.tcp.TcpTransport;

@@ -1,0 +1,171 @@
+package dev.keelraft.host.internal.group;
+
+import dev.keelraft.ConfChangeResult;
+import dev.keelraft.Ready;
+import dev.keelraft.host.Outcome;
+import dev.keelraft.host.SplitOff;
+import dev.keelraft.host.internal.disk.NewGroups;
+import dev.keelraft.host.internal.disk.ReceivedSnapshot.Arrived;
+import dev.keelraft.host.internal.member.GroupContext;
+import dev.keelraft.host.internal.member.GroupView;
+import dev.keelraft.host.internal.state.AppliedState;
+import dev.keelraft.host.internal.state.Applier;
+import dev.keelraft.host.internal.state.Snapshots;
+import dev.keelraft.host.internal.state.Splits;
+import dev.keelraft.model.ConfChange;
+import dev.keelraft.model.ConfState;
+import dev.keelraft.model.Entry;
+import dev.keelraft.model.Snapshot;
+import java.lang.System.Logger.Level;
+import java.util.Optional;
+
+/**
+ * What a committed entry or a leader's snapshot does to a group: to its state, its members, its waiting clients and its own snapshots.
+ * {@link Applier} decides when. Belongs to the host's thread.
+ *
+ * @param <S> the state
+ * @param <R> the result of a command
+ */
+final class Effects<S, R> implements Applier.Group<S, R> {
+    private final GroupContext context;
+    private final GroupView view;
+    private final AppliedState<S, R> applied;
+    private final Members members;
+    private final Writes<?, R> writes;
+    private final Snapshots snapshots;
+    private final Splits splits;
+
+    /** The end of the log at the start. */
+    private final long startIndex;
+
+    /** Only the host's thread writes it. */
+    private volatile long installedSnapshots;
+
+    Effects(
+            GroupContext context,
+            GroupView view,
+            AppliedState<S, R> applied,
+            Members members,
+            Writes<?, R> writes,
+            Snapshots snapshots) {
+        this.context = context;
+        this.view = view;
+        this.applied = applied;
+        this.members = members;
+        this.writes = writes;
+        this.snapshots = snapshots;
+        this.splits = new Splits(context.host().newGroups(), this::runLater);
+        this.startIndex = context.storage().lastIndex();
+    }
+
+    @Override
+    public void apply(Entry entry, Optional<Outcome<S, R>> outcome) {
+        if (entry.type().isConfChange()) {
+            reconfigure(entry);
+        } else if (outcome.isEmpty()) {
+            applied.moveTo(entry);
+        } else {
+            applied.moveTo(entry, outcome.get().state());
+            outcome.get().splitOff().ifPresent(splitOff -> split(entry, splitOff));
+            writes.applied(outcome.get());
+            context.scheduler().served();
+        }
+        snapshots.applied(entry);
+    }
+
+    private void reconfigure(Entry entry) {
+        ConfChangeResult changed = context.node().applyConfChange(entry);
+        Optional<ConfChange> change = changed.isApplied() ? ConfChange.decode(entry) : Optional.empty();
+        applied.reconfigure(entry, changed.confState(), change);
+        if (entry.index() > startIndex) {
+            change.ifPresent(members::noteAddress);
+        }
+        members.changed();
+    }
+
+    private void split(Entry entry, SplitOff<S> splitOff) {
+        ConfState now = applied.confState();
+        ConfState same =
+                new ConfState(now.voters(), now.votersOutgoing(), now.learners(), now.learnersNext(), now.autoLeave());
+        Snapshot point = new Snapshot(entry.index(), entry.term(), same, new byte[0]);
+        splits.add(new NewGroups.Beginning(
+                splitOff.group(), point, () -> applied.snapshot(splitOff, point), view.leads()));
+    }
+
+    @Override
+    public void applied(Ready ready) {
+        context.host()
+                .listener()
+                .applied(context.group(), ready.committedEntries().size());
+        context.node().applied(ready);
+        members.changes().applied();
+        takeSnapshotIfDue();
+    }
+
+    /** Lets {@link Snapshots} decide, unless a group that was split off still needs the log. Only while no command is away. */
+    void takeSnapshotIfDue() {
+        if (splits.isEmpty()) {
+            snapshots.takeIfDue(applied);
+        }
+    }
+
+    /** Replaces the state by a leader's snapshot that is durable. */
+    void install(Arrived<S> installed) {
+        applied.install(installed.state(), installed.snapshot());
+        snapshots.installed(installed.stored());
+        members.changed();
+        long count = installedSnapshots;
+        installedSnapshots = count + 1;
+        context.host()
+                .listener()
+                .snapshotInstalled(context.group(), installed.stored().file().bytes());
+        context.log(
+                Level.INFO,
+                "snapshot of the leader installed: index "
+                        + installed.snapshot().index());
+        // The snapshot may hold results of this member's commands, which were not applied here one by one. Another copy
+        // of each command fetches its result from the session.
+        writes.leaderChanged();
+    }
+
+    /** Returns how many snapshots of leaders this process has installed. Any thread. */
+    long installedSnapshots() {
+        return installedSnapshots;
+    }
+
+    /** Lets a tick pass. */
+    void tick() {
+        snapshots.tick();
+        splits.tick();
+    }
+
+    /** Returns whether no snapshot and no new group is being stored. */
+    boolean isIdle() {
+        return snapshots.isIdle() && splits.isEmpty();
+    }
+
+    @Override
+    public boolean sharesLog() {
+        return context.scheduler().hasOtherGroups();
+    }
+
+    @Override
+    public void runLater(Runnable task) {
+        context.scheduler().runLater(task);
+    }
+
+    @Override
+    public void fail(Throwable thrown) {
+        context.scheduler().fail(thrown);
+    }
+
+    @Override
+    public void moved(boolean toOwnThread) {
+        context.log(
+                Level.INFO,
+                toOwnThread
+                        ? "the commands are slow, and get a thread of their own"
+                        : "the commands are no longer slow, and need no thread of their own");
+        context.host().listener().commandsSlow(context.group(), toOwnThread);
+    }
+}

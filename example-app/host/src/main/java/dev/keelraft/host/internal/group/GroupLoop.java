@@ -1,0 +1,424 @@
+package dev.keelraft.host.internal.group;
+
+import dev.keelraft.ProposalResult;
+import dev.keelraft.RawNode;
+import dev.keelraft.Ready;
+import dev.keelraft.host.MemberRemovedException;
+import dev.keelraft.host.RequestFailedException;
+import dev.keelraft.host.RequestFailure;
+import dev.keelraft.host.internal.disk.GroupLog;
+import dev.keelraft.host.internal.disk.ReceivedSnapshot.Arrived;
+import dev.keelraft.host.internal.disk.SnapshotFiles.Stored;
+import dev.keelraft.host.internal.member.Campaigns;
+import dev.keelraft.host.internal.member.ForwardedChange;
+import dev.keelraft.host.internal.member.GroupContext;
+import dev.keelraft.host.internal.member.GroupView;
+import dev.keelraft.host.internal.member.HostParts;
+import dev.keelraft.host.internal.member.Scheduler;
+import dev.keelraft.host.internal.rest.RestableGroup;
+import dev.keelraft.host.internal.state.AppliedState;
+import dev.keelraft.host.internal.state.Applier;
+import dev.keelraft.host.internal.state.Snapshots;
+import dev.keelraft.model.Body;
+import dev.keelraft.model.Message;
+import dev.keelraft.model.MessageType;
+import dev.keelraft.model.NodeId;
+import dev.keelraft.model.Snapshot;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One group on this member: the loop of {@link RawNode}'s documentation, with asynchronous storage writes. Belongs to one thread of the
+ * host, except for the methods that say otherwise.
+ *
+ * <p>{@link #tick} and {@link #step(Message)} go into the kernel, and {@link #turn} takes its Readys: it sends, {@linkplain Storing stores}
+ * and {@linkplain Effects applies}. {@link #persisted} continues when a Ready is durable. Meanwhile the loop goes on with the next one.
+ *
+ * @param <S> the state
+ * @param <C> a command
+ * @param <R> the result of a command
+ */
+public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGroup.Work {
+    /**
+     * The end of the group on this member.
+     *
+     * @param failure empty if the host stops
+     * @param settled see {@link #settled}
+     */
+    private record End(Optional<Throwable> failure, CompletableFuture<Stored> settled) {}
+
+    private final GroupContext context;
+    private final GroupView view;
+    private final Campaigns campaigns;
+    private final AppliedState<S, R> applied;
+    private final GroupLog log;
+    private final Storing<S> storing;
+    private final Snapshots snapshots;
+    private final Members members;
+    private final Forwarding forwarding;
+    private final Writes<C, R> writes;
+    private final Reads<S> reads;
+    private final HandOvers handOvers;
+    private final Effects<S, R> effects;
+    private final Applier<S, R> applier;
+    private final Founder founder;
+    private final RestableGroup rest;
+    private final CompletableFuture<Optional<Throwable>> ended = new CompletableFuture<>();
+
+    /** Null while the group runs. */
+    private @Nullable End end;
+
+    /** Connects the parts. Nothing happens before the first {@link #turn}. */
+    public GroupLoop(HostParts host, Scheduler scheduler, GroupStart<S, C, R> start) {
+        applied = start.applied();
+        context = new GroupContext(start.id(), host, scheduler, start.node(), start.storage(), applied);
+        view = new GroupView(context);
+        campaigns = new Campaigns(context, view);
+        log = new GroupLog(host.log(), scheduler.inbox(), start.id(), start.newest(), this, start.observer());
+        storing = new Storing<>(context, log);
+        snapshots = new Snapshots(
+                start.id(),
+                log,
+                host.files(),
+                start.newest(),
+                host.snapshotLogBytes(),
+                () -> node().safeCompactIndex(),
+                host.snapshotWriter(),
+                scheduler.inbox());
+        members = new Members(context, view, start.founders(), start.incarnation());
+        forwarding = new Forwarding(context, view, storing);
+        writes = new Writes<>(
+                start.application(), forwarding, host.random(), host.timing().electionTicks());
+        reads = new Reads<>(forwarding, host.random().nextLong());
+        handOvers = new HandOvers(context, view);
+        effects = new Effects<>(context, view, applied, members, writes, snapshots);
+        applier = new Applier<>(effects, applied, host.timing().tickNanos(), host.clock(), host.slowCommands());
+        founder = new Founder(context, view, campaigns, applier);
+        rest = new RestableGroup(context, view, campaigns, this);
+    }
+
+    /** Begins: the transport hears of the members. */
+    public void begin() {
+        members.changed();
+    }
+
+    // Into the kernel
+
+    @Override
+    public void tick(long nowNanos) {
+        if (!context.disk().standsStill()) {
+            node().tick();
+            campaigns.tick();
+        }
+        handOvers.tick(nowNanos);
+        view.tick();
+        storing.tick();
+        if (storing.isStuck()) {
+            // The rest was never stored.
+            reads.giveUpAfter(context.storage().lastIndex());
+        }
+        writes.tick(nowNanos);
+        reads.tick(nowNanos, view.status().leader() == NodeId.NONE ? RequestFailure.NO_LEADER : RequestFailure.TIMEOUT);
+        members.tick(nowNanos);
+        effects.tick();
+        applier.tick();
+    }
+
+    @Override
+    public void step(Message message) {
+        if (!storing.admits(message)) {
+            return;
+        }
+        node().step(message);
+        if (message.type() == MessageType.VOTE) {
+            campaigns.end();
+        }
+        view.heard(message.type());
+        members.heard(message);
+        if (context.disk().isFull()) {
+            // The log gets the entries at once, so that they are counted when the next ones arrive.
+            work();
+        }
+    }
+
+    /** Gives the kernel a leader's snapshot whose file is complete. */
+    public void step(Arrived<S> snapshot) {
+        if (founder.waits()) {
+            storing.dismiss(snapshot);
+        } else {
+            storing.offer(snapshot, this::work);
+        }
+    }
+
+    /** Proposes for a member that takes this one for the leader. */
+    public ProposalResult propose(byte[] data) {
+        if (ForwardedChange.isOne(data)) {
+            return members.proposeForwarded(data);
+        }
+        // A leader without room refuses the commands of its own clients too.
+        return context.disk().isFull()
+                ? new ProposalResult(ProposalResult.Outcome.NO_LEADER, 0, 0, NodeId.NONE)
+                : node().propose(data);
+    }
+
+    // Out of the kernel
+
+    /** Does what there is to do, until there is nothing. */
+    public void turn() {
+        do {
+            work();
+            // The answer to a question makes room for the reads that have arrived meanwhile.
+        } while (reads.ask());
+        if (!applier.isEmpty()) {
+            if (!applier.isAway()) {
+                context.scheduler().touch();
+            }
+        } else if (node().isRemoved() && !node().hasReady() && node().readysOut() == 0) {
+            context.log(Level.INFO, "this member was removed");
+            end(Optional.of(new MemberRemovedException(context.member(), context.group())));
+        }
+    }
+
+    private void work() {
+        applier.begin();
+        apply();
+        while (!context.disk().standsStill() && node().hasReady()) {
+            handle(node().ready());
+        }
+        if (applier.isEmpty()) {
+            effects.takeSnapshotIfDue();
+        }
+        view.publish();
+    }
+
+    /*
+     * Messages that may leave at once leave first. The log gets the rest, and persisted() continues when that is durable. What is committed
+     * is durable on this member already, so it can be applied now.
+     */
+    private void handle(Ready ready) {
+        ready.messages().forEach(this::send);
+        view.follow(ready.hardState());
+        if (storing.store(ready)) {
+            confirm(ready);
+        }
+        ready.readStates().forEach(reads::confirmed);
+        applier.add(ready);
+        apply();
+        if (view.follow(ready.softState())) {
+            campaigns.end();
+            writes.leaderChanged();
+            handOvers.leaderChanged();
+        }
+        ready.failedReads().forEach(failure -> reads.failed(failure, view.leader() != NodeId.NONE));
+    }
+
+    private void send(Message message) {
+        if (message.type() != MessageType.INSTALL_SNAPSHOT) {
+            context.transport().send(context.group(), message);
+            return;
+        }
+        try {
+            Snapshot snapshot = ((Body.InstallSnapshot) message.body()).snapshot();
+            context.transport().sendSnapshot(context.group(), message, snapshots.open(snapshot));
+        } catch (IOException e) {
+            context.log(
+                    Level.INFO, "a snapshot for " + Long.toHexString(message.to()) + " is not sent: " + e.getMessage());
+            // The kernel accepts reports at any time, also while a Ready is out.
+            node().reportSnapshot(message.to(), false);
+        }
+    }
+
+    private void apply() {
+        serveReads();
+        applier.run();
+        serveReads();
+        confirmDurable();
+    }
+
+    private void serveReads() {
+        if (!applier.isAway()) {
+            reads.applied(applied.index(), applied.state());
+        }
+    }
+
+    @Override
+    public void persisted(List<Ready> readys) {
+        readys.forEach(context.disk()::stored);
+        context.scheduler().proceed(() -> {
+            storing.persisted(readys);
+            confirmDurable();
+        });
+    }
+
+    private void confirmDurable() {
+        for (Ready ready; (ready = storing.nextDurable(applier.isEmpty())) != null; ) {
+            if (!ready.snapshot().isNone()) {
+                effects.install(storing.nextSnapshot());
+                serveReads();
+            }
+            confirm(ready);
+        }
+    }
+
+    private void confirm(Ready ready) {
+        node().persisted(ready);
+        ready.messagesAfterPersist().forEach(this::send);
+    }
+
+    @Override
+    public void saved(Stored stored, boolean saved) {
+        context.scheduler().run(() -> {
+            // A group without new entries would never let go of the old ones.
+            context.storage().catchUp();
+            snapshots.saved(stored, saved);
+        });
+    }
+
+    // The end
+
+    /** Ends this group on this member: all of its clients get an answer. */
+    @Override
+    public void end(Optional<Throwable> failure) {
+        if (end != null) {
+            return;
+        }
+        snapshots.stop();
+        end = new End(
+                failure,
+                failure.isPresent()
+                        ? log.settle().thenCombine(applier.executed(), (newest, executed) -> newest)
+                        : new CompletableFuture<>());
+        RequestFailedException why = stopped();
+        writes.stop(why);
+        reads.stop(why);
+        handOvers.stop(why);
+        members.changes().stop(why);
+        ended.complete(failure);
+    }
+
+    @Override
+    public boolean hasEnded() {
+        return end != null;
+    }
+
+    /** Completes when the group has ended on this member, with its failure. Any thread. */
+    public CompletableFuture<Optional<Throwable>> ended() {
+        return ended;
+    }
+
+    /** Returns the answer to requests after the end. */
+    public RequestFailedException stopped() {
+        return end == null || end.failure.isEmpty()
+                ? new RequestFailedException(RequestFailure.STOPPED)
+                : new RequestFailedException(
+                        RequestFailure.STOPPED, "group " + id() + " has ended here: " + end.failure.get());
+    }
+
+    /** Returns what completes with the newest snapshot, when a group that has failed touches neither its log nor its state any more. */
+    public CompletableFuture<Stored> settled() {
+        return end == null ? new CompletableFuture<>() : end.settled;
+    }
+
+    /** Returns what completes when the state machine of this group, which has ended, executes no command any more. */
+    public CompletableFuture<Boolean> lastCommand() {
+        return applier.executed();
+    }
+
+    // How much there is to do
+
+    @Override
+    public boolean isAwaited() {
+        return !writes.isIdle()
+                || !reads.isIdle()
+                || (founder.waits() && !members.changes().hasNoRequests());
+    }
+
+    /* This member knows the commands of other members only from its log. The first entry of a new leader is no request. */
+    @Override
+    public long waitingRequests() {
+        long inLog = applied.term() == view.leaderTerm() ? context.storage().lastIndex() - applied.index() : 0;
+        return Math.max(inLog, writes.isIdle() ? 0 : writes.size()) + reads.size();
+    }
+
+    @Override
+    public boolean isIdle() {
+        return !isAwaited()
+                && handOvers.isIdle()
+                && members.changes().isIdle()
+                && effects.isIdle()
+                && applier.isEmpty()
+                && forwarding.isIdle()
+                && !context.disk().isFull();
+    }
+
+    @Override
+    public boolean isStoring() {
+        return !storing.isEmpty();
+    }
+
+    @Override
+    public void releaseLog() {
+        context.scheduler().run(snapshots::releaseLog);
+    }
+
+    @Override
+    public boolean mustReleaseLog() {
+        return snapshots.mustRelease();
+    }
+
+    // The parts
+
+    public long id() {
+        return context.group();
+    }
+
+    public RawNode node() {
+        return context.node();
+    }
+
+    public GroupView view() {
+        return view;
+    }
+
+    public Campaigns campaigns() {
+        return campaigns;
+    }
+
+    public Writes<C, R> writes() {
+        return writes;
+    }
+
+    public Reads<S> reads() {
+        return reads;
+    }
+
+    public MemberChanges memberChanges() {
+        return members.changes();
+    }
+
+    public HandOvers handOvers() {
+        return handOvers;
+    }
+
+    public Founder founder() {
+        return founder;
+    }
+
+    public RestableGroup rest() {
+        return rest;
+    }
+
+    /** Returns the state after the last applied entry: see {@link AppliedState#state}. Any thread. */
+    public S state() {
+        return applied.state();
+    }
+
+    /** Returns how many snapshots of leaders this process has installed. Any thread. */
+    public long installedSnapshots() {
+        return effects.installedSnapshots();
+    }
+}

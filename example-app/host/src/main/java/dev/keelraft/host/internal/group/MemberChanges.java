@@ -1,0 +1,388 @@
+package dev.keelraft.host.internal.group;
+
+import dev.keelraft.ProposalResult;
+import dev.keelraft.ProposalResult.Outcome;
+import dev.keelraft.host.GroupMember;
+import dev.keelraft.host.MemberInfo;
+import dev.keelraft.host.RequestFailedException;
+import dev.keelraft.host.RequestFailure;
+import dev.keelraft.model.ConfChange;
+import dev.keelraft.model.ConfChange.Change;
+import dev.keelraft.model.ConfChange.ChangeType;
+import dev.keelraft.model.ConfChange.Transition;
+import dev.keelraft.model.ConfState;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * Changes the members of a group, one at a time, until they are as a caller wants them. Belongs to the host's thread.
+ *
+ * <p>A request names a goal and not a step, for example "4 is a voter at this address". So it does not matter how far an earlier attempt
+ * has got, or whether a step is in the log twice: this class compares the goal with the members as they are now, and proposes the next
+ * step. A new voter is a learner first, and becomes a voter when it has caught up. The other members never wait for an empty one.
+ */
+public final class MemberChanges {
+    /** A goal needs four steps at most. Without this limit, a state that forgets addresses would fill the log. */
+    private static final int MOST_STEPS = 32;
+
+    /** What a member is to be. */
+    public enum Goal {
+        VOTER,
+        LEARNER,
+        /** As it is now, at another address. */
+        MOVED,
+        REMOVED
+    }
+
+    /** The group, as this class needs it. */
+    interface Group {
+        /** Proposes a change to the leader. The answer may get lost. */
+        void propose(ConfChange change, Consumer<ProposalResult> answer);
+
+        /** Returns the members after the last applied entry. */
+        ConfState confState();
+
+        /** Returns what the group knows about its members. */
+        Map<Long, MemberInfo> members();
+
+        /** Returns whether a member has sent commands. Such a member has told the group of its own incarnation. */
+        boolean isUsed();
+
+        /** Returns whether this member leads. */
+        boolean leads();
+    }
+
+    /**
+     * What a caller wants.
+     *
+     * @param member the member that the goal is about
+     * @param replaced a member to remove in the same step that gives the new one its vote; 0 for none
+     * @param address where the others reach the member; not needed to remove it, or to promote a learner
+     * @param basis if there are any, the request fails when the group has other members, or this member does not lead
+     */
+    public record Wish(long member, Goal goal, long replaced, String address, List<GroupMember> basis) {
+        public Wish(long member, Goal goal, String address) {
+            this(member, goal, 0, address, List.of());
+        }
+    }
+
+    private static final class Request {
+        private final Wish wish;
+        private final boolean isPatient;
+        private final long deadlineNanos;
+        private final CompletableFuture<List<GroupMember>> done;
+
+        /** For how many ticks the leader has refused the next step for now; 0 if it has not. */
+        private int refusedTicks;
+
+        /** Whether a step may be in the log, without being applied here. */
+        private boolean isProposed;
+
+        /** Whether the group has had the member since the request began. */
+        private boolean wasMember;
+
+        /** How many changes of the members were applied while a step of this request was out. */
+        private int steps;
+
+        Request(Wish wish, boolean isPatient, long deadlineNanos, CompletableFuture<List<GroupMember>> done) {
+            this.wish = wish;
+            this.isPatient = isPatient;
+            this.deadlineNanos = deadlineNanos;
+            this.done = done;
+        }
+    }
+
+    private final Group group;
+    private final int answerTicks;
+    private final ArrayDeque<Request> requests = new ArrayDeque<>(1);
+
+    /** Whether a step is proposed, and neither applied nor refused. */
+    private boolean isOut;
+
+    /** Whether the members may have changed since the last step. */
+    private boolean hasChanged;
+
+    /** Whether the group may lack the incarnation of a member. Nothing has been applied since it was found to lack none. */
+    private boolean mayLackIncarnation = true;
+
+    /** The incarnations that this leader knows, and that the group may lack. */
+    private final Map<Long, Long> heard = new TreeMap<>();
+
+    /** The ticks since the last step was proposed. */
+    private int ticks;
+
+    /** Counts the steps, to tell a late answer from one to the last step. */
+    private long step;
+
+    /**
+     * Begins without requests.
+     *
+     * @param answerTicks after how many ticks a step that is not applied is proposed again
+     */
+    MemberChanges(Group group, int answerTicks) {
+        this.group = group;
+        this.answerTicks = answerTicks;
+    }
+
+    /**
+     * Adds a request.
+     *
+     * @param isPatient whether to wait until the members are ready for the change. If false, the request fails with {@link
+     *     RequestFailure#NOT_READY} after an election time-out. The leader does not tell whether it waits for a member or for another
+     *     change
+     * @param done gets the members when the goal is reached. If the caller cancels it, there are no further steps
+     */
+    public void add(Wish wish, boolean isPatient, long deadlineNanos, CompletableFuture<List<GroupMember>> done) {
+        requests.add(new Request(wish, isPatient, deadlineNanos, done));
+        advance();
+    }
+
+    /** Returns whether no caller waits for a change. */
+    boolean hasNoRequests() {
+        return requests.isEmpty();
+    }
+
+    /** Returns whether there is no change to make. */
+    boolean isIdle() {
+        return requests.isEmpty()
+                && !isOut
+                && !(group.leads() && mayLackIncarnation && nextIncarnation().isPresent());
+    }
+
+    /** Notes that the members may have changed. The next call of {@link #applied} or {@link #tick} continues. */
+    void changed() {
+        if (isOut && !requests.isEmpty()) {
+            requests.element().steps++;
+        }
+        isOut = false;
+        hasChanged = true;
+        mayLackIncarnation = true;
+        requests.forEach(request -> request.refusedTicks = 0);
+    }
+
+    /** Continues after entries were applied. The kernel has heard of it: before that it accepts no other change of the members. */
+    void applied() {
+        // A member tells the group of its incarnation with a command.
+        mayLackIncarnation = true;
+        if (hasChanged) {
+            advance();
+        }
+    }
+
+    /**
+     * Notes the incarnation of a member, while this member leads. The group needs it from its first command on. A group without any has
+     * nothing to lose, and of 100,000 groups most may never get one.
+     */
+    void heard(long member, long incarnation) {
+        if (incarnation != 0 && group.confState().incarnation(member) == 0 && group.isUsed()) {
+            heard.put(member, incarnation);
+            mayLackIncarnation = true;
+            hasChanged = true;
+        }
+    }
+
+    /** Lets a tick pass. */
+    void tick(long nowNanos) {
+        requests.removeIf(request -> {
+            boolean late = request.deadlineNanos - nowNanos <= 0;
+            if (late) {
+                fail(request, RequestFailure.TIMEOUT);
+            }
+            return late;
+        });
+        ticks++;
+        requests.forEach(request -> request.refusedTicks += request.refusedTicks == 0 ? 0 : 1);
+        if (ticks > answerTicks) {
+            isOut = false;
+        }
+        advance();
+    }
+
+    /** Fails all requests, because the member stops. */
+    void stop(RequestFailedException why) {
+        requests.forEach(request -> request.done.completeExceptionally(why));
+        requests.clear();
+    }
+
+    private void fail(Request request, RequestFailure failure) {
+        request.done.completeExceptionally(new RequestFailedException(failure));
+    }
+
+    private void advance() {
+        hasChanged = false;
+        while (!isOut && !requests.isEmpty()) {
+            Request request = requests.peek();
+            if (request.done.isDone()) {
+                requests.remove();
+                continue;
+            }
+            if (group.confState().isJoint()) {
+                // The leader leaves the joint configuration by itself.
+                return;
+            }
+            Wish wish = request.wish;
+            boolean isMember = isMember(wish.member);
+            if (!isMember && wish.goal != Goal.REMOVED && (request.wasMember || wish.address.isEmpty())) {
+                // Somebody has removed the member. It must not come back, as its id is used up.
+                requests.remove();
+                fail(request, RequestFailure.CHANGE_REFUSED);
+                continue;
+            }
+            request.wasMember |= isMember;
+            Optional<ConfChange> next = nextStep(wish);
+            if (next.isEmpty()) {
+                requests.remove();
+                request.done.complete(members());
+                continue;
+            }
+            if (isOutdated(wish)) {
+                requests.remove();
+                fail(request, request.isProposed ? RequestFailure.TIMEOUT : RequestFailure.CHANGE_REFUSED);
+                continue;
+            }
+            if (request.steps > MOST_STEPS) {
+                requests.remove();
+                request.done.completeExceptionally(
+                        new RequestFailedException(
+                                RequestFailure.TIMEOUT,
+                                "the changes have no effect: Application.members must return the address that withMember has got"));
+                continue;
+            }
+            request.isProposed = true;
+            propose(next.get(), result -> refused(request, result));
+            return;
+        }
+        if (!isOut && mayLackIncarnation && group.leads() && !group.confState().isJoint()) {
+            Optional<ConfChange> next = nextIncarnation();
+            mayLackIncarnation = next.isPresent();
+            if (!mayLackIncarnation) {
+                heard.clear();
+            }
+            next.ifPresent(change -> propose(change, result -> isOut = false));
+        }
+    }
+
+    /* Only the leader knows the members for certain: the kernel accepts no change before it has applied the one before. */
+    private boolean isOutdated(Wish wish) {
+        return !wish.basis.isEmpty() && !(group.leads() && wish.basis.equals(members()));
+    }
+
+    private void propose(ConfChange change, Consumer<ProposalResult> refused) {
+        isOut = true;
+        ticks = 0;
+        long number = ++step;
+        group.propose(change, result -> {
+            if (number == step && !result.isAccepted()) {
+                refused.accept(result);
+            }
+        });
+    }
+
+    /* A later tick tries again, unless that is of no use. */
+    private void refused(Request request, ProposalResult result) {
+        isOut = false;
+        request.isProposed = false;
+        boolean isInvalid = result.outcome() == Outcome.CONF_CHANGE_INVALID || result.outcome() == Outcome.TOO_LARGE;
+        if (result.outcome() == Outcome.CONF_CHANGE_PENDING) {
+            request.refusedTicks = Math.max(1, request.refusedTicks);
+        }
+        boolean isOver = !request.isPatient && request.refusedTicks > answerTicks;
+        if (!requests.remove(request)) {
+            return;
+        }
+        if (isInvalid || isOver) {
+            fail(request, isInvalid ? RequestFailure.CHANGE_REFUSED : RequestFailure.NOT_READY);
+        } else {
+            // The others do not wait for it: a new member may never start, and then one of them wants to remove it.
+            requests.add(request);
+        }
+    }
+
+    private boolean isMember(long id) {
+        ConfState now = group.confState();
+        return now.voters().contains(id) || now.learners().contains(id);
+    }
+
+    /** Returns the next step to a goal; empty if the goal is reached. */
+    private Optional<ConfChange> nextStep(Wish wish) {
+        ConfState now = group.confState();
+        boolean isVoter = now.voters().contains(wish.member);
+        boolean isLearner = now.learners().contains(wish.member);
+        boolean isMember = isVoter || isLearner;
+        if (wish.goal == Goal.REMOVED) {
+            return isMember ? change(ChangeType.REMOVE, wish.member, 0, "") : Optional.empty();
+        }
+        if (!isMember) {
+            return wish.goal == Goal.MOVED
+                    ? Optional.empty()
+                    : change(ChangeType.ADD_LEARNER, wish.member, 0, wish.address);
+        }
+        MemberInfo known = group.members().getOrDefault(wish.member, new MemberInfo("", 0));
+        if (!wish.address.isEmpty() && !wish.address.equals(known.address())) {
+            return change(ChangeType.UPDATE, wish.member, 0, wish.address);
+        }
+        if (wish.goal == Goal.VOTER && isLearner) {
+            return isMember(wish.replaced)
+                    ? Optional.of(ConfChange.of(
+                            Transition.AUTO,
+                            List.of(
+                                    new Change(ChangeType.ADD_VOTER, wish.member),
+                                    new Change(ChangeType.REMOVE, wish.replaced)),
+                            new byte[0]))
+                    : change(ChangeType.ADD_VOTER, wish.member, 0, "");
+        }
+        if (wish.goal == Goal.VOTER && isMember(wish.replaced)) {
+            return change(ChangeType.REMOVE, wish.replaced, 0, "");
+        }
+        return wish.goal == Goal.LEARNER && isVoter
+                ? change(ChangeType.ADD_LEARNER, wish.member, 0, "")
+                : Optional.empty();
+    }
+
+    /**
+     * Returns the change that gives the group the incarnation of a member that it lacks. From then on, the others ignore the votes of that
+     * member if it comes back with an empty disk.
+     */
+    private Optional<ConfChange> nextIncarnation() {
+        ConfState now = group.confState();
+        for (Map.Entry<Long, MemberInfo> member : group.members().entrySet()) {
+            long id = member.getKey();
+            long known = member.getValue().incarnation();
+            long incarnation = known == 0 ? heard.getOrDefault(id, 0L) : known;
+            boolean isMember = isMember(id);
+            if (isMember && incarnation != 0 && now.incarnation(id) == 0) {
+                return change(ChangeType.UPDATE, id, incarnation, "");
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static Optional<ConfChange> change(ChangeType type, long member, long incarnation, String address) {
+        return Optional.of(ConfChange.of(
+                Transition.AUTO,
+                List.of(new Change(type, member, incarnation)),
+                address.getBytes(StandardCharsets.UTF_8)));
+    }
+
+    /** Returns the members as they are now, in ascending order of their ids. */
+    List<GroupMember> members() {
+        ConfState now = group.confState();
+        Map<Long, MemberInfo> known = group.members();
+        List<GroupMember> members = new ArrayList<>();
+        now.voters().forEach(id -> members.add(memberOf(known, id, true)));
+        now.learners().forEach(id -> members.add(memberOf(known, id, false)));
+        members.sort((a, b) -> Long.compareUnsigned(a.id(), b.id()));
+        return List.copyOf(members);
+    }
+
+    private static GroupMember memberOf(Map<Long, MemberInfo> known, long id, boolean isVoter) {
+        return new GroupMember(id, known.getOrDefault(id, new MemberInfo("", 0)).address(), isVoter);
+    }
+}

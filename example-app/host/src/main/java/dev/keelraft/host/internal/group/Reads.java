@@ -1,0 +1,225 @@
+package dev.keelraft.host.internal.group;
+
+import dev.keelraft.FailedRead;
+import dev.keelraft.ReadResult;
+import dev.keelraft.ReadState;
+import dev.keelraft.host.RequestFailedException;
+import dev.keelraft.host.RequestFailure;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The linearizable reads of this member's clients. A read waits until the leader has confirmed that it leads, and then until this
+ * member has applied everything that was committed at that moment (thesis 6.4). Belongs to the host's thread.
+ *
+ * <p>Reads are asked for in batches: those that arrive while a question is out share the next question. So the number of reads
+ * costs the group nothing. A read must not join a question that is out already. The leader may have answered that question before
+ * the read arrived, and a write between the two, which another client has seen acknowledged, would be missing.
+ *
+ * <p>A question without an answer is asked again until the time of its reads is over. If the leader is gone, the question is asked once
+ * more if there is another leader; otherwise its reads fail with {@link RequestFailure#LEADER_CHANGED}. Reads that arrive while
+ * there is no leader wait as long as an election may take.
+ *
+ * @param <S> the state that reads look at
+ */
+public final class Reads<S> {
+    /** How many reads may wait. */
+    static final int MAX_WAITING = 65_536;
+
+    /** The way to the leader. */
+    interface Question {
+        /** Asks the leader to confirm that it leads. */
+        ReadResult ask(byte[] context);
+
+        /** Returns whether the group has had no leader for longer than an election takes. */
+        boolean isHopeless();
+    }
+
+    /* hasLostLeader: whether it was asked before, and the leader is gone. */
+    private record Read<S>(long deadlineNanos, CompletableFuture<S> future, boolean hasLostLeader) {
+        void fail(RequestFailure failure) {
+            future.completeExceptionally(new RequestFailedException(failure));
+        }
+    }
+
+    private record Confirmed<S>(long index, List<Read<S>> reads) {}
+
+    private final Question question;
+    private final long incarnation;
+
+    private List<Read<S>> waiting = new ArrayList<>();
+
+    /** The reads of the question that is out; empty if none is. */
+    private List<Read<S>> asked = new ArrayList<>();
+
+    private byte[] context = new byte[0];
+    private long questions;
+    private final ArrayDeque<Confirmed<S>> confirmed = new ArrayDeque<>(1);
+
+    /**
+     * Begins without reads.
+     *
+     * @param incarnation a random number of this process, so that an answer to an earlier process is not taken for one to this
+     */
+    Reads(Question question, long incarnation) {
+        this.question = question;
+        this.incarnation = incarnation;
+    }
+
+    /** Adds a read. */
+    public void add(long deadlineNanos, CompletableFuture<S> future) {
+        if (size() >= MAX_WAITING) {
+            future.completeExceptionally(new RequestFailedException(RequestFailure.TOO_MANY_REQUESTS));
+            return;
+        }
+        waiting.add(new Read<>(deadlineNanos, future, false));
+    }
+
+    /** Returns whether no read waits. */
+    boolean isIdle() {
+        return waiting.isEmpty() && asked.isEmpty() && confirmed.isEmpty();
+    }
+
+    /** Returns how many reads wait. */
+    int size() {
+        return waiting.size() + asked.size() + confirmedReads();
+    }
+
+    /* There are few batches, because each has taken a question and its answer. */
+    private int confirmedReads() {
+        int sum = 0;
+        for (Confirmed<S> batch : confirmed) {
+            sum += batch.reads.size();
+        }
+        return sum;
+    }
+
+    /** Asks for the reads that wait, unless a question is out. Returns whether it has asked. */
+    boolean ask() {
+        if (waiting.isEmpty() || !asked.isEmpty()) {
+            return false;
+        }
+        byte[] name = ByteBuffer.allocate(2 * Long.BYTES)
+                .putLong(incarnation)
+                .putLong(++questions)
+                .array();
+        return switch (question.ask(name.clone())) {
+            case ACCEPTED, FORWARDED -> {
+                context = name;
+                asked = waiting;
+                waiting = new ArrayList<>();
+                yield true;
+            }
+            case TOO_MANY -> {
+                failAll(waiting, RequestFailure.TOO_MANY_REQUESTS);
+                yield false;
+            }
+            case NO_LEADER -> {
+                if (question.isHopeless()) {
+                    failAll(waiting, RequestFailure.NO_LEADER);
+                }
+                yield false;
+            }
+        };
+    }
+
+    private void failAll(List<Read<S>> reads, RequestFailure failure) {
+        List<Read<S>> all = List.copyOf(reads);
+        reads.clear();
+        all.forEach(read -> read.fail(failure));
+    }
+
+    /** Takes the answer to a question. */
+    void confirmed(ReadState answer) {
+        if (!asked.isEmpty() && Arrays.equals(answer.context(), context)) {
+            confirmed.add(new Confirmed<>(answer.index(), asked));
+            asked = new ArrayList<>();
+        }
+    }
+
+    /** Completes the reads that are confirmed up to an applied index. */
+    void applied(long index, S state) {
+        // Later answers have no lower index: the commit index of a leader grows, and so does that of the next leader.
+        while (!confirmed.isEmpty() && confirmed.peek().index() <= index) {
+            for (Read<S> read : confirmed.remove().reads()) {
+                read.future.complete(state);
+            }
+        }
+    }
+
+    /**
+     * Handles a question that has failed.
+     *
+     * @param hasLeader whether there is a leader to ask
+     */
+    void failed(FailedRead failure, boolean hasLeader) {
+        if (asked.isEmpty() || !Arrays.equals(failure.context(), context)) {
+            return;
+        }
+        List<Read<S>> lost = asked;
+        asked = new ArrayList<>();
+        boolean leaderIsGone = switch (failure.reason()) {
+            case TIMED_OUT -> false;
+            case LEADERSHIP_LOST, LEADER_CHANGED -> true;
+        };
+        List<Read<S>> again = new ArrayList<>();
+        for (Read<S> read : lost) {
+            if (!leaderIsGone) {
+                again.add(read);
+            } else if (hasLeader && !read.hasLostLeader) {
+                again.add(new Read<>(read.deadlineNanos, read.future, true));
+            } else {
+                read.fail(RequestFailure.LEADER_CHANGED);
+            }
+        }
+        again.addAll(waiting);
+        waiting = again;
+    }
+
+    /** Fails the reads that wait for an entry after an index, because this member's disk will not store that entry. */
+    void giveUpAfter(long index) {
+        // Later answers have no lower index.
+        while (!confirmed.isEmpty() && confirmed.getLast().index() > index) {
+            failAll(confirmed.removeLast().reads(), RequestFailure.APPLY_STALLED);
+        }
+    }
+
+    /**
+     * Lets a tick pass.
+     *
+     * @param late the failure of the reads whose time is over
+     */
+    void tick(long nowNanos, RequestFailure late) {
+        expire(waiting, nowNanos, late);
+        expire(asked, nowNanos, late);
+        for (Confirmed<S> batch : confirmed) {
+            expire(batch.reads, nowNanos, late);
+        }
+    }
+
+    private void expire(Collection<Read<S>> reads, long nowNanos, RequestFailure late) {
+        reads.removeIf(read -> {
+            boolean over = read.deadlineNanos - nowNanos <= 0;
+            if (over) {
+                read.fail(late);
+            }
+            return over;
+        });
+    }
+
+    /** Fails all reads, because the member stops. */
+    void stop(RequestFailedException why) {
+        List<Read<S>> all = new ArrayList<>(waiting);
+        all.addAll(asked);
+        confirmed.forEach(batch -> all.addAll(batch.reads));
+        waiting.clear();
+        asked.clear();
+        confirmed.clear();
+        all.forEach(read -> read.future.completeExceptionally(why));
+    }
+}

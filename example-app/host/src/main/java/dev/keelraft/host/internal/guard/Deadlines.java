@@ -1,0 +1,62 @@
+package dev.keelraft.host.internal.guard;
+
+import dev.keelraft.host.RequestFailedException;
+import dev.keelraft.host.RequestFailure;
+import dev.keelraft.host.internal.threads.HostFuture;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Knows the futures of all requests, so that each one completes even if the thread of its group is stuck or has ended. Usually that thread
+ * answers in time, and this class only forgets the future. Adding a future takes no lock and no memory. Any thread may call all methods.
+ */
+public final class Deadlines {
+    private final AtomicReference<@Nullable HostFuture<?>> newest = new AtomicReference<>();
+    private final List<HostFuture<?>> open = new ArrayList<>();
+    private volatile boolean isClosed;
+
+    /** Adds a future, which is overdue after a time. */
+    void add(HostFuture<?> future, long deadlineNanos) {
+        future.deadlineNanos = deadlineNanos;
+        do {
+            future.previous = newest.get();
+        } while (!newest.compareAndSet(future.previous, future));
+        if (isClosed) {
+            close();
+        }
+    }
+
+    /** Forgets the futures that are complete, and returns those that are overdue. */
+    synchronized List<HostFuture<?>> overdue(long nowNanos) {
+        collect();
+        return open.stream()
+                .filter(future -> nowNanos - future.deadlineNanos > 0)
+                .toList();
+    }
+
+    private void collect() {
+        open.removeIf(HostFuture::isDone);
+        HostFuture<?> future = newest.getAndSet(null);
+        while (future != null) {
+            HostFuture<?> previous = future.previous;
+            future.previous = null;
+            if (!future.isDone()) {
+                open.add(future);
+            }
+            future = previous;
+        }
+    }
+
+    /** Fails all futures, and those that are added later, because the host has stopped. */
+    public void close() {
+        isClosed = true;
+        List<HostFuture<?>> all;
+        synchronized (this) {
+            collect();
+            all = List.copyOf(open);
+        }
+        all.forEach(future -> future.completeExceptionally(new RequestFailedException(RequestFailure.STOPPED)));
+    }
+}

@@ -1,0 +1,115 @@
+package dev.keelraft.host.internal.guard;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.keelraft.host.Transport;
+import dev.keelraft.host.internal.rest.Neighbours;
+import dev.keelraft.host.internal.threads.Clock;
+import dev.keelraft.host.internal.threads.HostFuture;
+import dev.keelraft.host.internal.threads.HostThreads;
+import dev.keelraft.model.NodeId;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/** Checks the arguments of requests before the host sees them, and makes their futures. Any thread may call all methods. */
+public final class Reception {
+    /** Far more than a list of host names needs, and less than a snapshot can hold. */
+    private static final int MAX_ADDRESS_CHARS = 4096;
+
+    /** A longer time-out counts as this one, so that no sum overflows. */
+    private static final Duration FOREVER = Duration.ofDays(36_500);
+
+    private final HostThreads threads;
+    private final Deadlines deadlines;
+    private final Transport transport;
+    private final Clock clock;
+    private final long graceNanos;
+
+    /**
+     * Serves all groups of a host.
+     *
+     * @param grace how long after its time-out a request is overdue. Until then, the thread of its group can give a more exact answer
+     */
+    public Reception(HostThreads threads, Deadlines deadlines, Transport transport, Clock clock, Duration grace) {
+        this.threads = threads;
+        this.deadlines = deadlines;
+        this.transport = transport;
+        this.clock = clock;
+        this.graceNanos = grace.toNanos();
+    }
+
+    /** Returns when a time-out is over. One of zero or less is over now, as the rest of a deadline may be. */
+    public long deadline(Duration timeout) {
+        return clock.nanos() + nanosOf(requireNonNull(timeout, "timeout"));
+    }
+
+    /** Returns the nanoseconds of any time-out. */
+    public static long nanosOf(Duration timeout) {
+        return timeout.isNegative() ? 0 : timeout.compareTo(FOREVER) > 0 ? FOREVER.toNanos() : timeout.toNanos();
+    }
+
+    /** Returns the future of a request, which completes soon after its deadline at the latest. */
+    public <T> CompletableFuture<T> future(long deadlineNanos) {
+        HostFuture<T> future = new HostFuture<>(threads);
+        deadlines.add(future, deadlineNanos + graceNanos);
+        return future;
+    }
+
+    /** Returns a future for the user that completes as one of the host's own does. */
+    public <T> CompletableFuture<T> copyOf(CompletableFuture<T> own) {
+        HostFuture<T> future = new HostFuture<>(threads);
+        forward(own, future);
+        return future;
+    }
+
+    /** Completes one future as another one does, with the same exception. */
+    public static <T> void forward(CompletableFuture<T> from, CompletableFuture<T> to) {
+        var unused = from.whenComplete((value, failure) -> {
+            if (failure == null) {
+                to.complete(value);
+            } else {
+                to.completeExceptionally(failure);
+            }
+        });
+    }
+
+    /** Throws if no group may have this id. */
+    public static long checkGroup(long group) {
+        if (group == Neighbours.GROUP) {
+            throw new IllegalArgumentException(
+                    "the id " + group + " is the host's own: choose another one for the group");
+        }
+        return group;
+    }
+
+    /** Throws if the transport cannot use an address, or no snapshot could hold it. */
+    public static String checkAddress(Transport transport, String address) {
+        requireNonNull(address, "address");
+        if (address.length() > MAX_ADDRESS_CHARS) {
+            throw new IllegalArgumentException(
+                    "an address has " + address.length() + " characters, and may have " + MAX_ADDRESS_CHARS);
+        }
+        // The empty address stands for the one that the group knows.
+        if (!address.isEmpty()) {
+            transport.checkAddress(address);
+        }
+        return address;
+    }
+
+    /** As {@link #checkAddress(Transport, String)}. */
+    public String checkAddress(String address) {
+        return checkAddress(transport, address);
+    }
+
+    /** Returns a copy of the addresses of members, after it has checked the copy. */
+    public Map<Long, String> checkMembers(Map<Long, String> members) {
+        Map<Long, String> copy = new HashMap<>(requireNonNull(members, "members"));
+        copy.forEach((member, address) -> {
+            NodeId.check(requireNonNull(member, "the id of a member"));
+            checkAddress(requireNonNull(address, () -> "the address of member " + member));
+        });
+        return Map.copyOf(copy);
+    }
+}

@@ -1,0 +1,277 @@
+package dev.keelraft.host.internal.loop;
+
+import dev.keelraft.ProposalResult;
+import dev.keelraft.host.Application;
+import dev.keelraft.host.SnapshotPoint;
+import dev.keelraft.host.SnapshotSink;
+import dev.keelraft.host.TransportHandler;
+import dev.keelraft.host.internal.disk.ReceivedSnapshot;
+import dev.keelraft.host.internal.disk.ReceivedSnapshot.Arrived;
+import dev.keelraft.host.internal.disk.SnapshotFiles;
+import dev.keelraft.host.internal.disk.SnapshotFiles.Preparation;
+import dev.keelraft.host.internal.group.GroupLoop;
+import dev.keelraft.host.internal.guard.Reception;
+import dev.keelraft.host.internal.member.ForwardedChange;
+import dev.keelraft.host.internal.rest.Neighbours;
+import dev.keelraft.host.internal.state.AppliedState;
+import dev.keelraft.host.internal.threads.Clock;
+import dev.keelraft.host.internal.threads.HostThreads;
+import dev.keelraft.host.internal.threads.Inbox;
+import dev.keelraft.model.Body;
+import dev.keelraft.model.Entry;
+import dev.keelraft.model.Message;
+import dev.keelraft.model.MessageType;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/** Puts what other members send into the inbox of the host's thread that it is for. */
+public final class Entrance implements TransportHandler {
+    private static final Logger LOG = System.getLogger(Entrance.class.getName());
+
+    /** About how much memory an entry takes beside its data, and a message beside its entries. */
+    private static final long OVERHEAD_BYTES = 64;
+
+    /** How long a received snapshot waits for the host's thread. */
+    public static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    /* What a member needs to know about a group to receive for it. */
+    private record Group<S>(ScheduledGroup<S, ?, ?> scheduled, Application<S, ?, ?> application) {
+        GroupLoop<S, ?, ?> loop() {
+            return scheduled.loop();
+        }
+    }
+
+    /** Takes the messages for groups that this member does not run. */
+    public interface Absent {
+        void received(long group, Message message);
+    }
+
+    private final Iterable<HostLoop> loops;
+    private final SnapshotFiles files;
+    private final Preparation preparation;
+    private final Duration patience;
+    private final Clock clock;
+    private final Absent absent;
+    private final HostThreads threads;
+    private final Map<Long, Group<?>> groups = new ConcurrentHashMap<>();
+
+    /** The group whose snapshot is arriving. One arrives at a time, as each takes as much disk and memory as the state itself. */
+    private final AtomicReference<@Nullable Group<?>> receiving = new AtomicReference<>();
+
+    /** The groups whose state machine does not return from reading a snapshot. The other groups do not wait for them. */
+    private final Set<Long> stuck = ConcurrentHashMap.newKeySet();
+
+    /**
+     * Receives for no group yet.
+     *
+     * @param loops the threads of the host, which may become more
+     * @param patience how long a received snapshot waits for the host's thread
+     */
+    public Entrance(
+            Iterable<HostLoop> loops,
+            SnapshotFiles files,
+            Preparation preparation,
+            Duration patience,
+            Clock clock,
+            HostThreads threads,
+            Absent absent) {
+        this.loops = loops;
+        this.files = files;
+        this.preparation = preparation;
+        this.patience = patience;
+        this.clock = clock;
+        this.threads = threads;
+        this.absent = absent;
+    }
+
+    /** Receives for a group from now on. */
+    public <S> void add(ScheduledGroup<S, ?, ?> group, Application<S, ?, ?> application) {
+        groups.put(group.loop().id(), new Group<>(group, application));
+    }
+
+    /** Receives for a group no longer. */
+    void remove(long group) {
+        groups.remove(group);
+    }
+
+    /*
+     * The host does not use the kernel's own way to forward proposals. Nothing has checked such a proposal, and a leader would accept it. An
+     * entry without a command would stop all members, again at each start.
+     */
+    @Override
+    public boolean received(long group, Message message) {
+        if (group == Neighbours.GROUP) {
+            boolean isTaken = true;
+            for (HostLoop host : loops) {
+                isTaken &= host.inbox().offer(() -> host.groups().received(message), bytesOf(message));
+            }
+            return isTaken;
+        }
+        Group<?> receiver = groups.get(group);
+        if (receiver == null) {
+            absent.received(group, message);
+        }
+        if (receiver == null || message.type() == MessageType.PROPOSE) {
+            return false;
+        }
+        return receiver.scheduled.inbox().offer(() -> receiver.scheduled.receive(message), bytesOf(message));
+    }
+
+    private static long bytesOf(Message message) {
+        if (message.type() != MessageType.APPEND) {
+            return OVERHEAD_BYTES;
+        }
+        List<Entry> entries = ((Body.Append) message.body()).entries();
+        return Entry.payloadBytes(entries) + OVERHEAD_BYTES * (entries.size() + 1L);
+    }
+
+    @Override
+    public CompletableFuture<ProposalResult> propose(long group, byte[] data, Duration timeout) {
+        Group<?> receiver = groups.get(group);
+        if (receiver == null) {
+            return CompletableFuture.failedFuture(new IllegalArgumentException("this member has no group " + group));
+        }
+        try {
+            if (data.length > 0 && !ForwardedChange.isOne(data) && !receiver.application.isCommand(data)) {
+                // No member could apply it.
+                throw new IllegalArgumentException("the data is no command");
+            }
+        } catch (Throwable thrown) {
+            return CompletableFuture.failedFuture(thrown);
+        }
+        long deadline = clock.nanos() + Reception.nanosOf(timeout);
+        CompletableFuture<ProposalResult> answer = new CompletableFuture<>();
+        Runnable propose = () -> {
+            // If it is late, the other member has proposed it again, or given up.
+            if (deadline - clock.nanos() <= 0) {
+                answer.completeExceptionally(new TimeoutException("the proposal has waited too long"));
+            } else {
+                answer.complete(receiver.loop().propose(data));
+            }
+        };
+        Inbox.Task task = Inbox.Task.of(
+                () -> {
+                    receiver.scheduled.run(propose);
+                    if (!answer.isDone()) {
+                        answer.completeExceptionally(new IllegalStateException("the group has ended on this member"));
+                    }
+                },
+                () -> answer.completeExceptionally(new IllegalStateException("the member stops")));
+        return receiver.scheduled.inbox().offer(task, data.length)
+                ? answer
+                : CompletableFuture.failedFuture(new IllegalStateException("the member has too much to do"));
+    }
+
+    @Override
+    public SnapshotSink receiveSnapshot(long group, Message message, long bytes) throws IOException {
+        Group<?> receiver = groups.get(group);
+        if (receiver == null || receiver.loop().ended().isDone()) {
+            throw new IOException("this member has no group " + group);
+        }
+        if (stuck.contains(group) || !receiving.compareAndSet(null, receiver)) {
+            throw new IOException("the member is receiving another snapshot");
+        }
+        try {
+            return receive(receiver, message, bytes);
+        } catch (IOException | RuntimeException e) {
+            receiving.set(null);
+            throw e;
+        }
+    }
+
+    private <S> SnapshotSink receive(Group<S> receiver, Message message, long bytes) throws IOException {
+        long group = receiver.loop().id();
+        long cluster = receiver.scheduled.thread().host().cluster();
+        return new ReceivedSnapshot<S>(
+                files,
+                group,
+                message,
+                bytes,
+                (in, snapshot) -> read(receiver, in, AppliedState.pointOf(cluster, group, snapshot)),
+                preparation,
+                arrived -> handOver(receiver.scheduled, arrived),
+                () -> {
+                    receiving.compareAndSet(receiver, null);
+                    stuck.remove(group);
+                });
+    }
+
+    private <S> S read(Group<S> receiver, InputStream in, SnapshotPoint point) throws IOException {
+        Runnable whenStuck = () -> {
+            if (receiving.compareAndSet(receiver, null)) {
+                stuck.add(point.group());
+            }
+        };
+        try {
+            return threads.watch(
+                    "reads a snapshot of group " + point.group(),
+                    whenStuck,
+                    () -> receiver.application.read(in, point));
+        } catch (Throwable thrown) {
+            LOG.log(
+                    Level.ERROR,
+                    "group " + point.group() + ": the leader's snapshot cannot be read; the leader sends it again",
+                    thrown);
+            throw thrown instanceof IOException e
+                    ? e
+                    : new IOException("the application cannot read the snapshot: " + thrown, thrown);
+        }
+    }
+
+    private <S> void handOver(ScheduledGroup<S, ?, ?> group, Arrived<S> arrived) throws IOException {
+        CompletableFuture<Boolean> taken = new CompletableFuture<>();
+        AtomicBoolean claimed = new AtomicBoolean();
+        boolean added = group.inbox()
+                .add(Inbox.Task.of(
+                        () -> {
+                            if (claimed.compareAndSet(false, true)) {
+                                group.run(() -> group.loop().step(arrived));
+                                taken.complete(true);
+                            }
+                        },
+                        () -> taken.completeExceptionally(new IllegalStateException("the member stops"))));
+        try {
+            if (added) {
+                taken.get(patience.toNanos(), TimeUnit.NANOSECONDS);
+                return;
+            }
+        } catch (TimeoutException | ExecutionException e) {
+            // Refused below, unless the host's thread has just begun with it.
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        if (claimed.compareAndSet(false, true)) {
+            throw new IOException("the member has no time for a snapshot");
+        }
+    }
+
+    @Override
+    public void unreachable(long member) {
+        // Not a task for each group, as there may be more groups than the inbox has room for. Those that rest send
+        // nothing.
+        loops.forEach(host -> host.inbox().offer(() -> host.reportUnreachable(member), 0));
+    }
+
+    @Override
+    public void snapshotSent(long group, long member, boolean arrived) {
+        Group<?> sender = groups.get(group);
+        if (sender != null) {
+            Runnable report = () -> sender.loop().node().reportSnapshot(member, arrived);
+            sender.scheduled.inbox().add(() -> sender.scheduled.run(report));
+        }
+    }
+}

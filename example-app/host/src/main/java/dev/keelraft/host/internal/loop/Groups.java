@@ -1,0 +1,329 @@
+package dev.keelraft.host.internal.loop;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.keelraft.Applied;
+import dev.keelraft.RaftConfig;
+import dev.keelraft.RawNode;
+import dev.keelraft.host.Application;
+import dev.keelraft.host.CommandName;
+import dev.keelraft.host.MemberInfo;
+import dev.keelraft.host.MemberRemovedException;
+import dev.keelraft.host.StateMachine;
+import dev.keelraft.host.Transport;
+import dev.keelraft.host.internal.disk.Observer;
+import dev.keelraft.host.internal.disk.SnapshotFiles;
+import dev.keelraft.host.internal.disk.SnapshotFiles.Stored;
+import dev.keelraft.host.internal.group.Founding;
+import dev.keelraft.host.internal.group.GroupLoop;
+import dev.keelraft.host.internal.group.GroupStart;
+import dev.keelraft.host.internal.guard.GuardedApplication;
+import dev.keelraft.host.internal.guard.Reception;
+import dev.keelraft.host.internal.member.HostParts;
+import dev.keelraft.host.internal.state.AppliedState;
+import dev.keelraft.host.internal.state.StateMachineApplication;
+import dev.keelraft.host.internal.state.StateMachineApplication.Proposal;
+import dev.keelraft.host.internal.state.StateMachineApplication.Replica;
+import dev.keelraft.host.internal.threads.HostThreads;
+import dev.keelraft.host.internal.threads.Inbox;
+import dev.keelraft.model.Snapshot;
+import dev.keelraft.wal.Recovered;
+import dev.keelraft.wal.Wal;
+import dev.keelraft.wal.WalStorage;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** The groups that the application has started on a host: starts them, starts them again, and deletes them. Any thread may call all methods. */
+public final class Groups {
+    /** What a message needs beside the data of one entry. */
+    private static final int MESSAGE_OVERHEAD_BYTES = 256;
+
+    private static final Duration DELETE_TIMEOUT = Duration.ofMinutes(10);
+
+    /**
+     * The settings of the kernels.
+     *
+     * @param random draws the seeds of their time-outs
+     * @param maxEntryBytes how many bytes an encoded command may have
+     * @param requiresAllFounders whether a majority of the founders is not enough to found a group
+     */
+    public record Settings(
+            long member, int electionTicks, int maxEntryBytes, boolean requiresAllFounders, RandomGenerator random) {
+        /* An entry that the transport cannot carry would stay in the leader's log, and nothing after it could be committed. */
+        public RaftConfig configOf(long incarnation, Transport transport) {
+            int carried = transport.maxMessageBytes() - MESSAGE_OVERHEAD_BYTES;
+            return RaftConfig.builder(member, new Random(random.nextLong()))
+                    .incarnation(incarnation)
+                    .electionTicks(electionTicks)
+                    .asyncStorageWrites(true)
+                    .maxEntryBytes(Math.min(maxEntryBytes, carried))
+                    .maxMessageBytes(Math.min(1 << 20, carried / 2))
+                    .build();
+        }
+    }
+
+    /** What a start needs beside the parts that groups share. */
+    public record Shared(
+            Settings settings, Wal wal, HostLoops loops, Entrance entrance, Reception reception, Executor logReader) {}
+
+    /** A group that has started, and how many bytes its entries may have. */
+    public record Started<S, C, R>(
+            ScheduledGroup<S, C, R> group, Application<S, C, R> application, int maxEntryBytes) {}
+
+    /** Waits for the work of the host. */
+    public interface Waiting {
+        /** Returns when the future is done, or when that takes too long or the caller must not wait. */
+        void await(CompletableFuture<?> future);
+    }
+
+    private final HostParts host;
+    private final Shared shared;
+    private final Map<Long, ScheduledGroup<?, ?, ?>> groups;
+    private final Waiting waiting;
+
+    /** By the incarnation of this member. Groups share them, to save memory. */
+    private final Map<Long, RaftConfig> configs = new ConcurrentHashMap<>();
+
+    private final Map<Long, CompletableFuture<Void>> deletions = new ConcurrentHashMap<>();
+
+    /** The ids for which this member has proposed a split that has no answer yet. */
+    private final Set<Long> splits = ConcurrentHashMap.newKeySet();
+
+    /** Keeps the groups in a map that is empty so far, and that others read too. */
+    public Groups(HostParts host, Shared shared, Map<Long, ScheduledGroup<?, ?, ?>> groups, Waiting waiting) {
+        this.host = host;
+        this.shared = shared;
+        this.groups = groups;
+        this.waiting = waiting;
+    }
+
+    /** Starts a state machine. */
+    public <M extends StateMachine> Started<Replica<M>, Proposal, byte[]> start(
+            long id, Supplier<M> machines, Map<Long, String> given, boolean joins) throws IOException {
+        requireNonNull(machines, "machines");
+        Map<Long, String> members = shared.reception.checkMembers(given);
+        return claimed(id, () -> {
+            long incarnation = shared.wal.recovered(id).incarnation().getMostSignificantBits();
+            MemberInfo self = new MemberInfo(members.getOrDefault(host.member(), ""), incarnation);
+            StateMachineApplication<M> application = new StateMachineApplication<>(machines, host.member(), self);
+            ScheduledGroup<?, ?, ?> earlier = groups.get(id);
+            if (earlier != null && earlier.loop().state() instanceof Replica<?> used) {
+                application.hasUsed(used.machine());
+            }
+            int least = application.encodeRegistration(new CommandName(0, 0, 0), 0).length;
+            if (configOf(incarnation).maxEntryBytes() < least) {
+                throw new IllegalArgumentException(
+                        "maxEntryBytes is too low: the host's own entries have " + least + " bytes");
+            }
+            return start(id, application, members, joins, incarnation);
+        });
+    }
+
+    /** Starts an application of the user. */
+    public <S, C, R> Started<S, C, R> start(
+            long id, Application<S, C, R> application, Map<Long, String> given, boolean joins) throws IOException {
+        requireNonNull(application, "application");
+        Map<Long, String> members = shared.reception.checkMembers(given);
+        return claimed(id, () -> start(id, new GuardedApplication<>(application), members, joins, 0));
+    }
+
+    private <T> T claimed(long id, HostThreads.Reading<T> start) throws IOException {
+        Reception.checkGroup(id);
+        host.newGroups().claim(id);
+        try {
+            return start.read();
+        } catch (RuntimeException e) {
+            throw shared.loops.first().isStopping()
+                    ? new IllegalStateException("the host has stopped: open another one to start group " + id, e)
+                    : e;
+        } finally {
+            host.newGroups().release(id);
+        }
+    }
+
+    private RaftConfig configOf(long incarnation) {
+        return configs.computeIfAbsent(incarnation, any -> shared.settings.configOf(incarnation, host.transport()));
+    }
+
+    private <S, C, R> Started<S, C, R> start(
+            long id, Application<S, C, R> application, Map<Long, String> members, boolean joins, long incarnation)
+            throws IOException {
+        Stored newest = newestSnapshot(id, joins);
+        WalStorage storage = shared.wal.storage(id);
+        boolean founds = storage.isNew() && !joins;
+        List<Long> founders = founds ? foundersOf(members) : List.of();
+        AppliedState<S, R> applied = stateOf(host.cluster(), id, application, newest, host.files(), Observer.NONE);
+        RaftConfig config = configOf(incarnation);
+        RawNode node = storage.isNew()
+                ? RawNode.join(config, storage)
+                : RawNode.restart(config, storage, new Applied(applied.index(), applied.confState()));
+        HostLoop thread = shared.loops.of(id);
+        ScheduledGroup<S, C, R> group = new ScheduledGroup<>(
+                thread,
+                new GroupStart<>(id, incarnation, application, node, storage, applied, newest, members, Observer.NONE));
+        GroupLoop<S, C, R> loop = group.loop();
+        storage.readInBackground(
+                shared.logReader,
+                () -> thread.inbox().add(() -> group.run(() -> loop.node().entriesFetched())));
+        if (founds) {
+            long number = host.random().nextLong();
+            loop.founder()
+                    .askFirst(new Founding(host, id, config, founders, number, shared.settings.requiresAllFounders));
+        } else if (host.newGroups().wasLed(id)) {
+            loop.campaigns().leadFirst();
+        }
+        host.moved().given(members);
+        groups.put(id, group);
+        shared.entrance.add(group, application);
+        thread.addLater(group);
+        return new Started<>(group, application, config.maxEntryBytes());
+    }
+
+    private List<Long> foundersOf(Map<Long, String> members) {
+        List<Long> founders = List.copyOf(new TreeSet<>(members.keySet()));
+        if (!founders.contains(host.member())) {
+            throw new IllegalArgumentException("this member is " + host.member() + ", and the founders are " + founders
+                    + ". A member that is not one of them joins.");
+        }
+        return founders;
+    }
+
+    /** Returns the snapshot that a group begins with, when the log has done all that an earlier run of the group has asked for. */
+    private Stored newestSnapshot(long id, boolean joins) {
+        ScheduledGroup<?, ?, ?> earlier = groups.get(id);
+        if (earlier != null) {
+            return afterEarlierRun(earlier.loop());
+        }
+        if (shared.wal.isRemoved(id)) {
+            if (!joins) {
+                throw new IllegalStateException(
+                        "group " + id + " was deleted on this member. It can only join the group again");
+            }
+            shared.wal.recreate(id);
+        }
+        Recovered recovered = shared.wal.recovered(id);
+        return new Stored(recovered.snapshot(), recovered.snapshotFile());
+    }
+
+    private Stored afterEarlierRun(GroupLoop<?, ?, ?> earlier) {
+        long id = earlier.id();
+        if (!earlier.ended().isDone()) {
+            throw new IllegalStateException("group " + id + " runs on this member already");
+        }
+        CompletableFuture<Stored> settled = earlier.settled();
+        if (!shared.loops.first().isStopping()) {
+            waiting.await(settled);
+        }
+        if (!settled.isDone()) {
+            throw new IllegalStateException(
+                    "group " + id + " has ended, but its last command or its last write to the log has"
+                            + " not. Start it again later, and not from within RaftHost.turn");
+        }
+        WalStorage storage = shared.wal.storage(id);
+        storage.readInBackground(Runnable::run, () -> {});
+        storage.catchUp();
+        return settled.join();
+    }
+
+    /** Returns the state at a snapshot that the log refers to. */
+    public static <S, R> AppliedState<S, R> stateOf(
+            long cluster,
+            long group,
+            Application<S, ?, R> application,
+            Stored stored,
+            SnapshotFiles files,
+            Observer observer)
+            throws IOException {
+        Snapshot snapshot = stored.snapshot();
+        S state;
+        if (snapshot.isNone()) {
+            state = application.initialState();
+        } else {
+            try (InputStream in = new BufferedInputStream(files.read(stored.file()))) {
+                state = application.read(in, AppliedState.pointOf(cluster, group, snapshot));
+            }
+        }
+        return new AppliedState<>(application, cluster, group, observer, state, snapshot);
+    }
+
+    /**
+     * Reserves the id for a group that is to be split off, until {@link #releaseSplit}. Returns false if the id is in use: the split would
+     * take a part out of the old state, and have no place for it.
+     */
+    public boolean reserveSplit(long id) {
+        boolean isUsed = groups.containsKey(id)
+                || shared.wal.isRemoved(id)
+                || shared.wal.recovered(id).lastIndex() > 0;
+        return !isUsed && splits.add(id);
+    }
+
+    public void releaseSplit(long id) {
+        splits.remove(id);
+    }
+
+    /** See {@code RaftHost.delete}. */
+    public CompletableFuture<Void> delete(long id) {
+        Reception.checkGroup(id);
+        CompletableFuture<Void> deleted = new CompletableFuture<>();
+        CompletableFuture<Void> running = deletions.putIfAbsent(id, deleted);
+        CompletableFuture<Void> done = shared.reception.future(shared.reception.deadline(DELETE_TIMEOUT));
+        Reception.forward(running == null ? deleted : running, done);
+        if (running == null) {
+            beginToDelete(id, deleted);
+        }
+        return done;
+    }
+
+    private void beginToDelete(long id, CompletableFuture<Void> deleted) {
+        try {
+            // No start may come in between.
+            host.newGroups().claim(id);
+        } catch (IllegalStateException e) {
+            deletions.remove(id);
+            deleted.completeExceptionally(e);
+            return;
+        }
+        CompletableFuture<Void> removed = new CompletableFuture<>();
+        var unused = removed.whenComplete((nothing, failure) -> {
+            if (failure == null) {
+                groups.remove(id);
+            }
+            host.newGroups().release(id);
+            deletions.remove(id);
+            Reception.forward(removed, deleted);
+        });
+        ScheduledGroup<?, ?, ?> group = groups.get(id);
+        Runnable stopped = () -> removed.completeExceptionally(new IllegalStateException("the member stops"));
+        HostLoop loop = group == null ? shared.loops.first() : group.thread();
+        if (!loop.inbox().add(Inbox.Task.of(() -> delete(id, group, removed), stopped))) {
+            stopped.run();
+        }
+    }
+
+    private void delete(long id, @Nullable ScheduledGroup<?, ?, ?> group, CompletableFuture<Void> done) {
+        shared.entrance.remove(id);
+        if (group == null) {
+            host.log().delete(id, done);
+            return;
+        }
+        // In this way the host forgets the group also if it rests.
+        group.run(() -> group.loop().end(Optional.of(new MemberRemovedException(host.member(), id))));
+        host.addresses().update(id, Map.of());
+        // A new state machine of this group must not meet a command of this one.
+        var unused = group.loop().lastCommand().thenRun(() -> host.log().delete(id, done));
+    }
+}

@@ -1,0 +1,182 @@
+package dev.keelraft.host.internal.member;
+
+import dev.keelraft.host.GroupMember;
+import dev.keelraft.host.GroupStatus;
+import dev.keelraft.host.internal.disk.DiskRoom;
+import dev.keelraft.model.HardState;
+import dev.keelraft.model.MessageType;
+import dev.keelraft.model.NodeId;
+import dev.keelraft.model.RaftRole;
+import dev.keelraft.model.SoftState;
+import java.lang.System.Logger.Level;
+import java.util.List;
+
+/**
+ * What this member knows of its group: the term, who leads, and the members. Other threads see it as a {@link GroupStatus}. Belongs to the
+ * host's thread, except for {@link #status}.
+ */
+public final class GroupView {
+    /** What the host knows about the leader beyond what the kernel says. The kernel of a group that rests notices nothing. */
+    private enum Phase {
+        /** The group is new here, or the process of its leader is lost. This member knows of no election since then. */
+        AWAITS_CANDIDATE,
+        /** The same, but a candidate has asked for votes. If this member campaigned now, it could depose the winner. */
+        ELECTS,
+        /** The kernel is right about the leader. */
+        AS_KERNEL_SAYS
+    }
+
+    private final GroupContext context;
+    private Phase phase = Phase.AWAITS_CANDIDATE;
+    private HardState hardState;
+    private RaftRole role = RaftRole.FOLLOWER;
+    private long leader;
+
+    /** The term in which {@link #leader} leads, or in which no leader is known. */
+    private long leaderTerm;
+
+    /** For how many ticks the group has had no leader. */
+    private long leaderlessTicks;
+
+    private List<GroupMember> members = List.of();
+    private volatile GroupStatus status;
+
+    /** Begins with what the log has, and without members. */
+    public GroupView(GroupContext context) {
+        this.context = context;
+        this.hardState = context.storage().hardState();
+        this.status = statusNow();
+    }
+
+    /** Returns the leader that the kernel has named last, or 0. */
+    public long leader() {
+        return leader;
+    }
+
+    public long leaderTerm() {
+        return leaderTerm;
+    }
+
+    public long term() {
+        return hardState.term();
+    }
+
+    RaftRole role() {
+        return role;
+    }
+
+    /** Returns whether this member leads. */
+    public boolean leads() {
+        return leader == context.member();
+    }
+
+    /** Returns whether there is a leader whose process is not lost. */
+    public boolean hasLeader() {
+        return leader != NodeId.NONE && phase == Phase.AS_KERNEL_SAYS;
+    }
+
+    /** Returns whether the group has no leader, and no other member is about to become it. */
+    public boolean awaitsCandidate() {
+        return phase == Phase.AWAITS_CANDIDATE;
+    }
+
+    /** Returns whether the group has had no leader for longer than an election takes. */
+    public boolean isHopeless() {
+        return leaderlessTicks > context.timing().leaderlessTicks();
+    }
+
+    /** Returns whether committed entries are still to be applied, as after a start. They may change the members. */
+    public boolean isReplaying() {
+        return context.applied().index() < hardState.commit();
+    }
+
+    /** Returns the members after the last applied entry. */
+    public List<GroupMember> members() {
+        return members;
+    }
+
+    /** Returns the status as it was last {@linkplain #publish published}. Any thread. */
+    public GroupStatus status() {
+        return status;
+    }
+
+    /** Lets a tick pass. */
+    public void tick() {
+        leaderlessTicks = status.leader() == NodeId.NONE ? leaderlessTicks + 1 : 0;
+    }
+
+    /** Takes the hard state of a Ready. */
+    public void follow(HardState next) {
+        if (!next.isEmpty()) {
+            hardState = next;
+        }
+    }
+
+    /** Takes the soft state of a Ready. Returns whether it names a new leader, or the same one in a new term. */
+    public boolean follow(SoftState soft) {
+        role = soft.role();
+        long term = hardState.term();
+        if (soft.lead() == leader && term == leaderTerm) {
+            return false;
+        }
+        if (leads()) {
+            context.scheduler().noLongerLeads();
+        }
+        leader = soft.lead();
+        leaderTerm = term;
+        if (leader != NodeId.NONE) {
+            phase = Phase.AS_KERNEL_SAYS;
+            leaderlessTicks = 0;
+        }
+        context.host().listener().leaderChanged(context.group(), term, leader);
+        publish();
+        // A start with many groups would log thousands of lines, while clients wait.
+        context.log(context.scheduler().hasManyGroups() ? Level.DEBUG : Level.INFO, "term " + term + ": " + whoLeads());
+        return leader != NodeId.NONE;
+    }
+
+    private String whoLeads() {
+        return leader == NodeId.NONE ? "no leader" : (leads() ? "this member" : Long.toHexString(leader)) + " leads";
+    }
+
+    /** Notes that the kernel has got a message. */
+    public void heard(MessageType type) {
+        if (type == MessageType.VOTE && phase == Phase.AWAITS_CANDIDATE) {
+            phase = Phase.ELECTS;
+        } else if ((type == MessageType.HEARTBEAT || type == MessageType.APPEND) && leader != NodeId.NONE) {
+            // Only leaders send these.
+            phase = Phase.AS_KERNEL_SAYS;
+        }
+    }
+
+    /** Notes that the process of the leader is lost, or that no leader is known yet. */
+    public void loseLeader() {
+        phase = Phase.AWAITS_CANDIDATE;
+        publish();
+    }
+
+    /** Notes that the process of the leader is there again. */
+    public void regainLeader() {
+        phase = Phase.AS_KERNEL_SAYS;
+        publish();
+    }
+
+    /** Takes the members after an applied entry or a snapshot. */
+    public void members(List<GroupMember> now) {
+        members = now;
+        publish();
+    }
+
+    /** Lets other threads see what this class knows now. */
+    public void publish() {
+        status = statusNow();
+    }
+
+    private GroupStatus statusNow() {
+        DiskRoom disk = context.disk();
+        // A member that stands still does not know who leads.
+        long known = disk.standsStill() || !hasLeader() ? NodeId.NONE : leader;
+        return new GroupStatus(
+                hardState.term(), known, hardState.commit(), context.applied().index(), members, disk.isFull());
+    }
+}

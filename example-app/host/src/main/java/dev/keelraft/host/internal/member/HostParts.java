@@ -1,0 +1,45 @@
+package dev.keelraft.host.internal.member;
+
+import dev.keelraft.host.HostListener;
+import dev.keelraft.host.Transport;
+import dev.keelraft.host.internal.disk.LogThread;
+import dev.keelraft.host.internal.disk.NewGroups;
+import dev.keelraft.host.internal.disk.SnapshotFiles;
+import dev.keelraft.host.internal.threads.Clock;
+import java.util.concurrent.Executor;
+import java.util.random.RandomGenerator;
+
+/**
+ * What all groups of a host share.
+ *
+ * @param cluster the id of the cluster
+ * @param member the id of this member
+ * @param random draws numbers that no other process may draw
+ * @param addresses of the members of all groups
+ * @param moved the members that are no longer at their stored addresses
+ * @param newGroups stores the groups that are split off
+ * @param snapshotLogBytes how far the log of a group grows between two snapshots
+ * @param snapshotWriter writes the files of snapshots
+ * @param slowCommands executes slow commands, each group on another thread
+ */
+public record HostParts(
+        long cluster,
+        long member,
+        Transport transport,
+        Timing timing,
+        Clock clock,
+        RandomGenerator random,
+        AddressBook addresses,
+        MovedMembers moved,
+        LogThread log,
+        SnapshotFiles files,
+        NewGroups newGroups,
+        long snapshotLogBytes,
+        Executor snapshotWriter,
+        Executor slowCommands) {
+
+    /** Returns what hears of this host. */
+    public HostListener listener() {
+        return log.listener();
+    }
+}

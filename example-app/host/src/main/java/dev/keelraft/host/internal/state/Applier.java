@@ -1,0 +1,242 @@
+package dev.keelraft.host.internal.state;
+
+import dev.keelraft.Ready;
+import dev.keelraft.host.Outcome;
+import dev.keelraft.host.internal.threads.Clock;
+import dev.keelraft.model.Entry;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Applies the committed entries of a group in their order, and not longer than a turn may take. The rest waits for the next turn of the group,
+ * and the other groups get theirs in between. Belongs to the host's thread. The kernel bounds how much can wait.
+ *
+ * <p>Commands are executed on the host's thread, because handing them to another thread and back takes longer than a usual command. A slow
+ * command would hold up all groups of that thread. So a group whose commands are slow gets a thread of its own, as long as they are. The host
+ * measures this itself: an application cannot always know it before, for example if its own disk becomes slow. A group without others
+ * stays there: while a JVM compiles its code, nearly every command is slow for a moment.
+ *
+ * <p>While commands are away on that thread, nothing else looks at the state: reads, snapshots and changes of the members wait until they
+ * are back. They are away for about the time of a turn, or for one command.
+ *
+ * @param <S> the state
+ * @param <R> the result of a command
+ */
+public final class Applier<S, R> {
+    /** How long a group may apply entries before the others get their turn. */
+    public static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
+    /** A command that takes longer is slow. */
+    public static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+    /** Slow commands may take one part of the time in so many. When a group has taken a tick more than that, it gets a thread of its own. */
+    private static final int PARTS = 100;
+
+    /** What a group can owe at most, in ticks. So it returns after 600 ticks without a slow command, which is usually a minute. */
+    private static final int MOST_TICKS_OWED = 6;
+
+    /** The group whose entries these are. */
+    public interface Group<S, R> {
+        /**
+         * Applies an entry.
+         *
+         * @param outcome what the application has done with it; empty if the entry has no command
+         */
+        void apply(Entry entry, Optional<Outcome<S, R>> outcome);
+
+        /** All committed entries of a Ready are applied. */
+        void applied(Ready ready);
+
+        /** Returns whether the host has other groups, which slow commands could hold up. */
+        boolean sharesLog();
+
+        /** Runs something on the host's thread, later. Any thread. If it fails, the group ends. */
+        void runLater(Runnable task);
+
+        /** Ends the group, because a command has thrown something on another thread. */
+        void fail(Throwable thrown);
+
+        /** The commands of the group move to a thread of their own, or back. */
+        void moved(boolean toOwnThread);
+    }
+
+    private final Group<S, R> group;
+    private final AppliedState<S, R> state;
+    private final long tickNanos;
+    private final Clock clock;
+    private final Executor ownThread;
+
+    /** The Readys whose committed entries are not all applied, and how many of the first one are. */
+    private final ArrayDeque<Ready> readys = new ArrayDeque<>(1);
+
+    private int next;
+
+    /** When the time of this turn is over, and whether it has applied an entry, as each turn does. */
+    private long deadline;
+
+    private boolean hasApplied;
+
+    /** The time that slow commands have taken beyond what they may take. */
+    private long owedNanos;
+
+    private boolean hasOwnThread;
+
+    /** Completes when the commands that have left last are executed. */
+    private CompletableFuture<Boolean> executed = CompletableFuture.completedFuture(true);
+
+    private boolean isAway;
+
+    /**
+     * Begins without entries.
+     *
+     * @param ownThread executes slow commands. It gets the next ones of this group when it has executed the last ones
+     */
+    public Applier(Group<S, R> group, AppliedState<S, R> state, long tickNanos, Clock clock, Executor ownThread) {
+        this.group = group;
+        this.state = state;
+        this.tickNanos = tickNanos;
+        this.clock = clock;
+        this.ownThread = ownThread;
+    }
+
+    /** Begins a turn. */
+    public void begin() {
+        deadline = clock.nanos() + TURN_NANOS;
+        hasApplied = false;
+    }
+
+    /** Adds the committed entries of a Ready, if it has any. */
+    public void add(Ready ready) {
+        if (!ready.committedEntries().isEmpty()) {
+            readys.add(ready);
+        }
+    }
+
+    /** Returns whether all entries are applied. */
+    public boolean isEmpty() {
+        return readys.isEmpty();
+    }
+
+    /** Returns whether commands are being executed on another thread. The state belongs to that thread then. */
+    public boolean isAway() {
+        return isAway;
+    }
+
+    /** Returns what completes when no other thread executes a command of this group any more, if the group has ended. */
+    public CompletableFuture<Boolean> executed() {
+        return executed;
+    }
+
+    /** Lets a tick pass. */
+    public void tick() {
+        owedNanos = Math.max(0, owedNanos - tickNanos / PARTS);
+        if (hasOwnThread && owedNanos == 0) {
+            move(false);
+        }
+    }
+
+    private void owe(long nanos) {
+        owedNanos = Math.min(owedNanos + nanos, MOST_TICKS_OWED * tickNanos);
+        if (!hasOwnThread && owedNanos >= tickNanos && group.sharesLog()) {
+            move(true);
+        }
+    }
+
+    private void move(boolean toOwnThread) {
+        hasOwnThread = toOwnThread;
+        group.moved(toOwnThread);
+    }
+
+    /** Applies entries until there are none, or the time of the turn is over, or the next ones are away. */
+    public void run() {
+        while (!isAway && !readys.isEmpty() && (!hasApplied || clock.nanos() - deadline < 0)) {
+            hasApplied = true;
+            Ready ready = readys.element();
+            Entry entry = ready.committedEntries().get(next);
+            if (hasOwnThread && isCommand(entry)) {
+                sendAway(ready.committedEntries());
+                return;
+            }
+            apply(entry, isCommand(entry) ? Optional.of(execute(entry)) : Optional.empty());
+        }
+    }
+
+    private Outcome<S, R> execute(Entry entry) {
+        long begin = clock.nanos();
+        Outcome<S, R> outcome = state.execute(state.state(), entry);
+        owe(slowPart(clock.nanos() - begin));
+        return outcome;
+    }
+
+    private static long slowPart(long nanos) {
+        return nanos > SLOW_NANOS ? nanos : 0;
+    }
+
+    private static boolean isCommand(Entry entry) {
+        // The first entry of a leader is empty.
+        return !entry.type().isConfChange() && entry.payloadBytes() > 0;
+    }
+
+    private void apply(Entry entry, Optional<Outcome<S, R>> outcome) {
+        group.apply(entry, outcome);
+        Ready ready = readys.element();
+        if (++next == ready.committedEntries().size()) {
+            next = 0;
+            readys.remove();
+            group.applied(ready);
+        }
+    }
+
+    private void sendAway(List<Entry> entries) {
+        int end = next;
+        while (end < entries.size() && isCommand(entries.get(end))) {
+            end++;
+        }
+        List<Entry> commands = entries.subList(next, end);
+        S from = state.lend();
+        CompletableFuture<Boolean> done = new CompletableFuture<>();
+        isAway = true;
+        executed = done;
+        ownThread.execute(() -> execute(from, commands, done));
+    }
+
+    /* On the group's own thread. What is thrown counts as if the host's thread had met it. */
+    private void execute(S from, List<Entry> commands, CompletableFuture<Boolean> done) {
+        List<Outcome<S, R>> outcomes = new ArrayList<>();
+        long begin = clock.nanos();
+        long now = begin;
+        long slow = 0;
+        Runnable report;
+        try {
+            S current = from;
+            while (outcomes.size() < commands.size() && now - begin < TURN_NANOS) {
+                Outcome<S, R> outcome = state.execute(current, commands.get(outcomes.size()));
+                outcomes.add(outcome);
+                current = outcome.state();
+                long end = clock.nanos();
+                slow += slowPart(end - now);
+                now = end;
+            }
+            long slowNanos = slow;
+            report = () -> takeBack(commands, outcomes, slowNanos);
+        } catch (Throwable thrown) {
+            report = () -> group.fail(thrown);
+        }
+        done.complete(true);
+        group.runLater(report);
+    }
+
+    private void takeBack(List<Entry> commands, List<Outcome<S, R>> outcomes, long slowNanos) {
+        isAway = false;
+        state.takeBack();
+        for (int i = 0; i < outcomes.size(); i++) {
+            apply(commands.get(i), Optional.of(outcomes.get(i)));
+        }
+        owe(slowNanos);
+    }
+}

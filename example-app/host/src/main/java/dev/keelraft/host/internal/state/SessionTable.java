@@ -1,0 +1,270 @@
+package dev.keelraft.host.internal.state;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.keelraft.host.CommandName;
+import dev.keelraft.host.Outcome;
+import dev.keelraft.host.SnapshotWriter;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.LongBuffer;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Remembers which commands have been executed, and their results, so that a command that is in the log twice is executed once (thesis
+ * 6.3). It is a part of the replicated state: all members have the same table.
+ */
+/*
+ * A process proposes a command again when it does not know whether the first copy has arrived. The name of the command, (session,
+ * sequence), tells the copies. The first copy in the log is executed, and the others get its result. This holds for good:
+ *
+ * 1. A result is kept until the process has acknowledged it. Below the acknowledged sequence, nothing is executed, known or not.
+ * 2. A command of an unknown session is refused, because it may have been executed before the session was removed.
+ * 3. An old copy of a registration does not open a removed session again. Say that session S is registered at index 10 and removed at
+ *    index 500, and a copy of the registration arrives at index 600. With an empty table, old copies of commands after it would be
+ *    executed a second time. But the copy says that its process had applied less than 10 when it drew S. That is less than 500, the
+ *    index of the last removal, so the copy is refused.
+ */
+public final class SessionTable {
+    /** How many sessions of processes there may be. Each start of a process opens one. */
+    static final int MAX_PROCESSES = 1024;
+
+    /** How many sessions of clients there may be. */
+    static final int MAX_CLIENTS = 16_384;
+
+    /** How many results a session keeps that are not acknowledged. */
+    static final int MAX_RESULTS = 16_384;
+
+    /** How many bytes of results a session keeps before it refuses commands. */
+    static final long MAX_RESULT_BYTES = 64L << 20;
+
+    private static final long FINGERPRINT = -1;
+
+    private static final class Session {
+        final TreeMap<Long, byte[]> results = new TreeMap<>();
+        long acknowledgedBelow;
+        long lastUsed;
+        long resultBytes;
+
+        void acknowledge(long below) {
+            if (below <= acknowledgedBelow) {
+                return;
+            }
+            acknowledgedBelow = below;
+            Iterator<byte[]> acknowledged = results.headMap(below).values().iterator();
+            while (acknowledged.hasNext()) {
+                resultBytes -= acknowledged.next().length;
+                acknowledged.remove();
+            }
+        }
+
+        void keep(long sequence, byte[] result) {
+            results.put(sequence, result);
+            resultBytes += result.length;
+        }
+
+        /* There is always room for the lowest sequence: until that is executed, no result can be acknowledged. */
+        boolean isFullFor(long sequence) {
+            return sequence != acknowledgedBelow && (results.size() >= MAX_RESULTS || resultBytes >= MAX_RESULT_BYTES);
+        }
+    }
+
+    private final int maxSessions;
+    private final TreeMap<Long, Session> sessions = new TreeMap<>();
+
+    /** The index at which a session was last removed, or 0. */
+    private long removedAt;
+
+    /**
+     * Begins without sessions.
+     *
+     * @param maxSessions how many there may be. For one more, the session that was unused for longest is removed
+     */
+    SessionTable(int maxSessions) {
+        this.maxSessions = maxSessions;
+    }
+
+    /** Whether a command is to be executed, or what has become of it before. */
+    record Verdict(Outcome.Kind kind, byte @Nullable [] result) {
+        static final Verdict EXECUTE = new Verdict(Outcome.Kind.EXECUTED, null);
+
+        boolean mustExecute() {
+            return kind == Outcome.Kind.EXECUTED && result == null;
+        }
+    }
+
+    /**
+     * Opens the session of a client that is not a member of the group, at the index of its command. Nothing opens this session a second
+     * time, because the index is its number.
+     */
+    void open(long index) {
+        makeRoom(index);
+        Session session = new Session();
+        session.lastUsed = index;
+        sessions.put(index, session);
+    }
+
+    /** Opens a session, unless the registration is an old copy. */
+    Outcome.Kind register(CommandName name, long appliedIndex, long index) {
+        if (!sessions.containsKey(name.session())) {
+            if (appliedIndex < removedAt) {
+                return Outcome.Kind.UNKNOWN_SESSION;
+            }
+            makeRoom(index);
+            sessions.put(name.session(), new Session());
+        }
+        Session session = sessions.get(name.session());
+        session.acknowledge(name.acknowledgedBelow());
+        session.lastUsed = Math.max(session.lastUsed, index);
+        return Outcome.Kind.REGISTERED;
+    }
+
+    private void makeRoom(long index) {
+        if (sessions.size() < maxSessions) {
+            return;
+        }
+        long oldest = 0;
+        long lastUsed = Long.MAX_VALUE;
+        for (Map.Entry<Long, Session> entry : sessions.entrySet()) {
+            if (entry.getValue().lastUsed < lastUsed) {
+                oldest = entry.getKey();
+                lastUsed = entry.getValue().lastUsed;
+            }
+        }
+        sessions.remove(oldest);
+        removedAt = index;
+    }
+
+    /** Returns another table with the same sessions. */
+    SessionTable copy() {
+        SessionTable copy = new SessionTable(maxSessions);
+        copy.removedAt = removedAt;
+        sessions.forEach((id, session) -> {
+            Session same = new Session();
+            same.acknowledgedBelow = session.acknowledgedBelow;
+            same.lastUsed = session.lastUsed;
+            session.results.forEach(same::keep);
+            copy.sessions.put(id, same);
+        });
+        return copy;
+    }
+
+    /** Decides about a command. If it must be executed, {@link #executed} must follow. */
+    Verdict verdict(CommandName name) {
+        Session session = sessions.get(name.session());
+        if (session == null) {
+            return new Verdict(Outcome.Kind.UNKNOWN_SESSION, null);
+        }
+        session.acknowledge(name.acknowledgedBelow());
+        if (name.sequence() < session.acknowledgedBelow) {
+            return new Verdict(Outcome.Kind.NOT_EXECUTED, null);
+        }
+        byte[] known = session.results.get(name.sequence());
+        if (known != null) {
+            return new Verdict(Outcome.Kind.EXECUTED, known);
+        }
+        return session.isFullFor(name.sequence()) ? new Verdict(Outcome.Kind.SESSION_FULL, null) : Verdict.EXECUTE;
+    }
+
+    /** Keeps the result of a command that was executed. */
+    void executed(CommandName name, long index, byte[] result) {
+        Session session = Objects.requireNonNull(sessions.get(name.session()));
+        session.lastUsed = index;
+        session.keep(name.sequence(), result);
+    }
+
+    /**
+     * Keeps the fingerprint of a client's command until its next one. It is stored as a result below all numbers, so the next command
+     * acknowledges it, also on a member of release 0.2.0.
+     */
+    void keepFingerprint(CommandName name, int fingerprint) {
+        requireNonNull(sessions.get(name.session()))
+                .keep(
+                        FINGERPRINT,
+                        ByteBuffer.allocate(Integer.BYTES).putInt(fingerprint).array());
+    }
+
+    /** Returns whether a client's last command had another fingerprint. */
+    boolean isOtherCommand(CommandName name, int fingerprint) {
+        byte[] kept = requireNonNull(sessions.get(name.session())).results.get(FINGERPRINT);
+        return kept != null && ByteBuffer.wrap(kept).getInt() != fingerprint;
+    }
+
+    /** Returns a writer of the table as it is now. */
+    SnapshotWriter snapshot() {
+        /* Results do not change, and there are few that are not acknowledged, so a copy is cheap. */
+        List<Long> numbers = new ArrayList<>();
+        List<byte[]> results = new ArrayList<>();
+        numbers.add(removedAt);
+        numbers.add((long) sessions.size());
+        sessions.forEach((id, session) -> {
+            numbers.addAll(List.of(id, session.acknowledgedBelow, session.lastUsed, (long) session.results.size()));
+            session.results.forEach((sequence, result) -> {
+                numbers.add(sequence);
+                results.add(result);
+            });
+        });
+        return stream -> {
+            DataOutputStream out = new DataOutputStream(stream);
+            out.writeInt(numbers.size());
+            for (long number : numbers) {
+                out.writeLong(number);
+            }
+            for (byte[] result : results) {
+                out.writeInt(result.length);
+                out.write(result);
+            }
+            out.flush();
+        };
+    }
+
+    /**
+     * Reads a table that {@link #snapshot} has written.
+     *
+     * @throws IOException if the table is damaged
+     */
+    static SessionTable read(DataInputStream in, int maxSessions) throws IOException {
+        SessionTable table = new SessionTable(maxSessions);
+        LongBuffer numbers =
+                ByteBuffer.wrap(readBytes(in, (long) Long.BYTES * in.readInt())).asLongBuffer();
+        try {
+            table.removedAt = numbers.get();
+            for (long left = numbers.get(); left > 0; left--) {
+                Session session = new Session();
+                table.sessions.put(numbers.get(), session);
+                session.acknowledgedBelow = numbers.get();
+                session.lastUsed = numbers.get();
+                for (long results = numbers.get(); results > 0; results--) {
+                    session.keep(numbers.get(), readBytes(in, in.readInt()));
+                }
+            }
+        } catch (BufferUnderflowException e) {
+            throw new IOException("the table of sessions is damaged", e);
+        }
+        if (numbers.hasRemaining()) {
+            throw new IOException("the table of sessions is damaged: " + numbers.remaining() + " numbers are left");
+        }
+        return table;
+    }
+
+    private static byte[] readBytes(DataInputStream in, long length) throws IOException {
+        if (length < 0 || length > Integer.MAX_VALUE) {
+            throw new IOException("the table of sessions is damaged: invalid length " + length);
+        }
+        byte[] bytes = in.readNBytes((int) length);
+        if (bytes.length < length) {
+            throw new EOFException();
+        }
+        return bytes;
+    }
+}

@@ -1,0 +1,283 @@
+package dev.keelraft.host.internal.state;
+
+import dev.keelraft.host.SnapshotWriter;
+import dev.keelraft.host.internal.disk.GroupLog;
+import dev.keelraft.host.internal.disk.SnapshotFiles;
+import dev.keelraft.host.internal.disk.SnapshotFiles.Stored;
+import dev.keelraft.host.internal.threads.Inbox;
+import dev.keelraft.model.Entry;
+import dev.keelraft.model.Snapshot;
+import dev.keelraft.wal.PreparedSnapshot;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.channels.FileChannel;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Decides when this member takes a snapshot of a group, and how much of the log may be released then. Belongs to the host's thread. The
+ * file is written, read once more and synced on another thread, and only the reference to it is written on the thread of the log.
+ *
+ * <p>A snapshot is due when the log has grown by a limit of bytes since the last snapshot.
+ *
+ * <p>Half of the limit stays in the log, so that a follower that is a little late, or was away for a moment, needs no snapshot: a
+ * snapshot sends the whole state, and an entry only itself. Twice as much stays if a live follower needs it, or while a snapshot is on its
+ * way to one. The entries after that snapshot must still be there when it arrives, or the follower would need the next snapshot, and so on
+ * ({@link dev.keelraft.RawNode#safeCompactIndex}).
+ *
+ * <p>A snapshot is also due when the members have changed since the last one, because a new member accepts no snapshot that does not
+ * name it. If its vote is needed to commit anything more, as that of the second member is, the log would not grow, and so no
+ * snapshot would be due by size.
+ */
+public final class Snapshots {
+    private static final Logger LOG = System.getLogger(Snapshots.class.getName());
+
+    /** The pause after a failure. With the usual tick this is ten seconds, as each attempt writes the whole state. */
+    private static final int PAUSE_TICKS = 100;
+
+    /** How many quarters of the limit stay in the log. */
+    private static final int KEPT = 2;
+
+    /** How many stay if a live follower needs them. */
+    private static final int KEPT_IF_NEEDED = 4;
+
+    private final long group;
+    private final GroupLog log;
+    private final SnapshotFiles files;
+    private final long logBytes;
+    private final LongSupplier safeCompactIndex;
+    private final Executor background;
+    private final Inbox inbox;
+
+    private Stored newest;
+
+    /** The snapshot before the newest. The message that sends it may still be on its way out. */
+    private Stored previous;
+
+    /** The bytes of the entries that were applied since the last snapshot was begun. */
+    private long appliedBytes;
+
+    /**
+     * The indexes at which another quarter of the limit was applied, the newest first. The log before a start was not counted and has the
+     * index of the snapshot there, so it can be released soon: otherwise the log of a member that restarts often would only grow.
+     */
+    private final long[] quarters = new long[KEPT_IF_NEEDED + 1];
+
+    /** The bytes that were applied since the newest of them. */
+    private long quarterBytes;
+
+    /** The index of the newest applied change of the members, if there was one. */
+    private long changeIndex;
+
+    /** For how many ticks such a change alone makes no snapshot due, because a snapshot has just failed. */
+    private int pauseTicks;
+
+    private boolean writing;
+    private boolean isStopped;
+
+    /** Whether the group keeps old segments, and must release its whole log. */
+    private boolean mustRelease;
+
+    /**
+     * Continues from what the log has.
+     *
+     * @param newest the snapshot that the log refers to
+     * @param logBytes how far the log grows between two snapshots
+     * @param safeCompactIndex returns the index up to which no live member needs the log; called on the host's thread
+     * @param background writes the files
+     */
+    public Snapshots(
+            long group,
+            GroupLog log,
+            SnapshotFiles files,
+            Stored newest,
+            long logBytes,
+            LongSupplier safeCompactIndex,
+            Executor background,
+            Inbox inbox) {
+        this.group = group;
+        this.log = log;
+        this.files = files;
+        this.newest = newest;
+        this.previous = newest;
+        Arrays.fill(quarters, newest.snapshot().index());
+        this.logBytes = logBytes;
+        this.safeCompactIndex = safeCompactIndex;
+        this.background = background;
+        this.inbox = inbox;
+    }
+
+    /** Notes an applied entry. */
+    public void applied(Entry entry) {
+        if (entry.type().isConfChange()) {
+            changeIndex = entry.index();
+        }
+        appliedBytes += entry.wireBytes();
+        quarterBytes += entry.wireBytes();
+        long quarter = Math.max(1, logBytes / 4);
+        if (quarterBytes >= quarter) {
+            quarterBytes %= quarter;
+            System.arraycopy(quarters, 0, quarters, 1, KEPT_IF_NEEDED);
+            quarters[0] = entry.index();
+        }
+    }
+
+    /**
+     * Makes the group release its whole log as soon as it can. A group that is rarely written never reaches the size that makes a snapshot
+     * due, and its few entries can keep segments with the data of all groups.
+     */
+    public void releaseLog() {
+        mustRelease = true;
+    }
+
+    /** Returns whether the group still has to release its log. */
+    public boolean mustRelease() {
+        return mustRelease;
+    }
+
+    /** Begins to write a snapshot if one is due. */
+    public void takeIfDue(AppliedState<?, ?> state) {
+        boolean isLarge = appliedBytes >= logBytes || mustRelease;
+        if (mustRelease && !writing && state.index() <= newest.snapshot().index()) {
+            writing = true;
+            log.release(newest);
+            return;
+        }
+        if (writing
+                || (!isLarge && !membersHaveChanged())
+                || state.index() <= newest.snapshot().index()) {
+            return;
+        }
+        writing = true;
+        Snapshot point = new Snapshot(state.index(), state.term(), state.confState(), new byte[0]);
+        SnapshotWriter writer = state.snapshot(point);
+        long unneeded = mustRelease ? point.index() : quarters[KEPT];
+        long old = mustRelease
+                ? point.index()
+                : Math.min(quarters[KEPT_IF_NEEDED], newest.snapshot().index());
+        if (isLarge) {
+            // A new quarter begins, so that the next snapshot keeps about half of the limit.
+            quarterBytes = 0;
+        }
+        appliedBytes = 0;
+        try {
+            background.execute(() -> write(point, writer, old, unneeded));
+        } catch (RejectedExecutionException e) {
+            // The host is about to stop.
+            writing = false;
+        }
+    }
+
+    /* The first snapshot may wait: without one, the log still has all entries. */
+    private boolean membersHaveChanged() {
+        long index = newest.snapshot().index();
+        return index > 0 && changeIndex > index && pauseTicks == 0;
+    }
+
+    /** Returns whether no snapshot is being written or due soon. */
+    public boolean isIdle() {
+        return !writing && !mustRelease && pauseTicks == 0;
+    }
+
+    /** Stores no more snapshots, because the group has ended. */
+    public void stop() {
+        isStopped = true;
+    }
+
+    /** Lets a tick pass. */
+    public void tick() {
+        pauseTicks = Math.max(0, pauseTicks - 1);
+    }
+
+    private void write(Snapshot point, SnapshotWriter writer, long old, long unneeded) {
+        long begin = log.clock().nanos();
+        try {
+            Stored stored = files.write(group, point, writer);
+            PreparedSnapshot prepared = log.prepare(stored.file());
+            LOG.log(
+                    Level.INFO,
+                    "group " + group + ": snapshot at index " + point.index() + " written: "
+                            + stored.file().bytes() + " bytes in "
+                            + TimeUnit.NANOSECONDS.toMillis(log.clock().nanos() - begin) + " ms");
+            log.hostListener()
+                    .snapshotWritten(group, stored.file().bytes(), log.clock().nanos() - begin);
+            inbox.add(() -> written(stored, prepared, old, unneeded));
+        } catch (Throwable thrown) {
+            // Errors too: the memory may be too small for this now, and sufficient the next time.
+            LOG.log(
+                    files.isClosed() ? Level.DEBUG : Level.ERROR,
+                    "group " + group + ": no snapshot could be written at index " + point.index()
+                            + "; the log grows until one can",
+                    thrown);
+            inbox.add(this::failed);
+        }
+    }
+
+    /*
+     * The newest entries stay although no live member may need them: a member that restarts is silent for a moment, and every member may be
+     * the next leader.
+     */
+    private void written(Stored stored, PreparedSnapshot prepared, long old, long unneeded) {
+        if (isStopped) {
+            // The group may have been deleted, or started again.
+            log.dismiss(stored.file());
+            return;
+        }
+        long safe = Math.max(safeCompactIndex.getAsLong(), old);
+        log.saveSnapshot(
+                stored,
+                prepared,
+                Math.min(Math.min(safe, unneeded), stored.snapshot().index()));
+    }
+
+    /** Handles {@link GroupLog.Listener#saved}. */
+    public void saved(Stored stored, boolean saved) {
+        writing = false;
+        mustRelease = false;
+        if (saved) {
+            replaceBy(stored);
+        } else if (stored.snapshot().index() > newest.snapshot().index()) {
+            failed();
+        }
+    }
+
+    private void replaceBy(Stored stored) {
+        previous = newest;
+        newest = stored;
+    }
+
+    /** Tries again when the log has grown some more, or, for the members' sake, after a pause. */
+    private void failed() {
+        writing = false;
+        mustRelease = false;
+        pauseTicks = PAUSE_TICKS;
+        appliedBytes = Math.max(appliedBytes, logBytes - logBytes / 4);
+    }
+
+    /**
+     * Opens the file of a snapshot that the kernel wants to send.
+     *
+     * @throws IOException if the snapshot is too old, or its file cannot be opened. The kernel will ask for another one
+     */
+    public FileChannel open(Snapshot snapshot) throws IOException {
+        for (Stored stored : List.of(newest, previous)) {
+            if (stored.snapshot().equals(snapshot)) {
+                return files.open(stored.file());
+            }
+        }
+        throw new IOException(snapshot + " was replaced by " + newest.snapshot());
+    }
+
+    /** Notes that the log has taken a leader's snapshot in place of its entries. */
+    public void installed(Stored stored) {
+        replaceBy(stored);
+        appliedBytes = 0;
+        quarterBytes = 0;
+        Arrays.fill(quarters, stored.snapshot().index());
+    }
+}

@@ -1,0 +1,421 @@
+package dev.keelraft.host.internal.state;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.keelraft.host.Application;
+import dev.keelraft.host.CommandName;
+import dev.keelraft.host.MemberInfo;
+import dev.keelraft.host.Outcome;
+import dev.keelraft.host.SnapshotPoint;
+import dev.keelraft.host.SnapshotWriter;
+import dev.keelraft.host.SplitOff;
+import dev.keelraft.host.SplittableStateMachine;
+import dev.keelraft.host.StateMachine;
+import dev.keelraft.model.ConfState;
+import dev.keelraft.proto.ConfStateCodec;
+import dev.keelraft.proto.DecodeLimits;
+import dev.keelraft.proto.MalformedMessageException;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Replicates a {@link StateMachine}, with a {@link SessionTable} beside it.
+ *
+ * @param <M> the state machine
+ */
+/*
+ * A command in the log:                A snapshot:
+ *   kind                 1 byte          "KEELHOST", version 1          12 bytes
+ *   session              8               cluster, group, index, term    8 each
+ *   sequence             8               members                        length (4), then as in messages
+ *   acknowledgedBelow    8               what is known of members       count (4), then id (8), incarnation (8), address
+ *   then a command: the rest             sessions of processes          see SessionTable
+ *   or a client's command:               sessions of clients            see SessionTable
+ *     session            8               state of the application       the rest
+ *     number             8
+ *     the command        the rest
+ *   or a new client: nothing
+ *   or a split:
+ *     new group          8
+ *     what to take       the rest
+ *   or a registration:
+ *     appliedIndex       8
+ *     member             8
+ *     incarnation        8
+ *     address            the rest
+ */
+public final class StateMachineApplication<M extends StateMachine>
+        implements Application<StateMachineApplication.Replica<M>, StateMachineApplication.Proposal, byte[]> {
+    private static final byte COMMAND = 1;
+    private static final byte REGISTRATION = 2;
+    private static final byte CLIENT_COMMAND = 3;
+    private static final byte NEW_CLIENT = 4;
+    private static final byte SPLIT = 5;
+    private static final int NAME_BYTES = 1 + 3 * Long.BYTES;
+    private static final int REGISTRATION_BYTES = 3 * Long.BYTES;
+    private static final int CLIENT_BYTES = 2 * Long.BYTES;
+
+    /** Begins the answer to a client's command that was executed. Otherwise there is no answer. */
+    public static final byte EXECUTED = 1;
+
+    /** The answer to another command under a number that the client has used, and to a split that has returned no new object. */
+    public static final byte MISUSED = 2;
+
+    private static final long MAGIC = 0x4b45454c_484f5354L; // "KEELHOST"
+    private static final int VERSION = 1;
+    private static final int MAX_MEMBERS_BYTES = 1 << 20;
+
+    private final Supplier<M> machines;
+    private final long member;
+    private final MemberInfo self;
+
+    /** The last state machine that the supplier has made. */
+    private volatile @Nullable Object lastMade;
+
+    /**
+     * Describes the application of one member.
+     *
+     * @param machines makes a new state machine
+     * @param member the id of this member
+     * @param self what this member tells the group about itself when it opens a session
+     */
+    public StateMachineApplication(Supplier<M> machines, long member, MemberInfo self) {
+        this.machines = machines;
+        this.member = member;
+        this.self = self;
+    }
+
+    /** A state machine, the sessions of members and of their clients, and what the group knows about its members. */
+    public record Replica<M>(
+            M machine, SessionTable sessions, SessionTable clients, TreeMap<Long, MemberInfo> members) {}
+
+    /**
+     * What a member proposes: a command, with or without the session of a client, or a new session, or a split.
+     *
+     * @param command the command, or the group that a split begins and what it takes
+     */
+    public record Proposal(byte kind, long client, long number, byte[] command) {
+        public static Proposal of(byte[] command) {
+            return new Proposal(COMMAND, 0, 0, command);
+        }
+
+        public static Proposal of(long client, long number, byte[] command) {
+            return new Proposal(CLIENT_COMMAND, client, number, command);
+        }
+
+        public static Proposal newClient() {
+            return new Proposal(NEW_CLIENT, 0, 0, new byte[0]);
+        }
+
+        public static Proposal split(long newGroup, byte[] part) {
+            byte[] command = ByteBuffer.allocate(Long.BYTES + part.length)
+                    .putLong(newGroup)
+                    .put(part)
+                    .array();
+            return new Proposal(SPLIT, 0, 0, command);
+        }
+    }
+
+    /** Notes a state machine of an earlier run of the group. */
+    public void hasUsed(Object machine) {
+        lastMade = machine;
+    }
+
+    /* An object that has executed commands would execute them again, or be restored while it executes others. */
+    private M newMachine() {
+        M machine = requireNonNull(machines.get(), "the supplier of state machines has returned null");
+        if (machine == lastMade) {
+            throw new IllegalStateException(
+                    "the supplier of state machines has returned the same object again: it must make a new one at each call");
+        }
+        lastMade = machine;
+        return machine;
+    }
+
+    @Override
+    public Replica<M> initialState() {
+        return new Replica<>(
+                newMachine(),
+                new SessionTable(SessionTable.MAX_PROCESSES),
+                new SessionTable(SessionTable.MAX_CLIENTS),
+                new TreeMap<>());
+    }
+
+    @Override
+    public byte[] encodeRegistration(CommandName name, long appliedIndex) {
+        byte[] address = self.address().getBytes(StandardCharsets.UTF_8);
+        byte[] data = new byte[NAME_BYTES + REGISTRATION_BYTES + address.length];
+        begin(data, REGISTRATION, name)
+                .putLong(appliedIndex)
+                .putLong(member)
+                .putLong(self.incarnation())
+                .put(address);
+        return data;
+    }
+
+    @Override
+    public byte[] encode(Proposal proposal, CommandName name) {
+        boolean isOfClient = proposal.kind == CLIENT_COMMAND;
+        byte[] data = new byte[NAME_BYTES + (isOfClient ? CLIENT_BYTES : 0) + proposal.command.length];
+        ByteBuffer out = begin(data, proposal.kind, name);
+        if (isOfClient) {
+            out.putLong(proposal.client).putLong(proposal.number);
+        }
+        out.put(proposal.command);
+        return data;
+    }
+
+    private static ByteBuffer begin(byte[] data, byte kind, CommandName name) {
+        return ByteBuffer.wrap(data)
+                .put(kind)
+                .putLong(name.session())
+                .putLong(name.sequence())
+                .putLong(name.acknowledgedBelow());
+    }
+
+    @Override
+    public Proposal copyOf(Proposal proposal) {
+        return new Proposal(proposal.kind, proposal.client, proposal.number, proposal.command.clone());
+    }
+
+    @Override
+    public long sizeOf(Proposal proposal) {
+        return proposal.command.length;
+    }
+
+    @Override
+    public boolean isCommand(byte[] data) {
+        return data.length >= NAME_BYTES
+                && switch (data[0]) {
+                    case COMMAND -> true;
+                    case CLIENT_COMMAND -> data.length >= NAME_BYTES + CLIENT_BYTES;
+                    case NEW_CLIENT -> data.length == NAME_BYTES;
+                    case SPLIT -> data.length >= NAME_BYTES + Long.BYTES;
+                    case REGISTRATION -> data.length >= NAME_BYTES + REGISTRATION_BYTES;
+                    default -> false;
+                };
+    }
+
+    @Override
+    public Outcome<Replica<M>, byte[]> apply(Replica<M> state, long index, byte[] data) {
+        if (!isCommand(data)) {
+            throw new IllegalStateException("the committed entry " + index + " holds no command");
+        }
+        ByteBuffer in = ByteBuffer.wrap(data);
+        byte kind = in.get();
+        CommandName name = new CommandName(in.getLong(), in.getLong(), in.getLong());
+        if (kind == REGISTRATION) {
+            Outcome.Kind outcome = state.sessions.register(name, in.getLong(), index);
+            if (outcome == Outcome.Kind.REGISTERED) {
+                introduce(
+                        state,
+                        in.getLong(),
+                        in.getLong(),
+                        StandardCharsets.UTF_8.decode(in).toString());
+            }
+            return outcome(state, name, outcome, new byte[0]);
+        }
+        SessionTable.Verdict verdict = state.sessions.verdict(name);
+        byte[] result = verdict.result();
+        Optional<SplitOff<Replica<M>>> splitOff = Optional.empty();
+        if (verdict.mustExecute()) {
+            if (kind == SPLIT && state.machine instanceof SplittableStateMachine<?> splittable) {
+                splitOff = split(state, splittable, in);
+                boolean isItself = splitOff.isPresent() && splitOff.get().state().machine == state.machine;
+                result = new byte[] {isItself ? MISUSED : splitOff.isPresent() ? EXECUTED : 0};
+                splitOff = isItself ? Optional.empty() : splitOff;
+            } else {
+                result = execute(state, index, kind, in);
+            }
+            state.sessions.executed(name, index, result);
+        }
+        return new Outcome<>(
+                state,
+                name.session(),
+                name.sequence(),
+                verdict.kind(),
+                result == null ? new byte[0] : result,
+                splitOff);
+    }
+
+    /*
+     * The sessions of clients go along: a client may repeat a command at the new group that the old one has executed. The processes open new
+     * ones. What they tell the group about themselves then may differ, as each group on a disk has an incarnation of its own.
+     */
+    private Optional<SplitOff<Replica<M>>> split(
+            Replica<M> state, SplittableStateMachine<?> splittable, ByteBuffer in) {
+        long group = in.getLong();
+        // The type parameter of the interface is the class that implements it.
+        @SuppressWarnings("unchecked")
+        Optional<M> part = (Optional<M>) Objects.requireNonNullElse(splittable.split(rest(in)), Optional.empty());
+        TreeMap<Long, MemberInfo> members = new TreeMap<>();
+        state.members.forEach((id, known) -> members.put(id, new MemberInfo(known.address(), 0)));
+        return part.map(machine -> new SplitOff<>(
+                group,
+                new Replica<>(machine, new SessionTable(SessionTable.MAX_PROCESSES), state.clients.copy(), members)));
+    }
+
+    private byte[] execute(Replica<M> state, long index, byte kind, ByteBuffer in) {
+        return switch (kind) {
+            case NEW_CLIENT -> {
+                state.clients.open(index);
+                yield ByteBuffer.allocate(Long.BYTES).putLong(index).array();
+            }
+            case CLIENT_COMMAND -> executeOnce(state, index, in);
+            case SPLIT -> new byte[0]; // This state machine cannot be split.
+            default -> answerOf(state, index, in).clone();
+        };
+    }
+
+    /* A client has one command at a time, so each number acknowledges the results of all lower ones. */
+    private byte[] executeOnce(Replica<M> state, long index, ByteBuffer in) {
+        long client = in.getLong();
+        long number = in.getLong();
+        CommandName name = new CommandName(client, number, number);
+        SessionTable.Verdict verdict = state.clients.verdict(name);
+        byte[] result = verdict.result();
+        CRC32C fingerprint = new CRC32C();
+        fingerprint.update(in.duplicate());
+        if (result != null && state.clients.isOtherCommand(name, (int) fingerprint.getValue())) {
+            return new byte[] {MISUSED};
+        }
+        if (verdict.mustExecute()) {
+            byte[] answer = answerOf(state, index, in);
+            result = ByteBuffer.allocate(1 + answer.length)
+                    .put(EXECUTED)
+                    .put(answer)
+                    .array();
+            state.clients.executed(name, index, result);
+            state.clients.keepFingerprint(name, (int) fingerprint.getValue());
+        }
+        return result == null ? new byte[0] : result;
+    }
+
+    private byte[] answerOf(Replica<M> state, long index, ByteBuffer command) {
+        byte[] answer = state.machine.apply(index, rest(command));
+        return answer == null ? new byte[0] : answer;
+    }
+
+    private static byte[] rest(ByteBuffer in) {
+        byte[] bytes = new byte[in.remaining()];
+        in.get(bytes);
+        return bytes;
+    }
+
+    /* An address that a change of the members has named is newer than the one that the member was started with. */
+    private void introduce(Replica<M> state, long id, long incarnation, String address) {
+        MemberInfo known = state.members.get(id);
+        String newest = known == null || known.address().isEmpty() ? address : known.address();
+        state.members.put(id, new MemberInfo(newest, incarnation));
+    }
+
+    @Override
+    public Replica<M> withMember(Replica<M> state, long id, Optional<String> address) {
+        if (address.isEmpty()) {
+            state.members.remove(id);
+        } else {
+            MemberInfo known = state.members.get(id);
+            state.members.put(id, new MemberInfo(address.get(), known == null ? 0 : known.incarnation()));
+        }
+        return state;
+    }
+
+    @Override
+    public Map<Long, MemberInfo> members(Replica<M> state) {
+        return state.members;
+    }
+
+    private Outcome<Replica<M>, byte[]> outcome(Replica<M> state, CommandName name, Outcome.Kind kind, byte[] result) {
+        return new Outcome<>(state, name.session(), name.sequence(), kind, result);
+    }
+
+    @Override
+    public SnapshotWriter snapshot(Replica<M> state, SnapshotPoint point) {
+        SnapshotWriter machine = requireNonNull(state.machine.snapshot(), "StateMachine.snapshot has returned null");
+        SnapshotWriter sessions = state.sessions.snapshot();
+        SnapshotWriter clients = state.clients.snapshot();
+        Map<Long, MemberInfo> known = new TreeMap<>(state.members);
+        return stream -> {
+            DataOutputStream out = new DataOutputStream(stream);
+            out.writeLong(MAGIC);
+            out.writeInt(VERSION);
+            out.writeLong(point.cluster());
+            out.writeLong(point.group());
+            out.writeLong(point.index());
+            out.writeLong(point.term());
+            byte[] members = ConfStateCodec.encode(point.confState());
+            out.writeInt(members.length);
+            out.write(members);
+            out.writeInt(known.size());
+            for (Map.Entry<Long, MemberInfo> each : known.entrySet()) {
+                out.writeLong(each.getKey());
+                out.writeLong(each.getValue().incarnation());
+                out.writeUTF(each.getValue().address());
+            }
+            out.flush();
+            sessions.writeTo(stream);
+            clients.writeTo(stream);
+            machine.writeTo(stream);
+        };
+    }
+
+    @Override
+    public Replica<M> read(InputStream stream, SnapshotPoint point) throws IOException {
+        try {
+            return read(new DataInputStream(stream), point);
+        } catch (EOFException e) {
+            throw new IOException("the snapshot ends too early", e);
+        }
+    }
+
+    private Replica<M> read(DataInputStream in, SnapshotPoint point) throws IOException {
+        if (in.readLong() != MAGIC) {
+            throw new IOException("the file is no snapshot of a Keel host");
+        }
+        int version = in.readInt();
+        if (version != VERSION) {
+            throw new IOException(
+                    "the snapshot has the format " + version + ", and this version of Keel knows " + VERSION);
+        }
+        SnapshotPoint found =
+                new SnapshotPoint(in.readLong(), in.readLong(), in.readLong(), in.readLong(), readMembers(in));
+        if (!found.equals(point)) {
+            throw new IOException("the file holds the snapshot at " + found + ", expected is the one at " + point);
+        }
+        TreeMap<Long, MemberInfo> known = new TreeMap<>();
+        for (int left = in.readInt(); left > 0; left--) {
+            long id = in.readLong();
+            long incarnation = in.readLong();
+            known.put(id, new MemberInfo(in.readUTF(), incarnation));
+        }
+        SessionTable sessions = SessionTable.read(in, SessionTable.MAX_PROCESSES);
+        SessionTable clients = SessionTable.read(in, SessionTable.MAX_CLIENTS);
+        M machine = newMachine();
+        machine.restore(in);
+        return new Replica<>(machine, sessions, clients, known);
+    }
+
+    private static ConfState readMembers(DataInputStream in) throws IOException {
+        int length = in.readInt();
+        if (length < 0 || length > MAX_MEMBERS_BYTES) {
+            throw new IOException("the list of members has " + length + " bytes");
+        }
+        try {
+            return ConfStateCodec.decode(in.readNBytes(length), DecodeLimits.DEFAULT);
+        } catch (MalformedMessageException e) {
+            throw new IOException("the list of members cannot be read", e);
+        }
+    }
+}

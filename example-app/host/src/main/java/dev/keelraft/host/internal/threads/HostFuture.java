@@ -1,0 +1,60 @@
+package dev.keelraft.host.internal.threads;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A future that only the work of a host can complete, and so are all futures that depend on it. It refuses to block a thread that must do
+ * this work.
+ *
+ * @param <T> the result
+ */
+public final class HostFuture<T> extends CompletableFuture<T> {
+    private final HostThreads threads;
+
+    /** For {@code Deadlines}: when the future is overdue, and the future that was added before. */
+    public long deadlineNanos;
+
+    public @Nullable HostFuture<?> previous;
+
+    public HostFuture(HostThreads threads) {
+        this.threads = threads;
+    }
+
+    @Override
+    public <U> CompletableFuture<U> newIncompleteFuture() {
+        return new HostFuture<>(threads);
+    }
+
+    @Override
+    public T join() {
+        refuseToBlockHost();
+        return super.join();
+    }
+
+    @Override
+    public T get() throws InterruptedException, ExecutionException {
+        refuseToBlockHost();
+        return super.get();
+    }
+
+    @Override
+    public T get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
+        if (timeout > 0) {
+            refuseToBlockHost();
+        }
+        return super.get(timeout, unit);
+    }
+
+    private void refuseToBlockHost() {
+        if (!isDone() && !threads.mayWait()) {
+            throw new IllegalStateException(
+                    "the thread " + Thread.currentThread().getName()
+                            + " must not wait for this future, because it is the host's own thread, which has to complete the future."
+                            + " Use thenCompose, or wait on another thread");
+        }
+    }
+}

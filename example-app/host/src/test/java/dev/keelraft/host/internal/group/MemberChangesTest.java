@@ -1,0 +1,324 @@
+package dev.keelraft.host.internal.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.keelraft.ProposalResult;
+import dev.keelraft.ProposalResult.Outcome;
+import dev.keelraft.host.GroupMember;
+import dev.keelraft.host.MemberInfo;
+import dev.keelraft.host.RequestFailedException;
+import dev.keelraft.host.RequestFailure;
+import dev.keelraft.host.SingleMember;
+import dev.keelraft.host.internal.group.MemberChanges.Goal;
+import dev.keelraft.host.internal.group.MemberChanges.Wish;
+import dev.keelraft.model.ConfChange;
+import dev.keelraft.model.ConfChange.Change;
+import dev.keelraft.model.ConfChange.ChangeType;
+import dev.keelraft.model.ConfState;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+class MemberChangesTest {
+    private static final int ANSWER_TICKS = 5;
+
+    private final FakeGroup group = new FakeGroup();
+    private final MemberChanges changes = new MemberChanges(group, ANSWER_TICKS);
+    private long now;
+
+    /** A group of the members 1 and 2, whose leader answers as the test says. */
+    private static final class FakeGroup implements MemberChanges.Group {
+        private final List<ConfChange> proposed = new ArrayList<>();
+        private final Map<Long, MemberInfo> known = new TreeMap<>();
+        private ConfState confState = ConfState.of(List.of(1L, 2L));
+        private Outcome answer = Outcome.ACCEPTED;
+        private boolean leads;
+
+        @Override
+        public void propose(ConfChange change, Consumer<ProposalResult> answerer) {
+            proposed.add(change);
+            answerer.accept(new ProposalResult(answer, 0, 0, 1));
+        }
+
+        @Override
+        public ConfState confState() {
+            return confState;
+        }
+
+        @Override
+        public Map<Long, MemberInfo> members() {
+            return known;
+        }
+
+        @Override
+        public boolean isUsed() {
+            return known.values().stream().anyMatch(member -> member.incarnation() != 0);
+        }
+
+        @Override
+        public boolean leads() {
+            return leads;
+        }
+
+        private String last() {
+            ConfChange change = proposed.get(proposed.size() - 1);
+            return change.changes().get(0) + " " + new String(change.context(), StandardCharsets.UTF_8);
+        }
+    }
+
+    private CompletableFuture<List<GroupMember>> ask(long member, Goal goal, String address, boolean isPatient) {
+        CompletableFuture<List<GroupMember>> done = new CompletableFuture<>();
+        changes.add(new Wish(member, goal, address), isPatient, 1000, done);
+        return done;
+    }
+
+    private void apply(ConfState next) {
+        group.confState = next;
+        changes.changed();
+        changes.applied();
+    }
+
+    /** Returns the members 1 and 2 for a group that has learnt the incarnation of one of them. */
+    private static ConfState knowing(long member, long incarnation) {
+        List<ConfState.Incarnation> known = List.of(new ConfState.Incarnation(member, incarnation));
+        return new ConfState(List.of(1L, 2L), List.of(), List.of(), List.of(), false, known);
+    }
+
+    @Test
+    void a_new_voter_is_a_learner_first() {
+        CompletableFuture<List<GroupMember>> done = ask(3, Goal.VOTER, "c", true);
+        assertThat(group.last()).isEqualTo(new Change(ChangeType.ADD_LEARNER, 3) + " c");
+        group.known.put(3L, new MemberInfo("c", 0));
+        apply(ConfState.of(List.of(1L, 2L), List.of(3L)));
+        assertThat(group.last()).isEqualTo(new Change(ChangeType.ADD_VOTER, 3) + " ");
+        assertThat(done).isNotDone();
+        apply(ConfState.of(List.of(1L, 2L, 3L)));
+        assertThat(done.join()).contains(new GroupMember(3, "c", true)).hasSize(3);
+        assertThat(group.proposed).hasSize(2);
+    }
+
+    @Test
+    void a_goal_that_is_reached_already_needs_no_change() {
+        assertThat(ask(2, Goal.VOTER, "", false).join()).hasSize(2);
+        assertThat(ask(3, Goal.REMOVED, "", false).join()).hasSize(2);
+        assertThat(group.proposed).isEmpty();
+    }
+
+    @Test
+    void one_change_follows_the_other() {
+        CompletableFuture<List<GroupMember>> first = ask(2, Goal.REMOVED, "", false);
+        CompletableFuture<List<GroupMember>> second = ask(3, Goal.LEARNER, "c", true);
+        assertThat(group.proposed).hasSize(1);
+        apply(ConfState.of(List.of(1L)));
+        assertThat(first).isCompleted();
+        assertThat(group.last()).isEqualTo(new Change(ChangeType.ADD_LEARNER, 3) + " c");
+        assertThat(second).isNotDone();
+    }
+
+    @Test
+    void a_patient_request_waits_until_the_leader_accepts_it() {
+        group.answer = Outcome.CONF_CHANGE_PENDING;
+        CompletableFuture<List<GroupMember>> done = ask(3, Goal.LEARNER, "c", true);
+        for (int i = 0; i < 10 * ANSWER_TICKS; i++) {
+            changes.tick(++now);
+        }
+        assertThat(done).isNotDone();
+        group.answer = Outcome.ACCEPTED;
+        changes.tick(++now);
+        group.known.put(3L, new MemberInfo("c", 0));
+        apply(ConfState.of(List.of(1L, 2L), List.of(3L)));
+        assertThat(done).isCompleted();
+    }
+
+    @Test
+    void an_impatient_request_fails_after_an_election_time_out() {
+        group.answer = Outcome.CONF_CHANGE_PENDING;
+        CompletableFuture<List<GroupMember>> done = ask(2, Goal.REMOVED, "", false);
+        for (int i = 0; i < ANSWER_TICKS - 1; i++) {
+            changes.tick(++now);
+        }
+        assertThat(done).isNotDone();
+        changes.tick(++now);
+        changes.tick(++now);
+        assertThat(SingleMember.errorOf(done)).isEqualTo(RequestFailure.NOT_READY);
+    }
+
+    @Test
+    void an_impossible_change_fails_at_once_and_the_next_one_begins() {
+        group.answer = Outcome.CONF_CHANGE_INVALID;
+        CompletableFuture<List<GroupMember>> impossible = ask(2, Goal.REMOVED, "", true);
+        assertThat(SingleMember.errorOf(impossible)).isEqualTo(RequestFailure.CHANGE_REFUSED);
+        group.answer = Outcome.ACCEPTED;
+        var unused = ask(3, Goal.LEARNER, "c", true);
+        assertThat(group.last()).startsWith("ADD_LEARNER 3");
+    }
+
+    /** A new member whose address is wrong never starts. Its voting right waits, and the member can be removed. */
+    @Test
+    void a_request_that_waits_does_not_stop_the_others_and_ends_when_its_member_is_removed() {
+        group.confState = ConfState.of(List.of(1L, 2L), List.of(3L));
+        group.answer = Outcome.CONF_CHANGE_PENDING;
+        CompletableFuture<List<GroupMember>> vote = ask(3, Goal.VOTER, "", true);
+        assertThat(group.last()).startsWith("ADD_VOTER 3");
+        CompletableFuture<List<GroupMember>> removal = ask(3, Goal.REMOVED, "", false);
+        changes.tick(++now);
+        assertThat(group.last()).startsWith("REMOVE 3");
+        apply(ConfState.of(List.of(1L, 2L)));
+        assertThat(removal).isCompleted();
+        assertThat(SingleMember.errorOf(vote)).isEqualTo(RequestFailure.CHANGE_REFUSED);
+        assertThat(group.last()).startsWith("REMOVE 3");
+    }
+
+    @Test
+    void nobody_that_is_no_member_gets_a_vote() {
+        assertThat(SingleMember.errorOf(ask(3, Goal.VOTER, "", false))).isEqualTo(RequestFailure.CHANGE_REFUSED);
+        assertThat(group.proposed).isEmpty();
+    }
+
+    @Test
+    void a_lost_change_is_proposed_again() {
+        var unused = ask(3, Goal.LEARNER, "c", true);
+        for (int i = 0; i <= ANSWER_TICKS; i++) {
+            changes.tick(++now);
+        }
+        assertThat(group.proposed).hasSize(2);
+    }
+
+    @Test
+    void every_request_ends_at_its_deadline_or_with_the_member() {
+        CompletableFuture<List<GroupMember>> late = ask(3, Goal.LEARNER, "c", true);
+        changes.tick(1000);
+        assertThat(SingleMember.errorOf(late)).isEqualTo(RequestFailure.TIMEOUT);
+        CompletableFuture<List<GroupMember>> stopped = ask(4, Goal.LEARNER, "d", true);
+        changes.stop(new RequestFailedException(RequestFailure.STOPPED));
+        assertThat(SingleMember.errorOf(stopped)).isEqualTo(RequestFailure.STOPPED);
+    }
+
+    @Test
+    void a_new_voter_gets_the_vote_of_the_member_that_it_replaces_in_one_step() {
+        CompletableFuture<List<GroupMember>> done = new CompletableFuture<>();
+        changes.add(new Wish(3, Goal.VOTER, 2, "c", List.of()), true, 1000, done);
+        assertThat(group.last()).isEqualTo(new Change(ChangeType.ADD_LEARNER, 3) + " c");
+        group.known.put(3L, new MemberInfo("c", 0));
+        apply(ConfState.of(List.of(1L, 2L), List.of(3L)));
+        assertThat(group.proposed.get(1).changes())
+                .containsExactly(new Change(ChangeType.ADD_VOTER, 3), new Change(ChangeType.REMOVE, 2));
+        apply(ConfState.of(List.of(1L, 3L)));
+        assertThat(done.join()).extracting(GroupMember::id).containsExactly(1L, 3L);
+        assertThat(group.proposed).hasSize(2);
+    }
+
+    @Test
+    void a_cancelled_replacement_takes_no_further_step_and_another_one_continues() {
+        CompletableFuture<List<GroupMember>> stopped = new CompletableFuture<>();
+        changes.add(new Wish(3, Goal.VOTER, 2, "c", List.of()), true, 1000, stopped);
+        stopped.cancel(false);
+        group.known.put(3L, new MemberInfo("c", 0));
+        apply(ConfState.of(List.of(1L, 2L), List.of(3L)));
+        changes.tick(++now);
+        assertThat(group.proposed).hasSize(1);
+        assertThat(changes.isIdle()).isTrue();
+        changes.add(new Wish(3, Goal.VOTER, 2, "c", List.of()), true, 1000, new CompletableFuture<>());
+        assertThat(group.proposed.get(1).changes()).hasSize(2);
+    }
+
+    @Test
+    void a_step_that_was_suggested_for_other_members_or_for_another_leader_is_refused() {
+        List<GroupMember> basis = changes.members();
+        Wish removal = new Wish(2, Goal.REMOVED, 0, "", basis);
+        CompletableFuture<List<GroupMember>> onFollower = new CompletableFuture<>();
+        changes.add(removal, false, 1000, onFollower);
+        assertThat(SingleMember.errorOf(onFollower)).isEqualTo(RequestFailure.CHANGE_REFUSED);
+
+        group.leads = true;
+        group.confState = ConfState.of(List.of(1L, 2L, 3L));
+        CompletableFuture<List<GroupMember>> late = new CompletableFuture<>();
+        changes.add(removal, false, 1000, late);
+        assertThat(SingleMember.errorOf(late)).isEqualTo(RequestFailure.CHANGE_REFUSED);
+        assertThat(group.proposed).isEmpty();
+
+        group.confState = ConfState.of(List.of(1L, 2L));
+        CompletableFuture<List<GroupMember>> inTime = new CompletableFuture<>();
+        changes.add(removal, false, 1000, inTime);
+        assertThat(group.last()).startsWith("REMOVE 2");
+        apply(ConfState.of(List.of(1L)));
+        assertThat(inTime).isCompleted();
+    }
+
+    /** The leader refuses the step, because another change is not applied yet. That one makes the step outdated. */
+    @Test
+    void a_step_that_waits_for_another_change_is_refused_after_it() {
+        group.leads = true;
+        group.answer = Outcome.CONF_CHANGE_PENDING;
+        CompletableFuture<List<GroupMember>> done = new CompletableFuture<>();
+        changes.add(new Wish(2, Goal.REMOVED, 0, "", changes.members()), false, 1000, done);
+        assertThat(done).isNotDone();
+        group.answer = Outcome.ACCEPTED;
+        apply(ConfState.of(List.of(1L, 2L, 3L)));
+        assertThat(SingleMember.errorOf(done)).isEqualTo(RequestFailure.CHANGE_REFUSED);
+    }
+
+    @Test
+    void a_member_that_has_moved_keeps_its_role() {
+        group.known.put(2L, new MemberInfo("b", 0));
+        var unused = ask(2, Goal.MOVED, "other", true);
+        assertThat(group.last()).isEqualTo(new Change(ChangeType.UPDATE, 2) + " other");
+    }
+
+    @Test
+    void the_leader_tells_the_group_which_disk_a_member_has() {
+        group.known.put(2L, new MemberInfo("b", 77));
+        changes.tick(++now);
+        assertThat(group.proposed).as("a follower leaves it to the leader").isEmpty();
+        group.leads = true;
+        changes.tick(++now);
+        assertThat(group.last()).isEqualTo(new Change(ChangeType.UPDATE, 2, 77) + " ");
+    }
+
+    /** A new group names the disks of all its members, one after the other. */
+    @Test
+    void the_next_disk_follows_as_soon_as_the_kernel_accepts_another_change() {
+        group.leads = true;
+        group.known.put(1L, new MemberInfo("a", 66));
+        group.known.put(2L, new MemberInfo("b", 77));
+        group.answer = Outcome.CONF_CHANGE_PENDING;
+        changes.tick(++now);
+        group.answer = Outcome.ACCEPTED;
+        changes.tick(++now);
+        assertThat(group.last()).isEqualTo(new Change(ChangeType.UPDATE, 1, 66) + " ");
+        assertThat(group.proposed)
+                .as("refused once, and tried again at the next tick")
+                .hasSize(2);
+
+        group.confState = knowing(1, 66);
+        changes.changed();
+        assertThat(group.proposed)
+                .as("the kernel does not know yet that this one is applied")
+                .hasSize(2);
+        changes.applied();
+        assertThat(group.last()).isEqualTo(new Change(ChangeType.UPDATE, 2, 77) + " ");
+    }
+
+    @Test
+    void the_leader_tells_a_group_with_commands_the_incarnations_that_it_has_heard() {
+        group.leads = true;
+        group.known.put(1L, new MemberInfo("a", 0));
+        group.known.put(2L, new MemberInfo("b", 0));
+        changes.heard(2, 77);
+        changes.applied();
+        assertThat(group.proposed)
+                .as("a group without commands has nothing to lose")
+                .isEmpty();
+        group.known.put(1L, new MemberInfo("a", 66));
+        changes.heard(2, 77);
+        changes.applied();
+        assertThat(group.last()).isEqualTo(new Change(ChangeType.UPDATE, 1, 66) + " ");
+        apply(knowing(1, 66));
+        assertThat(group.last()).isEqualTo(new Change(ChangeType.UPDATE, 2, 77) + " ");
+    }
+}

@@ -1,0 +1,563 @@
+package dev.keelraft.host.internal.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import dev.keelraft.host.CommandName;
+import dev.keelraft.host.MemberInfo;
+import dev.keelraft.host.Outcome;
+import dev.keelraft.host.RequestFailedException;
+import dev.keelraft.host.RequestFailure;
+import dev.keelraft.host.Store;
+import dev.keelraft.host.internal.group.Writes.Answer;
+import dev.keelraft.host.internal.group.Writes.Attempt;
+import dev.keelraft.host.internal.group.Writes.Obstacle;
+import dev.keelraft.host.internal.state.StateMachineApplication;
+import dev.keelraft.host.internal.state.StateMachineApplication.Proposal;
+import dev.keelraft.host.internal.state.StateMachineApplication.Replica;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Test;
+
+/** The writes of one member. The log is a list, and the state machine is a real one. */
+class WritesTest {
+    private static final int ANSWER_TICKS = 10;
+    private static final int VALUE_BYTES = 10;
+
+    private final StateMachineApplication<Store> application =
+            new StateMachineApplication<>(Store::new, 1, new MemberInfo("", 0));
+    private final FakeLeader leader = new FakeLeader(application);
+    private final Writes<StateMachineApplication.Proposal, byte[]> writes =
+            new Writes<>(application, leader, new Random(1), ANSWER_TICKS);
+
+    /** A proposed command, as the log gets it. */
+    private record Command(byte[] data) {
+        boolean isRegistration() {
+            return data[0] == 2;
+        }
+
+        CommandName name() {
+            ByteBuffer in = ByteBuffer.wrap(data).position(1);
+            return new CommandName(in.getLong(), in.getLong(), in.getLong());
+        }
+
+        long appliedIndex() {
+            return ByteBuffer.wrap(data).getLong(25);
+        }
+
+        boolean writes(String key) {
+            byte[] put = Store.put(key, VALUE_BYTES);
+            return Arrays.equals(data, 25, data.length, put, 0, put.length);
+        }
+    }
+
+    /** Keeps what is proposed, and answers as the test says. */
+    private static final class FakeLeader implements Writes.Proposer {
+        private record Proposal(Command command, Answer answer) {}
+
+        private final StateMachineApplication<Store> application;
+        private final List<Proposal> proposals = new ArrayList<>();
+        private Replica<Store> state;
+        private long index;
+
+        FakeLeader(StateMachineApplication<Store> application) {
+            this.application = application;
+            this.state = application.initialState();
+        }
+
+        /** The answer that every proposal gets at once, unless the leader is silent. */
+        private Attempt atOnce = Attempt.NOT_ACCEPTED;
+
+        private boolean silent;
+        private boolean sharesLog;
+        private boolean hasLeader = true;
+        private Optional<Obstacle> obstacle = Optional.empty();
+
+        @Override
+        public void propose(byte[] data, Answer answer) {
+            proposals.add(new Proposal(new Command(data), answer));
+            if (!silent) {
+                answer.attempted(atOnce);
+            }
+        }
+
+        @Override
+        public boolean canPropose() {
+            return hasLeader;
+        }
+
+        @Override
+        public Optional<Obstacle> obstacle() {
+            return obstacle;
+        }
+
+        @Override
+        public boolean sharesLog() {
+            return sharesLog;
+        }
+
+        @Override
+        public long appliedIndex() {
+            return index;
+        }
+
+        Command last() {
+            return proposals.get(proposals.size() - 1).command;
+        }
+
+        Outcome<Replica<Store>, byte[]> apply(Command command) {
+            Outcome<Replica<Store>, byte[]> outcome = application.apply(state, ++index, command.data);
+            state = outcome.state();
+            return outcome;
+        }
+
+        /** Returns how often each key was written. */
+        Map<String, Long> written() {
+            return state.machine().writes();
+        }
+    }
+
+    private CompletableFuture<byte[]> add(String key) {
+        return add(key, VALUE_BYTES);
+    }
+
+    private CompletableFuture<byte[]> add(String key, int valueBytes) {
+        CompletableFuture<byte[]> future = new CompletableFuture<>();
+        byte[] command = Store.put(key, valueBytes);
+        writes.add(StateMachineApplication.Proposal.of(command), command.length, 1_000, future);
+        return future;
+    }
+
+    /** Adds a write whose answer does not matter. */
+    private void start(String key) {
+        var unused = add(key);
+    }
+
+    /** Tells the writes what has become of a command, without applying it. */
+    private void refuse(CommandName name, Outcome.Kind kind) {
+        writes.applied(new Outcome<>(leader.state, name.session(), name.sequence(), kind, null));
+    }
+
+    private void commit(Command command) {
+        writes.applied(leader.apply(command));
+    }
+
+    /** Opens the session. From then on, every proposal is in the log. */
+    private void register() {
+        leader.atOnce = Attempt.IN_LOG;
+        writes.leaderChanged();
+        commit(leader.last());
+    }
+
+    private static RequestFailure errorOf(CompletableFuture<?> future) {
+        assertThat(future).isCompletedExceptionally();
+        Throwable thrown = catchThrowable(future::join);
+        assertThat(thrown).isInstanceOf(CompletionException.class);
+        return ((RequestFailedException) Objects.requireNonNull(thrown.getCause())).failure();
+    }
+
+    @Test
+    void a_caller_that_changes_its_answer_does_not_change_what_the_session_keeps() {
+        CompletableFuture<byte[]> write = add("a");
+        register();
+        Command command = leader.last();
+        commit(command);
+        byte[] answer = write.join().clone();
+
+        Arrays.fill(write.join(), (byte) 0x55);
+
+        assertThat(leader.apply(command).result()).isEqualTo(answer);
+    }
+
+    @Test
+    void nothing_is_proposed_before_the_session_is_open() {
+        CompletableFuture<byte[]> write = add("a");
+        assertThat(leader.proposals).isEmpty();
+
+        register();
+
+        assertThat(leader.proposals).hasSize(2);
+        assertThat(leader.last().writes("a")).isTrue();
+        commit(leader.last());
+        assertThat(Store.writesIn(write.join())).isEqualTo(1);
+    }
+
+    @Test
+    void a_write_is_proposed_until_it_is_accepted_and_again_when_the_leader_changes() {
+        register();
+        leader.atOnce = Attempt.NOT_ACCEPTED;
+        CompletableFuture<byte[]> write = add("a");
+        writes.tick(0);
+        writes.tick(0);
+        assertThat(leader.proposals).as("one attempt, and one each tick").hasSize(1 + 3);
+        leader.atOnce = Attempt.IN_LOG;
+        writes.tick(0);
+        writes.tick(0);
+        assertThat(leader.proposals).as("it is in the log").hasSize(1 + 4);
+
+        writes.leaderChanged();
+
+        assertThat(leader.proposals).hasSize(1 + 5);
+        assertThat(write).isNotDone();
+    }
+
+    @Test
+    void large_commands_leave_a_few_at_a_time_if_other_groups_need_the_log() {
+        register();
+        leader.sharesLog = true;
+        List<CompletableFuture<byte[]>> all = new ArrayList<>();
+        for (int i = 0; i < 10; i++) {
+            all.add(add("k" + i, 1 << 20));
+        }
+        assertThat(leader.proposals).hasSize(1 + 4);
+
+        commit(leader.proposals.get(1).command);
+
+        assertThat(all.get(0)).isDone();
+        assertThat(leader.proposals).hasSize(1 + 5);
+        writes.tick(2_000);
+        assertThat(errorOf(all.get(4))).isEqualTo(RequestFailure.TIMEOUT);
+        assertThat(errorOf(all.get(5))).as("it has never left").isEqualTo(RequestFailure.TOO_MANY_REQUESTS);
+    }
+
+    @Test
+    void all_copies_of_a_write_have_one_name_and_are_executed_once() {
+        register();
+        CompletableFuture<byte[]> write = add("a");
+        Command first = leader.last();
+        writes.leaderChanged();
+        Command second = leader.last();
+        assertThat(second.name()).isEqualTo(first.name());
+
+        commit(first);
+        commit(second);
+
+        assertThat(Store.writesIn(write.join())).isEqualTo(1);
+        assertThat(leader.written()).containsExactly(Map.entry("a", 1L));
+    }
+
+    @Test
+    void an_answer_to_an_earlier_attempt_does_not_count_for_the_last() {
+        register();
+        leader.silent = true;
+        CompletableFuture<byte[]> write = add("a");
+        Answer early = leader.proposals.get(1).answer;
+        writes.leaderChanged();
+        early.attempted(Attempt.TOO_LARGE);
+        assertThat(write).isNotDone();
+
+        early.attempted(Attempt.NOT_ACCEPTED);
+        writes.tick(0);
+
+        assertThat(leader.proposals).as("the last attempt is still out").hasSize(3);
+    }
+
+    @Test
+    void an_attempt_without_an_answer_counts_as_lost_after_some_ticks() {
+        register();
+        leader.silent = true;
+        start("a");
+        for (int i = 0; i < ANSWER_TICKS; i++) {
+            writes.tick(0);
+        }
+        assertThat(leader.proposals).hasSize(2);
+        writes.tick(0);
+        assertThat(leader.proposals).hasSize(3);
+    }
+
+    @Test
+    void the_lowest_pending_sequence_acknowledges_all_before_it() {
+        register();
+        start("a");
+        Command a = leader.last();
+        start("b");
+        assertThat(leader.last().name().acknowledgedBelow()).isEqualTo(a.name().sequence());
+        commit(a);
+        start("c");
+        assertThat(leader.last().name().acknowledgedBelow()).isEqualTo(a.name().sequence() + 1);
+    }
+
+    @Test
+    void at_the_deadline_a_write_that_no_leader_accepted_has_no_leader_and_others_time_out() {
+        CompletableFuture<byte[]> unregistered = add("z");
+        writes.tick(1_000);
+        assertThat(errorOf(unregistered)).isEqualTo(RequestFailure.NO_LEADER);
+
+        register();
+        leader.atOnce = Attempt.NOT_ACCEPTED;
+        CompletableFuture<byte[]> never = add("a");
+        leader.atOnce = Attempt.UNKNOWN;
+        CompletableFuture<byte[]> maybe = add("b");
+        leader.atOnce = Attempt.NOT_ACCEPTED;
+        writes.tick(999);
+        assertThat(never).isNotDone();
+        assertThat(maybe).isNotDone();
+
+        writes.tick(1_000);
+
+        assertThat(errorOf(never)).isEqualTo(RequestFailure.NO_LEADER);
+        assertThat(errorOf(maybe))
+                .as("the earlier attempt may have reached the log")
+                .isEqualTo(RequestFailure.TIMEOUT);
+        assertThat(writes.size()).isZero();
+    }
+
+    @Test
+    void without_a_leader_nothing_is_proposed_and_nothing_may_be_executed() {
+        register();
+        leader.hasLeader = false;
+        CompletableFuture<byte[]> write = add("a");
+        writes.tick(0);
+        assertThat(leader.proposals).hasSize(1);
+        writes.tick(1_000);
+        assertThat(errorOf(write)).isEqualTo(RequestFailure.NO_LEADER);
+    }
+
+    @Test
+    void a_full_leader_fails_a_write_at_once() {
+        register();
+        leader.atOnce = Attempt.LEADER_FULL;
+        assertThat(errorOf(add("a"))).isEqualTo(RequestFailure.TOO_MANY_REQUESTS);
+    }
+
+    @Test
+    void a_write_that_may_be_in_a_log_is_proposed_until_it_is_applied() {
+        register();
+        leader.atOnce = Attempt.UNKNOWN;
+        CompletableFuture<byte[]> write = add("a");
+        leader.atOnce = Attempt.LEADER_FULL;
+        writes.tick(0);
+        leader.atOnce = Attempt.HANDING_OVER;
+        for (int i = 0; i < 2 * ANSWER_TICKS; i++) {
+            writes.tick(0);
+        }
+        assertThat(write).isNotDone();
+        leader.atOnce = Attempt.IN_LOG;
+        writes.tick(0);
+        commit(leader.last());
+        assertThat(write).isCompleted();
+    }
+
+    @Test
+    void a_short_hand_over_fails_no_write() {
+        register();
+        leader.atOnce = Attempt.HANDING_OVER;
+        CompletableFuture<byte[]> write = add("a");
+        for (int i = 1; i < ANSWER_TICKS / 2; i++) {
+            writes.tick(0);
+        }
+        assertThat(write).isNotDone();
+        leader.atOnce = Attempt.IN_LOG;
+        writes.leaderChanged();
+        commit(leader.last());
+        assertThat(write).isCompleted();
+    }
+
+    @Test
+    void a_long_hand_over_fails_waiting_writes_and_new_ones_at_once() {
+        register();
+        leader.atOnce = Attempt.HANDING_OVER;
+        CompletableFuture<byte[]> waits = add("a");
+        for (int i = 0; i < ANSWER_TICKS / 2; i++) {
+            assertThat(waits).isNotDone();
+            start("b" + i);
+            writes.tick(0);
+        }
+        assertThat(errorOf(waits)).isEqualTo(RequestFailure.LEADER_CHANGED);
+
+        leader.silent = true;
+        start("keeps the hand-over going");
+        leader.silent = false;
+        assertThat(errorOf(add("c"))).isEqualTo(RequestFailure.LEADER_CHANGED);
+    }
+
+    @Test
+    void each_hand_over_may_take_its_time() {
+        register();
+        leader.atOnce = Attempt.HANDING_OVER;
+        start("a");
+        for (int i = 0; i < ANSWER_TICKS; i++) {
+            writes.tick(0);
+        }
+        assertThat(writes.size()).isZero();
+        writes.tick(0);
+        assertThat(add("no write in between")).isNotDone();
+
+        leader.atOnce = Attempt.IN_LOG;
+        start("b");
+        for (int i = 0; i < ANSWER_TICKS; i++) {
+            writes.tick(0);
+        }
+        leader.atOnce = Attempt.HANDING_OVER;
+        assertThat(add("the leader accepted one in between")).isNotDone();
+    }
+
+    /** Checks how an obstacle fails a write that is in no log, one that may be in a log, and a new one. */
+    private void assertObstacle(Obstacle obstacle, RequestFailure notExecuted, Optional<RequestFailure> unknown) {
+        leader.obstacle = Optional.empty();
+        leader.hasLeader = true;
+        leader.atOnce = Attempt.NOT_ACCEPTED;
+        CompletableFuture<byte[]> untaken = add("untaken");
+        leader.atOnce = Attempt.IN_LOG;
+        CompletableFuture<byte[]> inLog = add("in the log");
+        Command copy = leader.last();
+        leader.hasLeader = false;
+        leader.obstacle = Optional.of(obstacle);
+
+        CompletableFuture<byte[]> comes = add("comes");
+        assertThat(errorOf(comes)).as("at once").isEqualTo(notExecuted);
+        assertThat(untaken).isNotDone();
+        writes.tick(0);
+
+        assertThat(errorOf(untaken)).as("with a tick").isEqualTo(notExecuted);
+        if (unknown.isPresent()) {
+            assertThat(errorOf(inLog)).isEqualTo(unknown.get());
+        } else {
+            assertThat(inLog).isNotDone();
+            commit(copy);
+            assertThat(inLog).isCompleted();
+        }
+        assertThat(writes.size()).isZero();
+    }
+
+    @Test
+    void an_obstacle_fails_waiting_writes_and_new_ones_at_once() {
+        register();
+        assertObstacle(Obstacle.NO_LEADER, RequestFailure.NO_LEADER, Optional.of(RequestFailure.LEADER_FAILED));
+        assertObstacle(Obstacle.DISK_FULL, RequestFailure.NO_SPACE, Optional.empty());
+        assertObstacle(Obstacle.DISK_REMAINS_FULL, RequestFailure.NO_SPACE, Optional.of(RequestFailure.APPLY_STALLED));
+        assertObstacle(
+                Obstacle.DISK_STALLED, RequestFailure.TOO_MANY_REQUESTS, Optional.of(RequestFailure.APPLY_STALLED));
+    }
+
+    @Test
+    void no_obstacle_ends_the_registration() {
+        CompletableFuture<byte[]> waiting = add("a");
+        for (Obstacle obstacle : Obstacle.values()) {
+            leader.obstacle = Optional.of(obstacle);
+            writes.tick(0);
+        }
+        assertThat(errorOf(waiting)).as("it waits for the session").isEqualTo(RequestFailure.NO_LEADER);
+        leader.obstacle = Optional.empty();
+        for (Attempt answer : List.of(Attempt.LEADER_FULL, Attempt.HANDING_OVER)) {
+            leader.atOnce = answer;
+            for (int i = 0; i < ANSWER_TICKS; i++) {
+                writes.tick(1_000_000);
+            }
+        }
+        assertThat(leader.last().isRegistration()).isTrue();
+
+        register();
+
+        assertThat(add("b")).isNotDone();
+        commit(leader.last());
+        assertThat(leader.written()).containsOnlyKeys("b");
+    }
+
+    @Test
+    void a_write_that_was_given_up_is_never_executed_later() {
+        register();
+        CompletableFuture<byte[]> late = add("a");
+        Command copy = leader.last();
+        writes.tick(1_000);
+        assertThat(errorOf(late)).isEqualTo(RequestFailure.TIMEOUT);
+        start("b");
+        commit(leader.last());
+
+        commit(copy);
+
+        assertThat(leader.written()).containsOnlyKeys("b");
+    }
+
+    @Test
+    void a_write_that_is_too_large_fails_at_once() {
+        register();
+        leader.atOnce = Attempt.TOO_LARGE;
+        assertThat(errorOf(add("a"))).isEqualTo(RequestFailure.TOO_LARGE);
+        assertThat(writes.size()).isZero();
+    }
+
+    @Test
+    void writes_beyond_the_limit_are_refused_until_others_are_applied() {
+        register();
+        List<CompletableFuture<byte[]>> pending = new ArrayList<>();
+        for (int i = 0; i < Writes.MAX_PENDING; i++) {
+            pending.add(add("k" + i));
+        }
+        assertThat(errorOf(add("too much"))).isEqualTo(RequestFailure.TOO_MANY_REQUESTS);
+
+        commit(leader.proposals.get(1).command);
+
+        assertThat(pending.get(0)).isCompleted();
+        assertThat(add("fits")).isNotDone();
+    }
+
+    @Test
+    void the_bytes_of_pending_writes_are_bounded() {
+        register();
+        List<Command> proposed = new ArrayList<>();
+        CompletableFuture<byte[]> last = new CompletableFuture<>();
+        for (int i = 0; !last.isDone(); i++) {
+            last = add("k" + i, 1 << 20);
+            proposed.add(leader.last());
+        }
+        assertThat(errorOf(last)).isEqualTo(RequestFailure.TOO_MANY_REQUESTS);
+        assertThat(writes.size()).isBetween(60, 63);
+        commit(proposed.get(0));
+        assertThat(add("fits")).isNotDone();
+    }
+
+    @Test
+    void a_forgotten_session_is_replaced_and_its_pending_writes_time_out() {
+        register();
+        long before = writes.session();
+        CompletableFuture<byte[]> pending = add("a");
+
+        refuse(leader.last().name(), Outcome.Kind.UNKNOWN_SESSION);
+
+        assertThat(errorOf(pending)).isEqualTo(RequestFailure.TIMEOUT);
+        assertThat(writes.session()).isNotEqualTo(before);
+        assertThat(leader.last().isRegistration()).isTrue();
+        assertThat(leader.last().appliedIndex()).isEqualTo(leader.index);
+        CompletableFuture<byte[]> next = add("b");
+        commit(leader.last());
+        commit(leader.last());
+        assertThat(Store.writesIn(next.join())).isEqualTo(1);
+    }
+
+    @Test
+    void a_full_session_makes_a_write_wait() {
+        register();
+        CompletableFuture<byte[]> write = add("a");
+        refuse(leader.last().name(), Outcome.Kind.SESSION_FULL);
+        assertThat(write).isNotDone();
+        writes.tick(0);
+        commit(leader.last());
+        assertThat(write).isCompleted();
+    }
+
+    @Test
+    void outcomes_of_other_sessions_are_ignored() {
+        register();
+        CompletableFuture<byte[]> write = add("a");
+        CommandName name = leader.last().name();
+        refuse(new CommandName(writes.session() + 1, name.sequence(), 0), Outcome.Kind.UNKNOWN_SESSION);
+        assertThat(write).isNotDone();
+    }
+
+    @Test
+    void a_stop_fails_all_writes() {
+        CompletableFuture<byte[]> waiting = add("a");
+        writes.stop(new RequestFailedException(RequestFailure.STOPPED));
+        assertThat(errorOf(waiting)).isEqualTo(RequestFailure.STOPPED);
+        assertThat(writes.size()).isZero();
+    }
+}
