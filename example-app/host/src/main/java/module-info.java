@@ -11,4 +11,5 @@ module dev.keelraft.host {
 
     exports dev.keelraft.host;
     exports dev.keelraft.host.tcp;
+    exports dev.keelraft.host.transport;
 }

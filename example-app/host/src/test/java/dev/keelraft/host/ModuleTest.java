@@ -3,6 +3,7 @@ package dev.keelraft.host;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.tcp.TcpTransport;
+import dev.keelraft.host.transport.SendQueue;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.module.ModuleDescriptor;
@@ -17,7 +18,10 @@ class ModuleTest {
         try (InputStream in = Files.newInputStream(classes.resolve("module-info.class"))) {
             assertThat(ModuleDescriptor.read(in).exports())
                     .extracting(ModuleDescriptor.Exports::source)
-                    .containsExactlyInAnyOrder(RaftHost.class.getPackageName(), TcpTransport.class.getPackageName());
+                    .containsExactlyInAnyOrder(
+                            RaftHost.class.getPackageName(),
+                            TcpTransport.class.getPackageName(),
+                            SendQueue.class.getPackageName());
         }
     }
 }

@@ -2,9 +2,13 @@ package dev.keelraft.example.peer;
 
 import dev.keelraft.ProposalResult;
 import dev.keelraft.example.net.EndpointResolver;
-import dev.keelraft.example.peer.PeerCounters.Drop;
 import dev.keelraft.example.peer.wire.ClusterDescription;
 import dev.keelraft.host.TransportHandler;
+import dev.keelraft.host.transport.Backoff;
+import dev.keelraft.host.transport.OutgoingSnapshot;
+import dev.keelraft.host.transport.SendQueue;
+import dev.keelraft.host.transport.Traffic;
+import dev.keelraft.host.transport.Traffic.Drop;
 import dev.keelraft.model.Message;
 import dev.keelraft.proto.MessageCodec;
 import io.grpc.CallOptions;
@@ -15,8 +19,8 @@ import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import java.nio.channels.FileChannel;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
@@ -50,11 +54,6 @@ final class PeerLink {
 
     private static final Logger log = LoggerFactory.getLogger(PeerTransport.class);
 
-    /** With these pauses, a restarted peer is missed for at most one election time-out. More attempts would only add load. */
-    private static final Duration BACKOFF_MIN = Duration.ofMillis(50);
-
-    private static final Duration BACKOFF_MAX = Duration.ofSeconds(1);
-
     /** When the peer calls, an attempt that is older than this is given up: it may go to the peer's former address. */
     private static final Duration ATTEMPT_OLD = Duration.ofMillis(250);
 
@@ -65,7 +64,7 @@ final class PeerLink {
     private final Peer peer;
     private final PeerOptions options;
     private final TransportHandler handler;
-    private final PeerCounters counters;
+    private final Traffic traffic;
     private final Workers workers;
     private final ManagedChannel channel;
     private final EndpointResolver addresses;
@@ -73,7 +72,7 @@ final class PeerLink {
     private final Executor network;
 
     // Any thread may use these fields.
-    private final SendQueue queue;
+    private final SendQueue<Message> queue;
     private final Proposals proposals;
     private final Object snapshotLock = new Object();
     private volatile State state = State.CONNECTING;
@@ -103,19 +102,19 @@ final class PeerLink {
             EndpointResolver addresses,
             PeerOptions options,
             TransportHandler handler,
-            PeerCounters counters,
+            Traffic traffic,
             Workers workers) {
         this.self = handshake.self().described();
         this.peer = peer;
         this.options = options;
         this.handler = handler;
-        this.counters = counters;
+        this.traffic = traffic;
         this.workers = workers;
         this.channel = channel;
         this.addresses = addresses;
         greeting = ClientInterceptors.intercept(channel, new ClientHandshake(handshake, peer));
         network = workers.calls();
-        queue = new SendQueue(options.queueMessages(), options.queueBytes());
+        queue = new SendQueue<>(options.queueMessages(), options.queueBytes());
         proposals = new Proposals(greeting, workers, options.queueBytes());
     }
 
@@ -153,21 +152,18 @@ final class PeerLink {
     void send(Message message) {
         int bytes = MessageCodec.encodedBytes(message);
         if (bytes > options.maxEncodedBytes()) {
-            counters.count(Drop.TOO_LARGE);
+            traffic.drop(Drop.TOO_LARGE, 1);
             return;
         }
-        switch (queue.offer(message, bytes)) {
-            case QUEUED -> {}
-            case QUEUED_WAKE_SENDER -> network.execute(this::drain);
-            case FULL -> counters.count(Drop.QUEUE_FULL);
-            case FULL_FIRST -> {
-                counters.count(Drop.QUEUE_FULL);
-                network.execute(() -> {
-                    log.warn("{} drops messages: the queue to its peer {} is full.", self, peer.described());
-                    handler.unreachable(peer.id());
-                });
-            }
-            case CLOSED -> counters.count(Drop.UNREACHABLE);
+        SendQueue.Offer offer = queue.offer(message, PeerTransport.GROUP, bytes);
+        traffic.offered(offer);
+        if (offer == SendQueue.Offer.TAKEN_FIRST) {
+            network.execute(this::drain);
+        } else if (offer == SendQueue.Offer.FULL_FIRST) {
+            network.execute(() -> {
+                log.warn("{} drops messages: the queue to its peer {} is full.", self, peer.described());
+                handler.unreachable(peer.id());
+            });
         }
     }
 
@@ -186,8 +182,8 @@ final class PeerLink {
     }
 
     /** Starts to send a snapshot, or refuses, and reports the result in both cases. Any thread may call this method. */
-    void sendSnapshot(Message message, FileChannel file) {
-        SnapshotSender sender = new SnapshotSender(peer, message, file, options.snapshotStallTimeout(), workers);
+    void sendSnapshot(OutgoingSnapshot outgoing) {
+        SnapshotSender sender = new SnapshotSender(peer, outgoing, options.snapshotStallTimeout(), workers);
         String refusal = "";
         synchronized (snapshotLock) {
             if (noMoreSnapshots) {
@@ -198,18 +194,17 @@ final class PeerLink {
                 refusal = "another snapshot is still being sent";
             } else {
                 snapshot = sender;
-                sender.start(greeting, arrived -> {
+                sender.start(greeting, report -> {
                     synchronized (snapshotLock) {
                         snapshot = null;
                     }
-                    handler.snapshotSent(PeerTransport.GROUP, peer.id(), arrived);
+                    report.accept(handler);
                 });
             }
         }
         if (!refusal.isEmpty()) {
             log.warn("Cannot send a snapshot to {}: {}", peer.described(), refusal);
-            PeerTransport.close(file);
-            handler.snapshotSent(PeerTransport.GROUP, peer.id(), false);
+            outgoing.end(false, report -> report.accept(handler));
         }
     }
 
@@ -224,7 +219,7 @@ final class PeerLink {
             attempt++;
             state = State.DOWN;
             reason = "the transport is closed";
-            counters.count(Drop.UNREACHABLE, queue.close());
+            traffic.drop(Drop.UNREACHABLE, queue.close().size());
             if (call != null) {
                 call.cancel(reason, null);
             }
@@ -313,7 +308,7 @@ final class PeerLink {
 
     private void down(String why) {
         boolean news = state != State.DOWN;
-        if (state == State.UP && System.nanoTime() - upSinceNanos >= BACKOFF_MAX.toNanos()) {
+        if (state == State.UP && System.nanoTime() - upSinceNanos >= Backoff.LONGEST.toNanos()) {
             failures = 0;
         }
         if (state != State.UP) {
@@ -323,7 +318,7 @@ final class PeerLink {
         call = null;
         reason = why;
         state = State.DOWN;
-        counters.count(Drop.UNREACHABLE, queue.close());
+        traffic.drop(Drop.UNREACHABLE, queue.close().size());
         if (newReason) {
             log.warn("{} cannot reach its peer {}: {}", self, peer.described(), why);
         }
@@ -332,22 +327,13 @@ final class PeerLink {
         }
         long ended = attempt;
         var unused = workers.after(
-                backoff(failures),
+                Backoff.pause(failures, ThreadLocalRandom.current().nextLong()),
                 () -> network.execute(() -> {
                     if (ended == attempt) {
                         connect();
                     }
                 }));
         failures++;
-    }
-
-    /**
-     * Returns the pause before the next attempt. It doubles with each failure, up to a maximum. A random part of it, up to a
-     * half, is subtracted, so that members do not call at the same time.
-     */
-    static Duration backoff(int failures) {
-        long nanos = Math.min(BACKOFF_MAX.toNanos(), BACKOFF_MIN.toNanos() << Math.min(failures, 10));
-        return Duration.ofNanos(nanos - ThreadLocalRandom.current().nextLong(nanos / 2));
     }
 
     /** Sends the waiting messages while the network accepts them; gRPC calls {@code onReady} when it accepts more. */
@@ -361,12 +347,12 @@ final class PeerLink {
                 network.execute(this::drain);
                 return;
             }
-            Message message = queue.poll();
-            if (message == null) {
+            Optional<Message> message = queue.poll();
+            if (message.isEmpty()) {
                 return;
             }
-            to.sendMessage(MessageCodec.encode(message));
-            counters.countSent();
+            to.sendMessage(MessageCodec.encode(message.get()));
+            traffic.send(1);
         }
     }
 }

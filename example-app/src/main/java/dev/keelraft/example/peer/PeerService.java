@@ -1,11 +1,12 @@
 package dev.keelraft.example.peer;
 
 import dev.keelraft.ProposalResult;
-import dev.keelraft.example.peer.PeerCounters.Drop;
 import dev.keelraft.example.peer.wire.Proposal;
 import dev.keelraft.example.peer.wire.ProposeResponse;
 import dev.keelraft.example.peer.wire.SnapshotFrame;
 import dev.keelraft.host.TransportHandler;
+import dev.keelraft.host.transport.Traffic;
+import dev.keelraft.host.transport.Traffic.Drop;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.proto.DecodeLimits;
@@ -48,7 +49,7 @@ final class PeerService {
     private final PeerOptions options;
     private final DecodeLimits limits;
     private final TransportHandler handler;
-    private final PeerCounters counters;
+    private final Traffic traffic;
     private final Workers workers;
     private final Consumer<Peer> hasCalled;
     private final Map<Long, IncomingStreams> streams = new ConcurrentHashMap<>();
@@ -64,7 +65,7 @@ final class PeerService {
             Handshake handshake,
             PeerOptions options,
             TransportHandler handler,
-            PeerCounters counters,
+            Traffic traffic,
             Workers workers,
             Consumer<Peer> hasCalled) {
         this.handshake = handshake;
@@ -73,7 +74,7 @@ final class PeerService {
         this.limits =
                 new DecodeLimits(options.maxEncodedBytes(), PeerOptions.MAX_ENTRIES, DecodeLimits.DEFAULT.maxMembers());
         this.handler = handler;
-        this.counters = counters;
+        this.traffic = traffic;
         this.workers = workers;
         this.hasCalled = hasCalled;
     }
@@ -140,10 +141,10 @@ final class PeerService {
             message = MessageCodec.decode(bytes, limits);
         } catch (MalformedMessageException e) {
             if (e.reason().dropsMessageOnly()) {
-                counters.count(Drop.UNKNOWN_KIND);
+                traffic.drop(Drop.UNKNOWN_KIND, 1);
                 return;
             }
-            counters.count(Drop.MALFORMED);
+            traffic.drop(Drop.MALFORMED, 1);
             throw e;
         }
         boolean isMember = handshake.isMember(caller.id());
@@ -151,23 +152,10 @@ final class PeerService {
             strangers.memberHasSent(message.type());
         }
         if (!isMember && !strangers.mayBeHeard(message.type())) {
-            counters.count(Drop.STRANGER);
-        } else if (message.to() != self.id()) {
-            counters.count(Drop.NOT_FOR_US);
-        } else if (message.from() != caller.id() && !mayComeFromAnother(message.type())) {
-            counters.count(Drop.WRONG_SENDER);
-        } else if (message.type() == MessageType.INSTALL_SNAPSHOT) {
-            counters.count(Drop.SNAPSHOT_WITHOUT_BYTES);
-        } else if (handler.received(PeerTransport.GROUP, message)) {
-            counters.countReceived();
+            traffic.drop(Drop.STRANGER, 1);
         } else {
-            counters.count(Drop.NOT_TAKEN);
+            traffic.deliver(handler, caller.id(), PeerTransport.GROUP, message);
         }
-    }
-
-    /** Returns whether {@code from} of such a message may be another member than the sender; see {@link Message}. */
-    private static boolean mayComeFromAnother(MessageType type) {
-        return type == MessageType.TRANSFER_LEADER || type == MessageType.PROPOSE || type == MessageType.READ_INDEX;
     }
 
     private ServerCall.Listener<Proposal> proposals(ServerCall<Proposal, ProposeResponse> call, Metadata headers) {

@@ -6,11 +6,14 @@ import dev.keelraft.example.net.EndpointResolver;
 import dev.keelraft.example.net.Entrance;
 import dev.keelraft.example.net.Pages;
 import dev.keelraft.example.net.Tls;
-import dev.keelraft.example.peer.PeerCounters.Drop;
 import dev.keelraft.example.peer.wire.ClusterDescription;
 import dev.keelraft.host.SnapshotSink;
 import dev.keelraft.host.Transport;
 import dev.keelraft.host.TransportHandler;
+import dev.keelraft.host.transport.OutgoingSnapshot;
+import dev.keelraft.host.transport.Roster;
+import dev.keelraft.host.transport.Traffic;
+import dev.keelraft.host.transport.Traffic.Drop;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import io.grpc.Deadline;
@@ -28,7 +31,6 @@ import java.nio.channels.FileChannel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -90,7 +92,7 @@ public final class PeerTransport implements Transport {
     private final PeerOptions options;
     private final List<InetSocketAddress> listen;
     private final LateHandler handler = new LateHandler();
-    private final PeerCounters counters = new PeerCounters();
+    private final Traffic traffic;
     private final ConnectionLimit connections;
     private final Workers workers;
     private final PeerService service;
@@ -99,11 +101,8 @@ public final class PeerTransport implements Transport {
     private final Map<Long, PeerLink> links = new ConcurrentSkipListMap<>();
     private Optional<ServerServiceDefinition> introduction = Optional.empty();
     private @Nullable Server server;
-    /** The other members that the last call of {@link #members} named, or else the constructor. */
-    private Set<Long> named;
-
-    /** The members that were named once, and that a later call of {@link #members} left out. Their calls are refused. */
-    private final Set<Long> removed = new HashSet<>();
+    /** Begins with the members of the constructor. */
+    private final Roster roster = new Roster();
 
     /** The callers that are no members, and have a link; the oldest first. */
     private final Set<Long> strangers = new LinkedHashSet<>();
@@ -155,6 +154,7 @@ public final class PeerTransport implements Transport {
             }
         }
         this.options = options;
+        traffic = new Traffic(self.id());
         this.listen = List.copyOf(listen);
         this.lookup = lookup;
         this.tls = tls;
@@ -165,15 +165,15 @@ public final class PeerTransport implements Transport {
                 "keel-peer-" + Long.toHexString(self.id()),
                 Math.max(MIN_THREADS, 2 * others.size()),
                 Math.max(MIN_THREADS, names));
-        service = new PeerService(handshake, options, handler, counters, workers, this::hasCalled);
-        named = Set.copyOf(peers.keySet());
+        service = new PeerService(handshake, options, handler, traffic, workers, this::hasCalled);
+        roster.name(peers.keySet());
         peers.values().forEach(peer -> links.put(peer.id(), linkTo(peer)));
     }
 
     private PeerLink linkTo(Peer peer) {
         EndpointResolver addresses =
                 new EndpointResolver(peer.urls().stream().map(Endpoint::of).toList(), lookup);
-        return new PeerLink(peer, handshake, channel(addresses), addresses, options, handler, counters, workers);
+        return new PeerLink(peer, handshake, channel(addresses), addresses, options, handler, traffic, workers);
     }
 
     private void hasCalled(Peer peer) {
@@ -187,7 +187,7 @@ public final class PeerTransport implements Transport {
 
     /* Connects to a caller that this member does not know yet, because the caller must get answers. */
     private synchronized void meet(Peer peer) {
-        if (!closed && !removed.contains(peer.id()) && !links.containsKey(peer.id())) {
+        if (!closed && !roster.removed().contains(peer.id()) && !links.containsKey(peer.id())) {
             PeerLink link = linkTo(peer);
             links.put(peer.id(), link);
             link.start();
@@ -305,10 +305,9 @@ public final class PeerTransport implements Transport {
         }
         List<Peer> others = new ArrayList<>();
         addresses.forEach((id, urls) -> others.add(peerAt(id, urls)));
-        removed.addAll(named);
-        removed.removeAll(addresses.keySet());
-        named = Set.copyOf(addresses.keySet());
-        strangers.removeAll(named);
+        roster.name(addresses.keySet());
+        Set<Long> removed = roster.removed();
+        strangers.removeAll(roster.named());
         handshake.others(others, removed);
         removed.forEach(id -> workers.calls().execute(() -> service.endCallsIfRemoved(id)));
         connections.max(CONNECTIONS_PER_PEER_MAX * (1 + others.size()));
@@ -382,7 +381,7 @@ public final class PeerTransport implements Transport {
         }
         PeerLink link = links.get(message.to());
         if (link == null) {
-            counters.count(Drop.UNKNOWN_PEER);
+            traffic.drop(Drop.UNKNOWN_PEER, 1);
         } else {
             link.send(message);
         }
@@ -424,26 +423,18 @@ public final class PeerTransport implements Transport {
     @Override
     public void sendSnapshot(long group, Message installSnapshot, FileChannel file) {
         checkGroup(group);
+        OutgoingSnapshot snapshot = new OutgoingSnapshot(group, installSnapshot, file);
         if (installSnapshot.type() != MessageType.INSTALL_SNAPSHOT) {
-            close(file);
+            snapshot.end(false, report -> {});
             throw new IllegalArgumentException("not a snapshot: " + installSnapshot.type());
         }
         PeerLink link = links.get(installSnapshot.to());
         if (link == null || closed) {
             // The calling thread does this: after the close there is no other thread, and an unknown peer needs none.
-            close(file);
-            counters.count(link == null ? Drop.UNKNOWN_PEER : Drop.UNREACHABLE);
-            handler.snapshotSent(GROUP, installSnapshot.to(), false);
+            traffic.drop(link == null ? Drop.UNKNOWN_PEER : Drop.UNREACHABLE, 1);
+            snapshot.end(false, report -> report.accept(handler));
         } else {
-            link.sendSnapshot(installSnapshot, file);
-        }
-    }
-
-    static void close(FileChannel file) {
-        try {
-            file.close();
-        } catch (IOException e) {
-            log.warn("Cannot close the file of a snapshot.", e);
+            link.sendSnapshot(snapshot);
         }
     }
 
@@ -469,7 +460,7 @@ public final class PeerTransport implements Transport {
 
     /** Returns the counters of sent, received and dropped messages, which continue to count. */
     public PeerCounters counters() {
-        return counters;
+        return new PeerCounters(traffic);
     }
 
     /**

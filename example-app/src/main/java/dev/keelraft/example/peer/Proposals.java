@@ -4,6 +4,8 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.keelraft.ProposalResult;
 import dev.keelraft.example.peer.wire.Proposal;
 import dev.keelraft.example.peer.wire.ProposeResponse;
+import dev.keelraft.host.transport.ForwardedProposals;
+import dev.keelraft.host.transport.ForwardedProposals.Open;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -14,11 +16,8 @@ import io.grpc.StatusException;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -35,33 +34,23 @@ final class Proposals {
      */
     static final int MAX_OPEN = 1024;
 
-    private static final long REFUSED = -1;
-
-    private static final class Open {
+    private static final class Command {
         final byte[] data;
         final Deadline deadline;
-        final CompletableFuture<ProposalResult> future;
 
         /** The stream that carries the proposal, if there is one. Belongs to the thread of the network. */
         @Nullable
         Stream carrier;
 
-        Open(byte[] data, Deadline deadline, CompletableFuture<ProposalResult> future) {
+        Command(byte[] data, Deadline deadline) {
             this.data = data;
             this.deadline = deadline;
-            this.future = future;
         }
     }
 
     private final Channel channel;
     private final Workers workers;
-    private final long bytesMax;
-
-    // Guarded by the monitor of this object.
-    private final Map<Long, Open> open = new LinkedHashMap<>();
-    private long lastNumber;
-    private long bytes;
-    private boolean closed;
+    private final ForwardedProposals<Command> open;
 
     // These fields belong to the thread of the network.
     private @Nullable Stream stream;
@@ -70,27 +59,21 @@ final class Proposals {
     Proposals(Channel channel, Workers workers, long bytesMax) {
         this.channel = channel;
         this.workers = workers;
-        this.bytesMax = bytesMax;
+        this.open = new ForwardedProposals<>(MAX_OPEN, bytesMax, workers.timer());
     }
 
     /** Asks the peer to propose a command; the future always completes, at the deadline at the latest. */
     CompletableFuture<ProposalResult> propose(byte[] data, Deadline deadline) {
-        CompletableFuture<ProposalResult> future = new CompletableFuture<>();
-        long number = admit(new Open(data, deadline, future));
-        if (number == REFUSED) {
+        Duration timeout = Duration.ofNanos(deadline.timeRemaining(TimeUnit.NANOSECONDS));
+        Optional<Open<Command>> added =
+                open.add(data.length, new Command(data, deadline), timeout, Status.DEADLINE_EXCEEDED::asException);
+        if (added.isEmpty()) {
             return CompletableFuture.failedFuture(Status.RESOURCE_EXHAUSTED
                     .withDescription("keel: too many proposals wait for the peer's answer, or the transport is closed")
                     .asException());
         }
-        Future<?> timer = workers.after(
-                Duration.ofNanos(deadline.timeRemaining(TimeUnit.NANOSECONDS)),
-                () -> future.completeExceptionally(Status.DEADLINE_EXCEEDED.asException()));
-        var unused = future.whenComplete((result, failure) -> {
-            timer.cancel(false);
-            forget(number);
-        });
-        workers.calls().execute(() -> send(number));
-        return future;
+        workers.calls().execute(() -> send(added.get()));
+        return added.get().future();
     }
 
     /** Hears that the peer has connected again, and may have another version now. Called on the thread of the network. */
@@ -100,53 +83,22 @@ final class Proposals {
 
     /** Fails the unanswered proposals, and all later ones. */
     void close() {
-        List<Open> left;
-        synchronized (this) {
-            closed = true;
-            left = List.copyOf(open.values());
-        }
         Status status = Status.UNAVAILABLE.withDescription(
                 "keel: the transport is closed; the proposal may or may not be in the log");
-        left.forEach(proposal -> proposal.future.completeExceptionally(status.asException()));
+        open.close(status::asException);
     }
 
-    /** Returns the number of the proposal, or {@link #REFUSED} if it is not allowed now. */
-    private synchronized long admit(Open proposal) {
-        int length = proposal.data.length;
-        if (closed || open.size() == MAX_OPEN || (!open.isEmpty() && bytes + length > bytesMax)) {
-            return REFUSED;
-        }
-        bytes += length;
-        open.put(++lastNumber, proposal);
-        return lastNumber;
-    }
-
-    private synchronized void forget(long number) {
-        Open proposal = open.remove(number);
-        if (proposal != null) {
-            bytes -= proposal.data.length;
-        }
-    }
-
-    private synchronized @Nullable Open find(long number) {
-        return open.get(number);
-    }
-
-    private synchronized List<Long> numbers() {
-        return List.copyOf(open.keySet());
-    }
-
-    private void send(long number) {
-        Open proposal = find(number);
-        if (proposal == null) {
+    private void send(Open<Command> added) {
+        if (added.future().isDone()) {
             return;
         }
+        Command proposal = added.attachment();
         if (knowsNoStream) {
             proposal.carrier = null;
             ClientCall<byte[], ProposeResponse> call = channel.newCall(
                     PeerMethods.PROPOSE,
                     CallOptions.DEFAULT.withDeadline(proposal.deadline).withExecutor(workers.calls()));
-            ClientCalls.asyncUnaryCall(call, proposal.data, new Answer(proposal.future));
+            ClientCalls.asyncUnaryCall(call, proposal.data, new Answer(added.future()));
             return;
         }
         if (stream == null) {
@@ -155,7 +107,7 @@ final class Proposals {
         }
         proposal.carrier = stream;
         stream.bundler.send(Proposal.newBuilder()
-                .setNumber(number)
+                .setNumber(added.number())
                 .setCommand(UnsafeByteOperations.unsafeWrap(proposal.data))
                 .setTimeoutMillis(Math.max(1, proposal.deadline.timeRemaining(TimeUnit.MILLISECONDS)))
                 .build());
@@ -187,26 +139,22 @@ final class Proposals {
         }
 
         private void answered(ProposeResponse response) {
-            Open proposal = find(response.getNumber());
-            if (proposal != null) {
-                new Answer(proposal.future).onNext(response);
-            }
+            open.find(response.getNumber()).ifPresent(proposal -> new Answer(proposal.future()).onNext(response));
         }
 
         @Override
         public void onClose(Status status, Metadata trailers) {
             stream = null;
             knowsNoStream |= status.getCode() == Status.Code.UNIMPLEMENTED;
-            for (long number : numbers()) {
-                Open proposal = find(number);
-                if (proposal == null || proposal.carrier != this) {
+            for (Open<Command> proposal : open.all()) {
+                if (proposal.attachment().carrier != this) {
                     // Another call has it, or it has not been sent yet, and will be.
                     continue;
                 }
                 if (knowsNoStream) {
-                    send(number);
+                    send(proposal);
                 } else {
-                    proposal.future.completeExceptionally(status.asException());
+                    proposal.future().completeExceptionally(status.asException());
                 }
             }
         }

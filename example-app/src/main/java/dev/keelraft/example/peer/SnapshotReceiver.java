@@ -2,20 +2,18 @@ package dev.keelraft.example.peer;
 
 import dev.keelraft.example.peer.wire.SnapshotFrame;
 import dev.keelraft.example.peer.wire.SnapshotHead;
-import dev.keelraft.host.SnapshotSink;
 import dev.keelraft.host.TransportHandler;
+import dev.keelraft.host.transport.IncomingSnapshot;
+import dev.keelraft.host.transport.Progress;
 import dev.keelraft.model.Message;
-import dev.keelraft.model.MessageType;
 import dev.keelraft.proto.DecodeLimits;
 import dev.keelraft.proto.MalformedMessageException;
 import dev.keelraft.proto.MessageCodec;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
-import io.grpc.StatusException;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.time.Duration;
+import java.net.ProtocolException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -31,9 +29,6 @@ import org.slf4j.LoggerFactory;
 final class SnapshotReceiver extends ServerCall.Listener<SnapshotFrame> {
     private static final Logger log = LoggerFactory.getLogger(PeerTransport.class);
 
-    /** The number of checks for progress within one stall time-out. */
-    private static final int CHECKS_PER_TIMEOUT = 4;
-
     private final ServerCall<SnapshotFrame, byte[]> call;
     private final Peer caller;
     private final Peer self;
@@ -45,11 +40,9 @@ final class SnapshotReceiver extends ServerCall.Listener<SnapshotFrame> {
     private final Consumer<SnapshotReceiver> onEnd;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
-    private @Nullable SnapshotSink sink;
+    private final Progress progress;
+    private @Nullable IncomingSnapshot snapshot;
     private boolean done;
-    private long announced;
-    private long received;
-    private long progressAtNanos = System.nanoTime();
 
     SnapshotReceiver(
             ServerCall<SnapshotFrame, byte[]> call,
@@ -69,6 +62,7 @@ final class SnapshotReceiver extends ServerCall.Listener<SnapshotFrame> {
         this.workers = workers;
         this.serial = new SerialExecutor(workers.files());
         this.onEnd = onEnd;
+        this.progress = new Progress(options.snapshotStallTimeout(), System::nanoTime);
     }
 
     void start() {
@@ -108,8 +102,7 @@ final class SnapshotReceiver extends ServerCall.Listener<SnapshotFrame> {
     }
 
     private void watch() {
-        Duration pause = options.snapshotStallTimeout().dividedBy(CHECKS_PER_TIMEOUT);
-        var unused = workers.after(pause, () -> serial.execute(this::checkProgress));
+        var unused = workers.after(progress.pause(), () -> serial.execute(this::checkProgress));
     }
 
     private void checkProgress() {
@@ -118,8 +111,8 @@ final class SnapshotReceiver extends ServerCall.Listener<SnapshotFrame> {
         }
         // This check waits until the current write has ended, and the write counts as progress. So the time that the
         // disk takes is not held against the peer.
-        if (System.nanoTime() - progressAtNanos
-                >= options.snapshotStallTimeout().toNanos()) {
+        if (progress.isStalled()) {
+            long received = snapshot == null ? 0 : snapshot.position();
             fail(Status.DEADLINE_EXCEEDED.withDescription(
                     "keel: no progress for " + options.snapshotStallTimeout() + " after " + received + " bytes"));
         } else {
@@ -128,88 +121,70 @@ final class SnapshotReceiver extends ServerCall.Listener<SnapshotFrame> {
     }
 
     private void received(SnapshotFrame frame) {
+        attempt(() -> {
+            if (snapshot == null) {
+                begin(frame);
+            } else {
+                write(snapshot, frame);
+            }
+            call.request(1);
+        });
+    }
+
+    private interface Step {
+        void run() throws IOException;
+    }
+
+    private void attempt(Step step) {
         if (done) {
             return;
         }
         try {
-            if (sink == null) {
-                begin(frame);
-            } else {
-                write(sink, frame);
-            }
-            call.request(1);
-        } catch (StatusException e) {
-            fail(e.getStatus());
+            step.run();
+        } catch (ProtocolException e) {
+            fail(Status.INVALID_ARGUMENT.withDescription("keel: " + e.getMessage()));
         } catch (IOException | RuntimeException | Error e) {
             // Errors are caught too: the host may have run out of memory, and this call must end even then.
             fail(Status.ABORTED.withDescription("keel: the snapshot is refused: " + e));
         }
     }
 
-    private void begin(SnapshotFrame frame) throws StatusException, IOException {
+    private void begin(SnapshotFrame frame) throws IOException {
         if (!frame.hasHead()) {
-            throw invalid("a snapshot must begin with its head");
+            throw new ProtocolException("a snapshot must begin with its head");
         }
         SnapshotHead head = frame.getHead();
         Message message;
         try {
             message = MessageCodec.decode(head.getMessage().asReadOnlyByteBuffer(), limits);
         } catch (MalformedMessageException e) {
-            throw invalid("invalid message of a snapshot: " + e.getMessage());
+            throw new ProtocolException("invalid message of a snapshot: " + e.getMessage());
         }
-        if (message.type() != MessageType.INSTALL_SNAPSHOT) {
-            throw invalid("a snapshot with an unexpected message of kind " + message.type());
-        }
-        if (message.to() != self.id() || message.from() != caller.id()) {
-            throw invalid("a snapshot from " + Peer.hex(message.from()) + " to " + Peer.hex(message.to()) + ", sent by "
-                    + caller.described() + " to " + self.described());
-        }
-        if (head.getBytes() < 0 || head.getBytes() > options.maxSnapshotBytes()) {
-            throw invalid("a snapshot of " + Long.toUnsignedString(head.getBytes()) + " bytes; the limit of "
-                    + self.described() + " is " + options.maxSnapshotBytes());
-        }
-        announced = head.getBytes();
-        sink = handler.receiveSnapshot(PeerTransport.GROUP, message, announced);
-        progressAtNanos = System.nanoTime();
+        snapshot = new IncomingSnapshot(
+                caller.id(), self.id(), PeerTransport.GROUP, message, head.getBytes(), options.maxSnapshotBytes());
+        snapshot.begin(handler);
+        progress.made();
     }
 
-    private void write(SnapshotSink to, SnapshotFrame frame) throws StatusException, IOException {
+    private void write(IncomingSnapshot to, SnapshotFrame frame) throws IOException {
         if (!frame.hasChunk()) {
-            throw invalid("a frame of a snapshot that is not a chunk, after " + received + " bytes");
+            throw new ProtocolException("a frame of a snapshot that is not a chunk, after " + to.position() + " bytes");
         }
-        ByteBuffer chunk = frame.getChunk().asReadOnlyByteBuffer();
-        int bytes = chunk.remaining();
-        if (bytes > announced - received) {
-            throw invalid("a snapshot that is longer than its head announced, " + announced + " bytes");
-        }
-        if (bytes > 0) {
-            to.write(chunk);
-            received += bytes;
-            progressAtNanos = System.nanoTime();
+        if (!frame.getChunk().isEmpty()) {
+            to.write(frame.getChunk().asReadOnlyByteBuffer());
+            progress.made();
         }
     }
 
     private void finish() {
-        if (done) {
-            return;
-        }
-        if (sink == null || received < announced) {
-            fail(invalid("a snapshot that ended after " + received + " bytes; its head said "
-                            + (sink == null ? "nothing" : announced))
-                    .getStatus());
-            return;
-        }
-        SnapshotSink complete = sink;
-        sink = null;
-        try {
-            complete.finish();
-        } catch (IOException | RuntimeException | Error e) {
-            // Errors are caught too: the host may have run out of memory, and this call must end even then.
-            fail(Status.ABORTED.withDescription("keel: the snapshot is refused: " + e));
-            return;
-        }
-        call.sendMessage(PeerMethods.NOTHING);
-        end(Status.OK);
+        attempt(() -> {
+            if (snapshot == null) {
+                throw new ProtocolException("a snapshot that ended after 0 bytes; its head said nothing");
+            }
+            snapshot.finish();
+            call.sendMessage(PeerMethods.NOTHING);
+            end(Status.OK);
+        });
     }
 
     private void fail(Status status) {
@@ -217,11 +192,9 @@ final class SnapshotReceiver extends ServerCall.Listener<SnapshotFrame> {
             return;
         }
         log.warn("Cannot receive a snapshot from {}: {}", caller.described(), status.getDescription());
-        SnapshotSink broken = sink;
-        sink = null;
         try {
-            if (broken != null) {
-                broken.abort();
+            if (snapshot != null) {
+                snapshot.abort();
             }
         } finally {
             end(status);
@@ -233,9 +206,5 @@ final class SnapshotReceiver extends ServerCall.Listener<SnapshotFrame> {
         onEnd.accept(this);
         ended.complete(null);
         call.close(status, new Metadata());
-    }
-
-    private static StatusException invalid(String text) {
-        return Status.INVALID_ARGUMENT.withDescription("keel: " + text).asException();
     }
 }

@@ -4,7 +4,9 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.keelraft.example.peer.wire.SnapshotFrame;
 import dev.keelraft.example.peer.wire.SnapshotHead;
-import dev.keelraft.model.Message;
+import dev.keelraft.host.TransportHandler;
+import dev.keelraft.host.transport.OutgoingSnapshot;
+import dev.keelraft.host.transport.Progress;
 import dev.keelraft.proto.MessageCodec;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -13,7 +15,6 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -32,17 +33,16 @@ final class SnapshotSender {
     static final int CHUNK_BYTES = 128 * 1024;
 
     private static final Logger log = LoggerFactory.getLogger(PeerTransport.class);
-    private static final int CHECKS_PER_TIMEOUT = 4;
 
     private final Peer peer;
-    private final Message message;
-    private final FileChannel file;
+    private final OutgoingSnapshot snapshot;
+    private final Progress progress;
     private final Duration stallTimeout;
     private final Workers workers;
     private final SerialExecutor serial;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
-    private Consumer<Boolean> report = arrived -> {};
+    private Consumer<Consumer<TransportHandler>> report = any -> {};
     private @Nullable ClientCall<SnapshotFrame, byte[]> call;
     private boolean welcome;
     private boolean headSent;
@@ -51,12 +51,11 @@ final class SnapshotSender {
     private boolean done;
     private long fileBytes;
     private long position;
-    private long progressAtNanos = System.nanoTime();
 
-    SnapshotSender(Peer peer, Message message, FileChannel file, Duration stallTimeout, Workers workers) {
+    SnapshotSender(Peer peer, OutgoingSnapshot snapshot, Duration stallTimeout, Workers workers) {
         this.peer = peer;
-        this.message = message;
-        this.file = file;
+        this.snapshot = snapshot;
+        this.progress = new Progress(stallTimeout, System::nanoTime);
         this.stallTimeout = stallTimeout;
         this.workers = workers;
         this.serial = new SerialExecutor(workers.files());
@@ -65,9 +64,9 @@ final class SnapshotSender {
     /**
      * Starts to send the snapshot.
      *
-     * @param report receives once whether the peer has accepted the whole snapshot. The file is already closed then
+     * @param report see {@link OutgoingSnapshot#end}
      */
-    void start(Channel channel, Consumer<Boolean> report) {
+    void start(Channel channel, Consumer<Consumer<TransportHandler>> report) {
         serial.execute(() -> begin(channel, report));
     }
 
@@ -77,10 +76,10 @@ final class SnapshotSender {
         return ended;
     }
 
-    private void begin(Channel channel, Consumer<Boolean> report) {
+    private void begin(Channel channel, Consumer<Consumer<TransportHandler>> report) {
         this.report = report;
         try {
-            fileBytes = file.size();
+            fileBytes = snapshot.bytes();
         } catch (IOException e) {
             end(Status.ABORTED.withDescription("its file cannot be read: " + e));
             return;
@@ -119,15 +118,14 @@ final class SnapshotSender {
     }
 
     private void watch() {
-        var unused =
-                workers.after(stallTimeout.dividedBy(CHECKS_PER_TIMEOUT), () -> serial.execute(this::checkProgress));
+        var unused = workers.after(progress.pause(), () -> serial.execute(this::checkProgress));
     }
 
     private void checkProgress() {
         if (done) {
             return;
         }
-        if (System.nanoTime() - progressAtNanos >= stallTimeout.toNanos()) {
+        if (progress.isStalled()) {
             end(Status.DEADLINE_EXCEEDED.withDescription(
                     "no progress for " + stallTimeout + " after " + position + " of " + fileBytes + " bytes"));
         } else {
@@ -147,7 +145,7 @@ final class SnapshotSender {
             end(Status.ABORTED.withDescription("its file cannot be read: " + e));
             return;
         }
-        progressAtNanos = System.nanoTime();
+        progress.made();
         if (position == fileBytes) {
             allSent = true;
             to.halfClose();
@@ -158,7 +156,7 @@ final class SnapshotSender {
 
     private SnapshotFrame head() {
         headSent = true;
-        ByteString encoded = UnsafeByteOperations.unsafeWrap(MessageCodec.encode(message));
+        ByteString encoded = UnsafeByteOperations.unsafeWrap(MessageCodec.encode(snapshot.message()));
         return SnapshotFrame.newBuilder()
                 .setHead(SnapshotHead.newBuilder().setMessage(encoded).setBytes(fileBytes))
                 .build();
@@ -166,13 +164,8 @@ final class SnapshotSender {
 
     private SnapshotFrame chunk() throws IOException {
         ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(CHUNK_BYTES, fileBytes - position));
-        while (buffer.hasRemaining()) {
-            int read = file.read(buffer, position);
-            if (read < 0) {
-                throw new IOException("it ends after " + position + " bytes instead of " + fileBytes);
-            }
-            position += read;
-        }
+        snapshot.read(position, buffer);
+        position += buffer.capacity();
         // The array does not change any more.
         return SnapshotFrame.newBuilder()
                 .setChunk(UnsafeByteOperations.unsafeWrap(buffer.flip()))
@@ -187,18 +180,13 @@ final class SnapshotSender {
         if (call != null) {
             call.cancel("the transfer is over", null); // has no effect if the call has already ended
         }
-        try {
-            file.close();
-        } catch (IOException e) {
-            log.warn("Cannot close the file of a snapshot for {}.", peer.described(), e);
-        }
         if (status.isOk()) {
             log.info("Sent a snapshot of {} bytes to {}.", fileBytes, peer.described());
         } else {
             log.warn("Cannot send a snapshot to {}: {}", peer.described(), Reasons.of(status));
         }
         try {
-            report.accept(status.isOk());
+            snapshot.end(status.isOk(), report);
         } finally {
             ended.complete(null);
         }

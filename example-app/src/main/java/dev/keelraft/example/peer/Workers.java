@@ -10,6 +10,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -73,6 +74,11 @@ final class Workers {
 
     EventLoopGroup network() {
         return network.group();
+    }
+
+    /** Returns the thread that runs tasks later. They must not block it. */
+    ScheduledExecutorService timer() {
+        return timer;
     }
 
     /** Runs a task later, on a thread that the task must not block: the task should only submit work to an executor. */

@@ -36,7 +36,8 @@
  * {@code http} URLs the handshake protects against mistakes, not against attackers.
  *
  * <p>Read {@link dev.keelraft.example.peer.PeerTransport} first, {@code keel_peer.proto}, then {@code Handshake}, {@code
- * PeerLink} and {@code SendQueue}, {@code PeerService} and {@code IncomingStreams}, and the two ends of a snapshot.
+ * PeerLink}, {@code PeerService} and {@code IncomingStreams}, and the two ends of a snapshot. What does not depend on gRPC is in
+ * {@link dev.keelraft.host.transport}.
  */
 @NullMarked
 package dev.keelraft.example.peer;

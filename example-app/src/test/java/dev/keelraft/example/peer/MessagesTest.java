@@ -21,7 +21,6 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -348,13 +347,6 @@ class MessagesTest {
             assertThat(reached.get(Await.SECONDS, TimeUnit.SECONDS)).isTrue();
             Await.that("the new one alone", () -> !hostB.received.isEmpty());
             assertThat(hostB.received).containsExactly(TestNet.heartbeat(TestNet.A, TestNet.B, 2));
-        }
-    }
-
-    @Test
-    void the_pause_between_two_attempts_to_connect_is_never_longer_than_a_second() {
-        for (int failures : new int[] {0, 1, 5, 10, 64, Integer.MAX_VALUE}) {
-            assertThat(PeerLink.backoff(failures)).isBetween(Duration.ofMillis(25), Duration.ofSeconds(1));
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.keelraft.host.tcp;
 
+import dev.keelraft.host.transport.Traffic.Drop;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -166,7 +167,7 @@ final class Acceptor {
             context.counters.refused.increment();
             problem = String.valueOf(e.getMessage());
         } catch (MalformedFrameException e) {
-            context.counters.malformed.increment();
+            context.traffic.drop(Drop.MALFORMED, 1);
             problem = String.valueOf(e.getMessage());
         } catch (IOException e) {
             // Port scanners and health checks connect and leave.

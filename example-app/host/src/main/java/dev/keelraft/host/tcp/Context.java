@@ -1,6 +1,8 @@
 package dev.keelraft.host.tcp;
 
 import dev.keelraft.host.TransportHandler;
+import dev.keelraft.host.transport.Backoff;
+import dev.keelraft.host.transport.Traffic;
 import java.lang.System.Logger.Level;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -15,12 +17,11 @@ import org.jspecify.annotations.Nullable;
 /** What the parts of one transport share. */
 final class Context {
     private static final System.Logger LOG = System.getLogger(TcpTransport.class.getName());
-    private static final long PAUSE_MIN_MILLIS = 50;
-    private static final long PAUSE_MAX_MILLIS = 1000;
 
     final Identity identity;
     final TcpOptions options;
-    final TcpCounters counters = new TcpCounters();
+    final Traffic traffic;
+    final TcpCounters counters;
     final Sockets sockets;
     final Threads threads;
     /** Runs short jobs that never wait. */
@@ -34,6 +35,8 @@ final class Context {
 
     Context(long cluster, long self, TcpOptions options) {
         this.options = options;
+        traffic = new Traffic(self);
+        counters = new TcpCounters(traffic);
         identity = new Identity(
                 cluster, self, new SecureRandom().nextLong(), (int) options.silenceTimeout.toMillis(), (int)
                         options.snapshotTimeout.toMillis());
@@ -73,17 +76,17 @@ final class Context {
         }
     }
 
-    /** Returns the pause after some failures: it doubles each time, less a random part of up to a half. */
+    /** Returns the pause after some failures. */
     long pauseMillis(int failures) {
-        long millis = Math.min(PAUSE_MAX_MILLIS, PAUSE_MIN_MILLIS << Math.min(failures, 10));
+        long random = 0;
         synchronized (options.jitter) {
             try {
-                return millis - Math.floorMod(options.jitter.nextLong(), millis / 2);
+                random = options.jitter.nextLong();
             } catch (Throwable thrown) {
                 log.warn("The source of random pauses has failed: " + thrown);
-                return millis;
             }
         }
+        return Backoff.pause(failures, random).toMillis();
     }
 
     /** Waits for the end of the transport, but not longer than {@code millis}. Returns whether the transport is closed. */

@@ -3,6 +3,7 @@ package dev.keelraft.host.tcp;
 import com.google.protobuf.CodedOutputStream;
 import dev.keelraft.ProposalResult;
 import dev.keelraft.ProposalResult.Outcome;
+import dev.keelraft.host.transport.SendQueue;
 import dev.keelraft.model.ConfChangeRefusal;
 import dev.keelraft.model.Message;
 import dev.keelraft.proto.MessageCodec;
@@ -28,6 +29,11 @@ sealed interface Frame {
 
     /** Puts exactly {@link #bytes} bytes into a buffer that is backed by an array. */
     void write(ByteBuffer content) throws IOException;
+
+    /** Adds this frame to a queue, if there is room. */
+    default SendQueue.Offer offerTo(SendQueue<Frame> queue) {
+        return queue.offer(this, group(), bytes());
+    }
 
     /** Returns a text for a frame, cut where it is too long. */
     static byte[] encodeText(String text) {

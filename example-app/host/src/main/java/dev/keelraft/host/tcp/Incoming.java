@@ -1,8 +1,10 @@
 package dev.keelraft.host.tcp;
 
 import dev.keelraft.ProposalResult;
+import dev.keelraft.host.transport.ForwardedProposals;
+import dev.keelraft.host.transport.SendQueue;
+import dev.keelraft.host.transport.Traffic.Drop;
 import dev.keelraft.model.Message;
-import dev.keelraft.model.MessageType;
 import dev.keelraft.proto.DecodeLimits;
 import dev.keelraft.proto.MalformedMessageException;
 import dev.keelraft.proto.MessageCodec;
@@ -17,8 +19,8 @@ import java.util.concurrent.CompletionException;
 final class Incoming {
     private final Context context;
     private final long member;
-    private final Proposals proposals;
-    private final SendQueue answers;
+    private final ForwardedProposals<?> proposals;
+    private final SendQueue<Frame> answers;
     private final DecodeLimits limits;
 
     /**
@@ -28,7 +30,7 @@ final class Incoming {
      * @param answers goes to the same connection. So a result never reaches a later process of the member, which counts its
      *     proposals from 1 again
      */
-    Incoming(Context context, long member, Proposals proposals, SendQueue answers) {
+    Incoming(Context context, long member, ForwardedProposals<?> proposals, SendQueue<Frame> answers) {
         this.context = context;
         this.member = member;
         this.proposals = proposals;
@@ -68,28 +70,15 @@ final class Incoming {
             message = MessageCodec.decode(encoded, limits);
         } catch (MalformedMessageException e) {
             if (e.reason().dropsMessageOnly()) {
-                context.counters.unexpected.increment();
+                context.traffic.drop(Drop.UNKNOWN_KIND, 1);
                 return;
             }
             throw new MalformedFrameException("invalid message: " + e.getMessage());
         }
-        if (message.to() != context.identity.member()
-                || (message.from() != member && !message.type().namesOrigin())
-                || message.type() == MessageType.INSTALL_SNAPSHOT) {
-            context.counters.unexpected.increment();
-        } else if (isTaken(group, message)) {
-            context.counters.received.increment();
-        } else {
-            context.counters.notTaken.increment();
-        }
-    }
-
-    private boolean isTaken(long group, Message message) {
         try {
-            return context.handler().received(group, message);
+            context.traffic.deliver(context.handler(), member, group, message);
         } catch (RuntimeException e) {
             context.log.warn("The handler of the transport has failed, and a message is lost: " + e);
-            return false;
         }
     }
 
@@ -106,7 +95,7 @@ final class Incoming {
                     ? new Frame.OfResult(proposal.group(), proposal.number(), result)
                     : new Frame.OfFailure(proposal.group(), proposal.number(), Frame.encodeText(text(failure)));
             // If the queue is full, the other member waits until its time is over.
-            answers.offer(answer);
+            var ignored = answer.offerTo(answers);
         });
     }
 
@@ -117,22 +106,20 @@ final class Incoming {
     }
 
     private void result(long number, ByteBuffer content) {
-        CompletableFuture<ProposalResult> future = proposals.get(number);
-        if (future == null) {
-            return;
-        }
-        try {
-            future.complete(Frame.OfResult.read(content));
-        } catch (IOException e) {
-            future.completeExceptionally(e);
-        }
+        proposals.find(number).ifPresent(open -> {
+            try {
+                open.future().complete(Frame.OfResult.read(content));
+            } catch (IOException e) {
+                open.future().completeExceptionally(e);
+            }
+        });
     }
 
     private void failure(long number, String text) {
-        CompletableFuture<ProposalResult> future = proposals.get(number);
-        if (future != null) {
-            future.completeExceptionally(
-                    new IOException("member " + Hello.name(member) + " has not proposed: " + text));
-        }
+        proposals
+                .find(number)
+                .ifPresent(open -> open.future()
+                        .completeExceptionally(
+                                new IOException("member " + Hello.name(member) + " has not proposed: " + text)));
     }
 }

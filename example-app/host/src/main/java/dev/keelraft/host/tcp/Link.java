@@ -1,7 +1,11 @@
 package dev.keelraft.host.tcp;
 
 import dev.keelraft.ProposalResult;
-import dev.keelraft.host.tcp.SendQueue.Offer;
+import dev.keelraft.host.transport.ForwardedProposals;
+import dev.keelraft.host.transport.ForwardedProposals.Open;
+import dev.keelraft.host.transport.SendQueue;
+import dev.keelraft.host.transport.SendQueue.Offer;
+import dev.keelraft.host.transport.Traffic.Drop;
 import dev.keelraft.model.Message;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -10,8 +14,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
@@ -57,15 +63,18 @@ final class Link {
     private static final long GOOD_NANOS = 2_000_000_000L;
 
     private static final int LOGGED_MAX = 100;
+    private static final int PROPOSALS_MAX = 4096;
 
     private final Context context;
     private final long member;
     private final boolean decides;
-    private final Proposals proposals;
+
+    /** With their groups. */
+    private final ForwardedProposals<Long> proposals;
     /** Held while frames are read, so that the frames of a new connection come after those of the last one. */
     private final ReentrantLock reading = new ReentrantLock();
 
-    private volatile SendQueue queue;
+    private volatile SendQueue<Frame> queue;
     private volatile State state = State.CONNECTING;
 
     // The following fields belong to the monitor of this object.
@@ -90,12 +99,12 @@ final class Link {
         this.member = member;
         this.addresses = addresses;
         decides = Long.compareUnsigned(context.identity.member(), member) < 0;
-        proposals = new Proposals(context);
+        proposals = new ForwardedProposals<>(PROPOSALS_MAX, context.options.queueBytes, context.timer);
         queue = newQueue();
     }
 
-    private SendQueue newQueue() {
-        return new SendQueue(context.options.queueMessages, context.options.queueBytes);
+    private SendQueue<Frame> newQueue() {
+        return new SendQueue<>(context.options.queueMessages, context.options.queueBytes);
     }
 
     /** Begins to connect. */
@@ -120,25 +129,21 @@ final class Link {
     void send(long group, Message message) {
         Frame.OfMessage frame = new Frame.OfMessage(group, message);
         if (frame.messageBytes() > context.options.maxMessageBytes) {
-            context.counters.droppedTooLarge.increment();
+            context.traffic.drop(Drop.TOO_LARGE, 1);
             context.log.warn("A message to member " + Hello.name(member) + " is larger than maxMessageBytes, "
                     + context.options.maxMessageBytes + ", and is dropped; set the same larger value on all members");
             return;
         }
-        switch (queue.offer(frame)) {
-            case TAKEN -> {}
-            case CLOSED -> context.counters.droppedUnreachable.increment();
-            case FULL -> context.counters.droppedFull.increment();
-            case FULL_FIRST -> {
-                context.counters.droppedFull.increment();
-                reportFull();
-            }
-        }
+        context.traffic.offered(offer(frame));
     }
 
-    private void reportFull() {
-        context.log.warn("The queue for member " + Hello.name(member) + " is full, and messages are dropped");
-        context.report(handler -> handler.unreachable(member));
+    private Offer offer(Frame frame) {
+        Offer offer = frame.offerTo(queue);
+        if (offer == Offer.FULL_FIRST) {
+            context.log.warn("The queue for member " + Hello.name(member) + " is full, and messages are dropped");
+            context.report(handler -> handler.unreachable(member));
+        }
+        return offer;
     }
 
     /** Any thread: asks the member to propose. */
@@ -147,16 +152,18 @@ final class Link {
             return CompletableFuture.completedFuture(
                     new ProposalResult(ProposalResult.Outcome.TOO_LARGE, 0, 0, member));
         }
-        CompletableFuture<ProposalResult> future = new CompletableFuture<>();
-        long number = proposals.add(future, data.length, timeout);
-        if (number == 0) {
+        Optional<Open<Long>> added = proposals.add(
+                data.length,
+                group,
+                timeout,
+                () -> new TimeoutException(
+                        "no result of the proposal within " + timeout + "; it may be in the log or not"));
+        if (added.isEmpty()) {
             return failed("too many proposals wait for member " + Hello.name(member));
         }
-        Offer offer = queue.offer(new Frame.OfProposal(group, number, timeout.toMillis(), data));
-        if (offer == Offer.FULL_FIRST) {
-            reportFull();
-        }
-        if (offer != Offer.TAKEN) {
+        CompletableFuture<ProposalResult> future = added.get().future();
+        Offer offer = offer(new Frame.OfProposal(group, added.get().number(), timeout.toMillis(), data));
+        if (!offer.isTaken()) {
             future.completeExceptionally(new IOException(
                     offer == Offer.CLOSED
                             ? "member " + Hello.name(member) + " cannot be reached: " + problem()
@@ -418,7 +425,7 @@ final class Link {
         } catch (SocketTimeoutException e) {
             why = "no sign of life for " + context.options.silenceTimeout;
         } catch (MalformedFrameException e) {
-            context.counters.malformed.increment();
+            context.traffic.drop(Drop.MALFORMED, 1);
             why = e.getMessage() + "; the connection is closed";
         } catch (IOException | RuntimeException | Error e) {
             why = e.getMessage() == null ? e.toString() : e.getMessage();
@@ -448,9 +455,9 @@ final class Link {
         }
         state = State.UP;
         connection.timeout(context.options.silenceTimeout.toMillis());
-        SendQueue toSend = queue;
+        SendQueue<Frame> toSend = queue;
         context.threads.start(
-                "write-" + Hello.name(member), new Writer(connection, toSend, hello.signMillis(), context.counters));
+                "write-" + Hello.name(member), new Writer(connection, toSend, hello.signMillis(), context.traffic));
         LOG.log(Level.INFO, "Member {0} is connected with member {1}", name(context.identity.member()), name(member));
         return new Incoming(context, member, proposals, toSend);
     }
@@ -471,12 +478,14 @@ final class Link {
         boolean newProblem = !closed && logged.size() < LOGGED_MAX && logged.add(why);
         state = State.DOWN;
         problem = why;
-        context.counters.droppedUnreachable.add(queue.close());
+        context.traffic.drop(
+                Drop.UNREACHABLE,
+                queue.close().stream().filter(Frame.OfMessage.class::isInstance).count());
         if (news) {
             // Queued in the monitor, so that the report comes before all reports about the next connection.
             context.report(handler -> handler.unreachable(member));
         }
-        List<CompletableFuture<ProposalResult>> lost = proposals.all();
+        List<Open<Long>> lost = proposals.all();
         return () -> {
             if (newProblem) {
                 LOG.log(
@@ -487,7 +496,9 @@ final class Link {
                         name(member),
                         why);
             }
-            Proposals.fail(lost, "the connection to member " + name(member) + " is lost: " + why);
+            String text = "the connection to member " + name(member) + " is lost: " + why
+                    + "; the proposal may be in the log or not";
+            lost.forEach(proposal -> proposal.future().completeExceptionally(new IOException(text)));
         };
     }
 

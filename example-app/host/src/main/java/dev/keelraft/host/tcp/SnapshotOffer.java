@@ -1,10 +1,11 @@
 package dev.keelraft.host.tcp;
 
+import dev.keelraft.host.transport.IncomingSnapshot;
 import dev.keelraft.model.Message;
-import dev.keelraft.model.MessageType;
 import dev.keelraft.proto.MalformedMessageException;
 import dev.keelraft.proto.MessageCodec;
 import java.io.IOException;
+import java.net.ProtocolException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 
@@ -27,7 +28,7 @@ record SnapshotOffer(long transfer, long group, long fileBytes, Message message)
         out.end();
     }
 
-    static SnapshotOffer read(Context context, long member, FrameInput in) throws IOException {
+    static SnapshotOffer read(Context context, FrameInput in) throws IOException {
         ByteBuffer body = in.next(Incoming.frameBytesMax(context.options));
         byte type = body.get();
         if (type != FrameType.SNAPSHOT) {
@@ -38,15 +39,18 @@ record SnapshotOffer(long transfer, long group, long fileBytes, Message message)
             long group = body.getLong();
             long fileBytes = body.getLong();
             Message message = MessageCodec.decode(body, Incoming.limits(context.options));
-            if (message.type() != MessageType.INSTALL_SNAPSHOT
-                    || message.to() != context.identity.member()
-                    || message.from() != member
-                    || fileBytes < 0) {
-                throw new MalformedFrameException("invalid snapshot of " + fileBytes + " bytes with " + message);
-            }
             return new SnapshotOffer(transfer, group, fileBytes, message);
         } catch (BufferUnderflowException | MalformedMessageException e) {
             throw new MalformedFrameException("invalid snapshot: " + e);
+        }
+    }
+
+    /** Returns the snapshot that a member offers, if the offer is valid. */
+    IncomingSnapshot check(Context context, long member) throws MalformedFrameException {
+        try {
+            return new IncomingSnapshot(member, context.identity.member(), group, message, fileBytes, Long.MAX_VALUE);
+        } catch (ProtocolException e) {
+            throw new MalformedFrameException("invalid snapshot: " + e.getMessage());
         }
     }
 }

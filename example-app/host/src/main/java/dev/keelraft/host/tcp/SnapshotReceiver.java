@@ -1,7 +1,10 @@
 package dev.keelraft.host.tcp;
 
-import dev.keelraft.host.SnapshotSink;
+import dev.keelraft.host.transport.IncomingSnapshot;
+import dev.keelraft.host.transport.Throttle;
+import dev.keelraft.host.transport.Traffic.Drop;
 import java.io.IOException;
+import java.net.ProtocolException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -11,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Receives one snapshot, over one connection after the other if connections break. One thread does all the work, and waits for
- * the next connection itself. So the {@link SnapshotSink} is always used and ended by the same thread.
+ * the next connection itself. So the snapshot is always used and ended by the same thread.
  */
 final class SnapshotReceiver {
     static final int CHUNK_BYTES_MAX = 64 << 10;
@@ -26,19 +29,17 @@ final class SnapshotReceiver {
     }
 
     /** A call of the host. */
-    private interface HostCall<T> {
-        T call() throws IOException;
+    private interface HostCall {
+        void call() throws IOException;
     }
 
     private final Context context;
     private final Throttle throttle;
     private final LongPredicate isMember;
-    private final SnapshotOffer offer;
+    private final IncomingSnapshot snapshot;
     private final Hello sender;
 
     // These fields belong to the thread that runs.
-    private @Nullable SnapshotSink sink;
-    private long position;
     /** The result, once there is one: null while the file is incomplete, otherwise empty or the text of the refusal. */
     private @Nullable String result;
 
@@ -51,11 +52,12 @@ final class SnapshotReceiver {
     private @Nullable Connection connection;
     private boolean ended;
 
-    SnapshotReceiver(Context context, Throttle throttle, LongPredicate isMember, SnapshotOffer offer, Hello sender) {
+    SnapshotReceiver(
+            Context context, Throttle throttle, LongPredicate isMember, IncomingSnapshot snapshot, Hello sender) {
         this.isMember = isMember;
         this.context = context;
         this.throttle = throttle;
-        this.offer = offer;
+        this.snapshot = snapshot;
         this.sender = sender;
     }
 
@@ -68,9 +70,7 @@ final class SnapshotReceiver {
                 current = next(current);
             }
         } finally {
-            if (sink != null) {
-                abort(sink);
-            }
+            abort();
             end();
         }
     }
@@ -139,7 +139,7 @@ final class SnapshotReceiver {
             current.in.expectEmpty(FrameType.END);
             return true;
         } catch (MalformedFrameException e) {
-            context.counters.malformed.increment();
+            context.traffic.drop(Drop.MALFORMED, 1);
             context.log.warn("Malformed snapshot of member " + Hello.name(sender.from()) + ": " + e.getMessage());
             return true;
         } catch (IOException e) {
@@ -150,44 +150,30 @@ final class SnapshotReceiver {
     /** Receives the rest of the file. Returns the result: empty, or the text of the refusal. */
     private String receive(Connection current) throws IOException {
         try {
-            SnapshotSink to = sink;
-            if (to == null) {
-                to = host(
-                        current,
-                        () -> context.handler().receiveSnapshot(offer.group(), offer.message(), offer.fileBytes()));
-                sink = to;
-            }
-            current.out.begin(FrameType.CONTINUE_AT, 8).putLong(position);
+            host(current, () -> snapshot.begin(context.handler()));
+            current.out.begin(FrameType.CONTINUE_AT, 8).putLong(snapshot.position());
             current.out.end();
             current.out.flush();
             senderWrites = true;
-            while (position < offer.fileBytes()) {
-                write(to, current.in.next(1 + CHUNK_BYTES_MAX));
+            while (!snapshot.isComplete()) {
+                write(current.in.next(1 + CHUNK_BYTES_MAX));
             }
             senderWrites = false;
-            sink = null;
-            SnapshotSink complete = to;
-            host(current, () -> {
-                complete.finish();
-                return complete;
-            });
+            host(current, snapshot::finish);
             return "";
         } catch (RejectedException e) {
             context.log.warn("Refused a snapshot of member " + Hello.name(sender.from()) + ": " + e.getMessage());
-            if (sink != null) {
-                abort(sink);
-                sink = null;
-            }
+            abort();
             return e.getMessage() == null || e.getMessage().isEmpty() ? "refused" : e.getMessage();
         }
     }
 
-    private void write(SnapshotSink to, ByteBuffer chunk) throws IOException, RejectedException {
+    private void write(ByteBuffer chunk) throws IOException, RejectedException {
         byte type = chunk.get();
         int bytes = chunk.remaining();
-        if (type != FrameType.CHUNK || bytes == 0 || bytes > offer.fileBytes() - position) {
-            throw new MalformedFrameException("unexpected frame of type " + type + " and " + bytes + " bytes, at "
-                    + position + " of " + offer.fileBytes() + " bytes");
+        if (type != FrameType.CHUNK || bytes == 0) {
+            throw new MalformedFrameException(
+                    "unexpected frame of type " + type + " and " + bytes + " bytes, at " + snapshot.position());
         }
         if (context.isClosed()) {
             throw new IOException("the transport is closed");
@@ -196,16 +182,17 @@ final class SnapshotReceiver {
             throw new RejectedException(new IOException("the sender is no longer a member"));
         }
         try {
-            to.write(chunk);
+            snapshot.write(chunk);
+        } catch (ProtocolException e) {
+            throw new MalformedFrameException("unexpected frame: " + e.getMessage());
         } catch (IOException | RuntimeException | Error e) {
             throw new RejectedException(e);
         }
-        position += bytes;
         throttle.pass(bytes);
     }
 
     /** Calls the host, and tells the sender all the time that this process is alive, because files can take long. */
-    private <T> T host(Connection current, HostCall<T> call) throws RejectedException {
+    private void host(Connection current, HostCall call) throws RejectedException {
         Future<?> signs;
         setSigning(true);
         try {
@@ -215,7 +202,7 @@ final class SnapshotReceiver {
             throw new RejectedException(e);
         }
         try {
-            return call.call();
+            call.call();
         } catch (IOException | RuntimeException | Error e) {
             throw new RejectedException(e);
         } finally {
@@ -245,9 +232,9 @@ final class SnapshotReceiver {
         }
     }
 
-    private void abort(SnapshotSink broken) {
+    private void abort() {
         try {
-            broken.abort();
+            snapshot.abort();
         } catch (RuntimeException e) {
             context.log.warn("The host has failed to give up a snapshot: " + e);
         }

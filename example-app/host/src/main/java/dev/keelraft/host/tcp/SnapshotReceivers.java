@@ -1,5 +1,7 @@
 package dev.keelraft.host.tcp;
 
+import dev.keelraft.host.transport.Throttle;
+import dev.keelraft.host.transport.Traffic.Drop;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -35,9 +37,10 @@ final class SnapshotReceivers {
         try {
             connection.timeout(context.options.snapshotTimeout.toMillis());
             connection.greet(context.identity.hello(hello.from(), Hello.SNAPSHOT, 0));
-            SnapshotOffer offer = SnapshotOffer.read(context, hello.from(), connection.in);
+            SnapshotOffer offer = SnapshotOffer.read(context, connection.in);
             Key key = new Key(hello.from(), hello.process(), offer.transfer());
-            SnapshotReceiver begun = new SnapshotReceiver(context, throttle, isMember, offer, hello);
+            SnapshotReceiver begun =
+                    new SnapshotReceiver(context, throttle, isMember, offer.check(context, hello.from()), hello);
             SnapshotReceiver receiver = add(key, begun);
             if (receiver == null) {
                 connection.out.empty(FrameType.BUSY);
@@ -53,7 +56,7 @@ final class SnapshotReceivers {
                 receiver.continueWith(connection);
             }
         } catch (MalformedFrameException e) {
-            context.counters.malformed.increment();
+            context.traffic.drop(Drop.MALFORMED, 1);
             context.log.warn("Refused a snapshot of member " + Hello.name(hello.from()) + ": " + e.getMessage());
             connection.close();
         } catch (IOException e) {

@@ -1,10 +1,12 @@
 package dev.keelraft.host.tcp;
 
+import dev.keelraft.host.transport.OutgoingSnapshot;
+import dev.keelraft.host.transport.Progress;
+import dev.keelraft.host.transport.Throttle;
 import dev.keelraft.model.Message;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -31,11 +33,9 @@ final class SnapshotSender implements Runnable {
     private final Throttle throttle;
     private final LongFunction<@Nullable Link> links;
     private final long transfer;
-    private final long group;
+    private final OutgoingSnapshot snapshot;
     private final Message message;
-    private final FileChannel file;
-
-    private volatile long progressNanos;
+    private final Progress progress;
     private long positionMax = -1;
 
     /**
@@ -43,23 +43,20 @@ final class SnapshotSender implements Runnable {
      *
      * @param links returns the link to a member, or null for an unknown member
      * @param transfer a number that this process uses for one transfer only
-     * @param file is closed at the end
      */
     SnapshotSender(
             Context context,
             Throttle throttle,
             LongFunction<@Nullable Link> links,
             long transfer,
-            long group,
-            Message message,
-            FileChannel file) {
+            OutgoingSnapshot snapshot) {
         this.context = context;
         this.throttle = throttle;
         this.links = links;
         this.transfer = transfer;
-        this.group = group;
-        this.message = message;
-        this.file = file;
+        this.snapshot = snapshot;
+        this.message = snapshot.message();
+        this.progress = new Progress(context.options.snapshotTimeout, System::nanoTime);
     }
 
     @Override
@@ -73,7 +70,7 @@ final class SnapshotSender implements Runnable {
                     Level.WARNING,
                     "Member {0} has not accepted a snapshot of group {1}: {2}",
                     Hello.name(message.to()),
-                    Hello.name(group),
+                    Hello.name(snapshot.group()),
                     e.getMessage() == null ? e.toString() : e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -83,12 +80,7 @@ final class SnapshotSender implements Runnable {
 
     /** Closes the file, and reports the end. */
     void end(boolean arrived) {
-        try {
-            file.close();
-        } catch (IOException e) {
-            context.log.warn("The file of a snapshot does not close: " + e);
-        }
-        context.report(handler -> handler.snapshotSent(group, message.to(), arrived));
+        snapshot.end(arrived, context::report);
     }
 
     private void send() throws IOException, InterruptedException {
@@ -97,9 +89,8 @@ final class SnapshotSender implements Runnable {
         if (link().isDown()) {
             throw new IOException("it cannot be reached");
         }
-        SnapshotOffer offer = new SnapshotOffer(transfer, group, file.size(), message);
-        long timeoutNanos = context.options.snapshotTimeout.toNanos();
-        progressNanos = System.nanoTime();
+        SnapshotOffer offer = new SnapshotOffer(transfer, snapshot.group(), snapshot.bytes(), message);
+        progress.made();
         for (int failures = 0; ; failures++) {
             String problem;
             try {
@@ -115,7 +106,7 @@ final class SnapshotSender implements Runnable {
             if (context.awaitClose(context.pauseMillis(failures))) {
                 throw new IOException("the transport is closed");
             }
-            if (System.nanoTime() - progressNanos > timeoutNanos) {
+            if (progress.isStalled()) {
                 throw new IOException("no progress for " + context.options.snapshotTimeout + " after "
                         + Math.max(0, positionMax) + " of " + offer.fileBytes() + " bytes: " + problem);
             }
@@ -152,12 +143,12 @@ final class SnapshotSender implements Runnable {
         // Writing to a socket has no time-out of its own.
         Future<?> watchdog = context.timer.scheduleWithFixedDelay(
                 () -> {
-                    if (System.nanoTime() - progressNanos > timeoutMillis * 1_000_000) {
+                    if (progress.isStalled()) {
                         connection.close();
                     }
                 },
                 timeoutMillis,
-                Math.max(1, timeoutMillis / 4),
+                progress.pause().toMillis(),
                 TimeUnit.MILLISECONDS);
         try {
             connection.greet(context.identity.hello(message.to(), Hello.SNAPSHOT, 0));
@@ -195,7 +186,7 @@ final class SnapshotSender implements Runnable {
             if (body.get(body.position()) != FrameType.ALIVE) {
                 return body;
             }
-            progressNanos = System.nanoTime();
+            progress.made();
         }
     }
 
@@ -216,22 +207,14 @@ final class SnapshotSender implements Runnable {
             // Only new bytes are progress. Otherwise a receiver that fails again and again would never be given up.
             if (position > positionMax) {
                 positionMax = position;
-                progressNanos = System.nanoTime();
+                progress.made();
             }
         }
     }
 
     private void read(long start, ByteBuffer chunk) throws FinalException {
         try {
-            for (long position = start; chunk.hasRemaining(); ) {
-                int read = file.read(chunk, position);
-                if (read < 0) {
-                    throw new FinalException("the file has become shorter: it ends at " + position);
-                }
-                position += read;
-            }
-        } catch (FinalException e) {
-            throw e;
+            snapshot.read(start, chunk);
         } catch (IOException e) {
             throw new FinalException("cannot read the file: " + e);
         }

@@ -1,49 +1,46 @@
 package dev.keelraft.host.tcp;
 
+import dev.keelraft.host.transport.Traffic;
+import dev.keelraft.host.transport.Traffic.Drop;
 import java.util.concurrent.atomic.LongAdder;
 
 /** What a {@link TcpTransport} has counted since it was created. Any thread may read the numbers. */
 public final class TcpCounters {
-    final LongAdder sent = new LongAdder();
-    final LongAdder received = new LongAdder();
-    final LongAdder droppedFull = new LongAdder();
-    final LongAdder droppedUnreachable = new LongAdder();
-    final LongAdder droppedTooLarge = new LongAdder();
-    final LongAdder notTaken = new LongAdder();
-    final LongAdder unexpected = new LongAdder();
-    final LongAdder malformed = new LongAdder();
     final LongAdder refused = new LongAdder();
+    private final Traffic traffic;
 
-    TcpCounters() {}
+    TcpCounters(Traffic traffic) {
+        this.traffic = traffic;
+    }
 
     /** Returns how many messages were given to the network. */
     public long sent() {
-        return sent.sum();
+        return traffic.sent();
     }
 
     /** Returns how many messages the host has taken. */
     public long received() {
-        return received.sum();
+        return traffic.received();
     }
 
     /** Returns how many messages were not sent because a queue was full. */
     public long droppedFull() {
-        return droppedFull.sum();
+        return traffic.dropped(Drop.QUEUE_FULL);
     }
 
     /** Returns how many messages were not sent because the member could not be reached, or was unknown. */
     public long droppedUnreachable() {
-        return droppedUnreachable.sum();
+        return traffic.dropped(Drop.UNREACHABLE, Drop.UNKNOWN_PEER);
     }
 
     /** Returns how many messages were not sent because they exceed {@link TcpOptions.Builder#maxMessageBytes}. */
     public long droppedTooLarge() {
-        return droppedTooLarge.sum();
+        return traffic.dropped(Drop.TOO_LARGE);
     }
 
     /** Returns how many messages arrived, but the host did not take them. */
     public long notTaken() {
-        return notTaken.sum();
+        return traffic.dropped(Drop.NOT_TAKEN);
     }
 
     /**
@@ -51,12 +48,12 @@ public final class TcpCounters {
      * type that this version does not know.
      */
     public long unexpected() {
-        return unexpected.sum();
+        return traffic.dropped(Drop.NOT_FOR_US, Drop.WRONG_SENDER, Drop.UNKNOWN_KIND, Drop.SNAPSHOT_WITHOUT_BYTES);
     }
 
     /** Returns how many connections were closed because of a malformed frame. */
     public long malformed() {
-        return malformed.sum();
+        return traffic.dropped(Drop.MALFORMED);
     }
 
     /** Returns how many incoming connections were refused. */

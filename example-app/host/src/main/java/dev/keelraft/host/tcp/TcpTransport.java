@@ -5,6 +5,10 @@ import static java.util.Objects.requireNonNull;
 import dev.keelraft.ProposalResult;
 import dev.keelraft.host.Transport;
 import dev.keelraft.host.TransportHandler;
+import dev.keelraft.host.transport.OutgoingSnapshot;
+import dev.keelraft.host.transport.Roster;
+import dev.keelraft.host.transport.Throttle;
+import dev.keelraft.host.transport.Traffic.Drop;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.model.NodeId;
@@ -13,10 +17,8 @@ import java.nio.channels.FileChannel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -63,12 +65,7 @@ public final class TcpTransport implements Transport {
     // These fields belong to the monitor of this object.
     private final List<SnapshotSender> beforeStart = new ArrayList<>();
     private @Nullable Acceptor acceptor;
-    /** The members of the last call of {@link #members}. */
-    private Set<Long> named = Set.of();
-
-    /** The members that a call of {@link #members} has left out after they were named. They are not heard. */
-    private final Set<Long> removed = new HashSet<>();
-
+    private final Roster roster = new Roster();
     private boolean started;
     private boolean closed;
 
@@ -123,7 +120,10 @@ public final class TcpTransport implements Transport {
      */
     private synchronized @Nullable Link linkFrom(long member) {
         Link link = links.get(member);
-        if (link == null && !closed && !removed.contains(member) && links.size() < named.size() + STRANGERS_MAX) {
+        if (link == null
+                && !closed
+                && !roster.removed().contains(member)
+                && links.size() < roster.named().size() + STRANGERS_MAX) {
             link = new Link(context, member, List.of());
             links.put(member, link);
             link.start();
@@ -212,14 +212,12 @@ public final class TcpTransport implements Transport {
                         requireNonNull(member, "the id of a member"),
                         Address.ofMember(requireNonNull(text, "address"))));
         parsed.remove(context.identity.member());
-        removed.addAll(named);
-        removed.removeAll(parsed.keySet());
-        named = Set.copyOf(parsed.keySet());
+        roster.name(parsed.keySet());
         if (closed) {
             return;
         }
         links.forEach((member, link) -> {
-            if (removed.contains(member)) {
+            if (roster.removed().contains(member)) {
                 links.remove(member);
                 link.close("it is no longer a member");
             }
@@ -250,7 +248,7 @@ public final class TcpTransport implements Transport {
         }
         Link link = links.get(message.to());
         if (link == null) {
-            context.counters.droppedUnreachable.increment();
+            context.traffic.drop(Drop.UNKNOWN_PEER, 1);
         } else {
             link.send(group, message);
         }
@@ -279,8 +277,12 @@ public final class TcpTransport implements Transport {
         if (requireNonNull(message, "message").type() != MessageType.INSTALL_SNAPSHOT) {
             throw new IllegalArgumentException("not a snapshot: " + message);
         }
-        SnapshotSender sender =
-                new SnapshotSender(context, throttle, links::get, lastTransfer.incrementAndGet(), group, message, file);
+        SnapshotSender sender = new SnapshotSender(
+                context,
+                throttle,
+                links::get,
+                lastTransfer.incrementAndGet(),
+                new OutgoingSnapshot(group, message, file));
         synchronized (this) {
             if (!started && !closed) {
                 beforeStart.add(sender);

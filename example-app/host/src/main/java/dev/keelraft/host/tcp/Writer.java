@@ -1,5 +1,7 @@
 package dev.keelraft.host.tcp;
 
+import dev.keelraft.host.transport.SendQueue;
+import dev.keelraft.host.transport.Traffic;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -7,15 +9,15 @@ import java.util.List;
 /** Writes the frames that wait for one connection, and signs of life when there are none. */
 final class Writer implements Runnable {
     private final Connection connection;
-    private final SendQueue queue;
+    private final SendQueue<Frame> queue;
     private final long signMillis;
-    private final TcpCounters counters;
+    private final Traffic traffic;
 
-    Writer(Connection connection, SendQueue queue, long signMillis, TcpCounters counters) {
+    Writer(Connection connection, SendQueue<Frame> queue, long signMillis, Traffic traffic) {
         this.connection = connection;
         this.queue = queue;
         this.signMillis = signMillis;
-        this.counters = counters;
+        this.traffic = traffic;
     }
 
     /** Writes until the queue is closed or the connection breaks, and closes the connection. */
@@ -47,6 +49,6 @@ final class Writer implements Runnable {
             messages += frame instanceof Frame.OfMessage ? 1 : 0;
         }
         connection.out.flush();
-        counters.sent.add(messages);
+        traffic.send(messages);
     }
 }

@@ -32,8 +32,8 @@
  * <p><b>Names</b> are looked up at each attempt to connect. The JVM may remember an old answer: see the security property
  * {@code networkaddress.cache.ttl}.
  *
- * <p>Read {@code TcpTransport} first, then {@code Link}, {@code SendQueue}, {@code FrameOutput} and {@code Frame}, {@code Acceptor},
- * and the two ends of a snapshot.
+ * <p>Read {@code TcpTransport} first, then {@code Link}, {@code FrameOutput} and {@code Frame}, {@code Acceptor}, and the two ends of a
+ * snapshot. What does not depend on TCP is in {@link dev.keelraft.host.transport}.
  */
 @NullMarked
 package dev.keelraft.host.tcp;

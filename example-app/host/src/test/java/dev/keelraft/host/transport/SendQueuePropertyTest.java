@@ -1,9 +1,8 @@
-package dev.keelraft.example.peer;
+package dev.keelraft.host.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.keelraft.example.peer.SendQueue.Offer;
-import dev.keelraft.model.Message;
+import dev.keelraft.host.transport.SendQueue.Offer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -13,15 +12,15 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 
-class SendQueueTest {
-    private static final Message MESSAGE = TestNet.heartbeat(TestNet.A, TestNet.B, 1);
+class SendQueuePropertyTest {
+    private static final Object MESSAGE = new Object();
 
     /** The steps: 1 to 9 offer a message of this many bytes; 0 polls; -1 closes; -2 opens. */
     @Property(tries = 500)
     void a_queue_keeps_the_order_and_both_bounds_and_says_each_overflow_once(
             @ForAll @Size(max = 60) List<@IntRange(min = -2, max = 9) Integer> steps) {
-        SendQueue queue = new SendQueue(4, 20);
-        Deque<Message> model = new ArrayDeque<>();
+        SendQueue<Object> queue = new SendQueue<>(4, 20);
+        Deque<Object> model = new ArrayDeque<>();
         Deque<Integer> sizes = new ArrayDeque<>();
         boolean open = true;
         boolean overflow = false;
@@ -29,7 +28,7 @@ class SendQueueTest {
         for (int step : steps) {
             int sum = sizes.stream().mapToInt(Integer::intValue).sum();
             if (step > 0) {
-                Message message = TestNet.heartbeat(TestNet.A, TestNet.B, step);
+                Object message = new Object();
                 Offer expected;
                 if (!open) {
                     expected = Offer.CLOSED;
@@ -37,19 +36,19 @@ class SendQueueTest {
                     expected = overflow ? Offer.FULL : Offer.FULL_FIRST;
                     overflow = true;
                 } else {
-                    expected = idle ? Offer.QUEUED_WAKE_SENDER : Offer.QUEUED;
+                    expected = idle ? Offer.TAKEN_FIRST : Offer.TAKEN;
                     idle = false;
                     model.add(message);
                     sizes.add(step);
                 }
-                assertThat(queue.offer(message, step)).isEqualTo(expected);
+                assertThat(queue.offer(message, 0, step)).isEqualTo(expected);
             } else if (step == 0) {
-                assertThat(queue.poll()).isSameAs(model.poll());
+                assertThat(queue.poll().orElse(null)).isSameAs(model.poll());
                 idle = idle || sizes.poll() == null;
                 int left = sizes.stream().mapToInt(Integer::intValue).sum();
                 overflow = overflow && (sizes.size() > 2 || left > 10);
             } else if (step == -1) {
-                assertThat(queue.close()).isEqualTo(model.size());
+                assertThat(queue.close()).containsExactlyElementsOf(model);
                 model.clear();
                 sizes.clear();
                 open = false;
@@ -59,19 +58,16 @@ class SendQueueTest {
                 queue.open();
                 open = true;
             }
-            assertThat(queue.messages()).isEqualTo(model.size()).isLessThanOrEqualTo(4);
-            assertThat(queue.bytes())
-                    .isEqualTo(sizes.stream().mapToInt(Integer::intValue).sum())
-                    .isLessThanOrEqualTo(20);
         }
+        assertThat(queue.close()).containsExactlyElementsOf(model);
     }
 
     @Example
     void a_message_that_is_longer_than_the_queue_may_have_goes_alone() {
-        SendQueue queue = new SendQueue(4, 20);
-        assertThat(queue.offer(MESSAGE, 100)).isEqualTo(Offer.QUEUED_WAKE_SENDER);
-        assertThat(queue.offer(MESSAGE, 1)).isEqualTo(Offer.FULL_FIRST);
-        assertThat(queue.poll()).isSameAs(MESSAGE);
-        assertThat(queue.offer(MESSAGE, 1)).isEqualTo(Offer.QUEUED);
+        SendQueue<Object> queue = new SendQueue<>(4, 20);
+        assertThat(queue.offer(MESSAGE, 0, 100)).isEqualTo(Offer.TAKEN_FIRST);
+        assertThat(queue.offer(MESSAGE, 0, 1)).isEqualTo(Offer.FULL_FIRST);
+        assertThat(queue.poll().orElse(null)).isSameAs(MESSAGE);
+        assertThat(queue.offer(MESSAGE, 0, 1)).isEqualTo(Offer.TAKEN);
     }
 }

@@ -1,9 +1,9 @@
-package dev.keelraft.host.tcp;
+package dev.keelraft.host.transport;
 
 import java.util.concurrent.locks.LockSupport;
 
-/** Limits the bytes a second of all snapshots in one direction. */
-final class Throttle {
+/** Limits the bytes a second of all snapshots in one direction. Any thread may call all methods. */
+public final class Throttle {
     private static final double NANOS_PER_SECOND = 1e9;
 
     private final long bytesPerSecond;
@@ -15,17 +15,17 @@ final class Throttle {
      *
      * @param bytesPerSecond 0 for no limit
      */
-    Throttle(long bytesPerSecond) {
+    public Throttle(long bytesPerSecond) {
         this.bytesPerSecond = bytesPerSecond;
     }
 
     /** Returns the length of chunks that keeps the pauses between them short. */
-    int chunkBytes(int bytesMax) {
+    public int chunkBytes(int bytesMax) {
         return bytesPerSecond == 0 ? bytesMax : (int) Math.max(1, Math.min(bytesMax, bytesPerSecond / 16));
     }
 
     /** Waits until these bytes may pass. */
-    void pass(int bytes) {
+    public void pass(int bytes) {
         if (bytesPerSecond == 0) {
             return;
         }

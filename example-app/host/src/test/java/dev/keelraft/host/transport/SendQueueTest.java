@@ -1,8 +1,8 @@
-package dev.keelraft.host.tcp;
+package dev.keelraft.host.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.keelraft.host.tcp.SendQueue.Offer;
+import dev.keelraft.host.transport.SendQueue.Offer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -15,12 +15,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SendQueueTest {
     private static final int LARGE = SendQueue.LARGE_BYTES;
 
-    private final SendQueue queue = new SendQueue(10_000, 100L * LARGE);
-    private final List<Frame> taken = new ArrayList<>();
+    private final SendQueue<Item> queue = new SendQueue<>(10_000, 100L * LARGE);
+    private final List<Item> taken = new ArrayList<>();
 
-    /** A frame with a number, and {@code bytes} more. */
-    private static Frame frame(long group, long number, int bytes) {
-        return new Frame.OfProposal(group, number, 0, new byte[bytes]);
+    private record Item(long group, long number) {}
+
+    private static Offer offer(SendQueue<Item> to, long group, long number, int bytes) {
+        return to.offer(new Item(group, number), group, bytes + 24);
     }
 
     private void takeAll() throws InterruptedException {
@@ -32,25 +33,25 @@ class SendQueueTest {
     }
 
     private List<Long> numbers() {
-        return taken.stream().map(frame -> ((Frame.OfProposal) frame).number()).toList();
+        return taken.stream().map(Item::number).toList();
     }
 
     @Test
-    void small_frames_overtake_large_frames_of_other_groups_only() throws InterruptedException {
-        queue.offer(frame(1, 1, LARGE));
-        queue.offer(frame(1, 2, 0));
-        queue.offer(frame(2, 3, 0));
-        queue.offer(frame(2, 4, LARGE));
-        queue.offer(frame(3, 5, 0));
+    void small_items_overtake_large_items_of_other_groups_only() throws InterruptedException {
+        offer(queue, 1, 1, LARGE);
+        offer(queue, 1, 2, 0);
+        offer(queue, 2, 3, 0);
+        offer(queue, 2, 4, LARGE);
+        offer(queue, 3, 5, 0);
         takeAll();
         assertThat(numbers()).containsExactly(3L, 5L, 1L, 2L, 4L);
     }
 
     @Test
-    void a_large_frame_is_overtaken_by_a_bounded_number() throws InterruptedException {
-        queue.offer(frame(1, 1, LARGE));
+    void a_large_item_is_overtaken_by_a_bounded_number() throws InterruptedException {
+        offer(queue, 1, 1, LARGE);
         for (int i = 0; i < 2 * SendQueue.OVERTAKING_MAX; i++) {
-            queue.offer(frame(2, 2, 0));
+            offer(queue, 2, 2, 0);
         }
         takeAll();
         assertThat(numbers().indexOf(1L)).isEqualTo(SendQueue.OVERTAKING_MAX);
@@ -58,13 +59,14 @@ class SendQueueTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void the_frames_of_a_group_keep_their_order(long seed) throws InterruptedException {
+    void the_items_of_a_group_keep_their_order(long seed) throws InterruptedException {
         Random random = new Random(seed);
         Map<Long, Long> last = new HashMap<>();
         int offered = 0;
         for (int i = 1; i <= 20_000; i++) {
             boolean large = random.nextInt(20) == 0;
-            if (queue.offer(frame(random.nextInt(4), i, large ? LARGE : random.nextInt(100))) == Offer.TAKEN) {
+            if (offer(queue, random.nextInt(4), i, large ? LARGE : random.nextInt(100))
+                    .isTaken()) {
                 offered++;
             }
             if (random.nextInt(50) == 0) {
@@ -73,48 +75,46 @@ class SendQueueTest {
         }
         takeAll();
         assertThat(taken).hasSize(offered);
-        for (Frame frame : taken) {
-            long number = ((Frame.OfProposal) frame).number();
-            Long before = last.put(frame.group(), number);
+        for (Item item : taken) {
+            long number = item.number();
+            Long before = last.put(item.group(), number);
             assertThat(number).as("seed " + seed).isGreaterThan(before == null ? 0 : before);
         }
     }
 
     @Test
     void a_full_queue_says_so_once_until_half_of_it_is_empty() throws InterruptedException {
-        SendQueue small = new SendQueue(4, 1000);
+        SendQueue<Item> small = new SendQueue<>(4, 1000);
         for (int i = 0; i < 4; i++) {
-            assertThat(small.offer(frame(1, i, 0))).isEqualTo(Offer.TAKEN);
+            assertThat(offer(small, 1, i, 0)).matches(Offer::isTaken);
         }
-        assertThat(small.offer(frame(1, 5, 0))).isEqualTo(Offer.FULL_FIRST);
-        assertThat(small.offer(frame(1, 5, 0))).isEqualTo(Offer.FULL);
+        assertThat(offer(small, 1, 5, 0)).isEqualTo(Offer.FULL_FIRST);
+        assertThat(offer(small, 1, 5, 0)).isEqualTo(Offer.FULL);
         small.take(taken, 0);
         assertThat(taken).hasSize(4);
-        assertThat(small.offer(frame(1, 6, 5000)))
-                .as("longer than the queue, alone")
-                .isEqualTo(Offer.TAKEN);
-        assertThat(small.offer(frame(1, 7, 0))).isEqualTo(Offer.FULL_FIRST);
+        assertThat(offer(small, 1, 6, 5000)).as("longer than the queue, alone").matches(Offer::isTaken);
+        assertThat(offer(small, 1, 7, 0)).isEqualTo(Offer.FULL_FIRST);
     }
 
     @Test
-    void large_frames_leave_room_for_small_ones() {
+    void large_items_leave_room_for_small_ones() {
         int taken = 0;
-        while (queue.offer(frame(1, 1, LARGE)) == Offer.TAKEN) {
+        while (offer(queue, 1, 1, LARGE).isTaken()) {
             taken++;
         }
         assertThat(taken).isBetween(80, 90);
-        assertThat(queue.offer(frame(2, 1, 100))).isEqualTo(Offer.TAKEN);
+        assertThat(offer(queue, 2, 1, 100)).matches(Offer::isTaken);
     }
 
     @Test
     void a_closed_queue_takes_nothing_and_wakes_the_thread_that_waits() throws InterruptedException {
-        queue.offer(frame(1, 1, 0));
+        offer(queue, 1, 1, 0);
         Thread closer = new Thread(queue::close);
         closer.start();
         while (queue.take(taken, 60_000)) {
             taken.clear();
         }
         closer.join();
-        assertThat(queue.offer(frame(1, 1, 0))).isEqualTo(Offer.CLOSED);
+        assertThat(offer(queue, 1, 1, 0)).isEqualTo(Offer.CLOSED);
     }
 }

@@ -1,0 +1,108 @@
+package dev.keelraft.host.transport;
+
+import dev.keelraft.ProposalResult;
+import dev.keelraft.host.Transport;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * The proposals that one member was asked for and has not answered, bounded in number and bytes. Each has a number for the wire, and fails
+ * when its time is over. Any thread may call all methods.
+ *
+ * @param <T> what the transport keeps with a proposal
+ */
+public final class ForwardedProposals<T> {
+    /**
+     * A proposal without an answer. It is forgotten when its future completes.
+     *
+     * @param number from 1 on
+     * @param bytes the length of its data
+     * @param future what {@link Transport#propose} returns
+     * @param <T> what the transport keeps with it
+     */
+    public record Open<T>(long number, int bytes, CompletableFuture<ProposalResult> future, T attachment) {}
+
+    private final int openMax;
+    private final long bytesMax;
+    private final ScheduledExecutorService timer;
+    private final Map<Long, Open<T>> open = new LinkedHashMap<>();
+    private long lastNumber;
+    private long bytes;
+    private boolean isClosed;
+
+    /**
+     * Begins without proposals.
+     *
+     * @param bytesMax how many bytes the proposals may have together. One alone may have more
+     * @param timer ends proposals whose time is over. It should remove tasks that are cancelled
+     */
+    public ForwardedProposals(int openMax, long bytesMax, ScheduledExecutorService timer) {
+        this.openMax = openMax;
+        this.bytesMax = bytesMax;
+        this.timer = timer;
+    }
+
+    /**
+     * Adds a proposal. Returns empty if there is no room, or after {@link #close}.
+     *
+     * @param late makes the failure of the proposal when its time is over
+     */
+    public Optional<Open<T>> add(int dataBytes, T attachment, Duration timeout, Supplier<? extends Exception> late) {
+        Open<T> added;
+        synchronized (this) {
+            if (isClosed || open.size() >= openMax || (!open.isEmpty() && bytes + dataBytes > bytesMax)) {
+                return Optional.empty();
+            }
+            added = new Open<>(++lastNumber, dataBytes, new CompletableFuture<>(), attachment);
+            open.put(added.number, added);
+            bytes += dataBytes;
+        }
+        Future<?> alarm;
+        try {
+            alarm = timer.schedule(
+                    () -> added.future.completeExceptionally(late.get()),
+                    TimeUnit.NANOSECONDS.convert(timeout),
+                    TimeUnit.NANOSECONDS);
+        } catch (RejectedExecutionException e) {
+            remove(added);
+            return Optional.empty();
+        }
+        var unused = added.future.whenComplete((result, failure) -> {
+            alarm.cancel(false);
+            remove(added);
+        });
+        return Optional.of(added);
+    }
+
+    private synchronized void remove(Open<T> proposal) {
+        open.remove(proposal.number);
+        bytes -= proposal.bytes;
+    }
+
+    /** Returns the proposal with a number; empty if it is over. */
+    public synchronized Optional<Open<T>> find(long number) {
+        return Optional.ofNullable(open.get(number));
+    }
+
+    /** Returns all proposals, the oldest first. Fail them when their connection is lost, but not while you hold a lock. */
+    public synchronized List<Open<T>> all() {
+        return List.copyOf(open.values());
+    }
+
+    /** Fails all proposals, and refuses later ones. */
+    public void close(Supplier<? extends Exception> why) {
+        synchronized (this) {
+            isClosed = true;
+        }
+        all().forEach(proposal -> proposal.future.completeExceptionally(why.get()));
+    }
+}

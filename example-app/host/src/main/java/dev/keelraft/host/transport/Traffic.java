@@ -1,0 +1,112 @@
+package dev.keelraft.host.transport;
+
+import dev.keelraft.host.TransportHandler;
+import dev.keelraft.model.Message;
+import dev.keelraft.model.MessageType;
+import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
+
+/** Checks the messages that arrive, and counts all that are sent, received and dropped. Any thread may call all methods. */
+public final class Traffic {
+    /** Why a message was dropped. */
+    public enum Drop {
+        /** Not sent: the receiver is not a known member. */
+        UNKNOWN_PEER,
+        /** Not sent: longer than the members accept. The settings of the kernel and of the transport contradict each other. */
+        TOO_LARGE,
+        /** Not sent: the member cannot be reached, or the connection broke before the message was sent. */
+        UNREACHABLE,
+        /** Not sent: too many messages or bytes already wait for the member. */
+        QUEUE_FULL,
+        /** Received: of a kind that this version does not know, or that no member should send. */
+        UNKNOWN_KIND,
+        /** Received: the bytes are no message, and the connection was closed. */
+        MALFORMED,
+        /** Received: {@code to} is another member. */
+        NOT_FOR_US,
+        /** Received: {@code from} is not the member that sent the message. */
+        WRONG_SENDER,
+        /** Received: from a caller that is no member. */
+        STRANGER,
+        /** Received: a snapshot among the messages, and so without the bytes of its file. */
+        SNAPSHOT_WITHOUT_BYTES,
+        /** Received: the host did not take the message. */
+        NOT_TAKEN
+    }
+
+    private final long self;
+    private final LongAdder sent = new LongAdder();
+    private final LongAdder received = new LongAdder();
+    private final List<LongAdder> dropped =
+            Stream.of(Drop.values()).map(any -> new LongAdder()).toList();
+
+    /**
+     * Counts from 0.
+     *
+     * @param self the id of this member
+     */
+    public Traffic(long self) {
+        this.self = self;
+    }
+
+    /**
+     * Gives the host a message if it passes the checks that {@link TransportHandler#received} demands, and counts it. If the handler throws
+     * something, the message counts as not taken, and this method throws it too.
+     *
+     * @param sender the member at the other end of the connection
+     */
+    public void deliver(TransportHandler handler, long sender, long group, Message message) {
+        if (message.to() != self) {
+            drop(Drop.NOT_FOR_US, 1);
+        } else if (message.from() != sender && !message.type().namesOrigin()) {
+            drop(Drop.WRONG_SENDER, 1);
+        } else if (message.type() == MessageType.INSTALL_SNAPSHOT) {
+            drop(Drop.SNAPSHOT_WITHOUT_BYTES, 1);
+        } else {
+            boolean isTaken = false;
+            try {
+                isTaken = handler.received(group, message);
+            } finally {
+                (isTaken ? received : counterOf(Drop.NOT_TAKEN)).increment();
+            }
+        }
+    }
+
+    /** Counts a message if its queue has not taken it. */
+    public void offered(SendQueue.Offer offer) {
+        if (!offer.isTaken()) {
+            drop(offer == SendQueue.Offer.CLOSED ? Drop.UNREACHABLE : Drop.QUEUE_FULL, 1);
+        }
+    }
+
+    /** Counts messages that were given to the network. */
+    public void send(long messages) {
+        sent.add(messages);
+    }
+
+    /** Counts messages that were dropped. */
+    public void drop(Drop cause, long messages) {
+        counterOf(cause).add(messages);
+    }
+
+    /** Returns how many messages were given to the network. Some of them may not have arrived. */
+    public long sent() {
+        return sent.sum();
+    }
+
+    /** Returns how many messages the host has taken. */
+    public long received() {
+        return received.sum();
+    }
+
+    /** Returns how many messages were dropped for any of these causes. */
+    public long dropped(Drop... causes) {
+        return Stream.of(causes).mapToLong(cause -> counterOf(cause).sum()).sum();
+    }
+
+    @SuppressWarnings("EnumOrdinal") // The list is made from the same enum.
+    private LongAdder counterOf(Drop cause) {
+        return dropped.get(cause.ordinal());
+    }
+}
