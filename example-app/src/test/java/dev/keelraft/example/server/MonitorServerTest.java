@@ -116,20 +116,32 @@ class MonitorServerTest {
         String text = get("/metrics").body();
         assertThat(text.lines())
                 .contains(
-                        "etcd_server_has_leader 1",
-                        "keel_member_info{id=\"8e9e05c52164694d\",name=\"n1\",clients=\"http://127.0.0.1:2379\",learner=\"false\","
-                                + "leads=\"true\",self=\"true\"} 1",
-                        "etcd_server_is_leader 1",
-                        "etcd_server_quota_backend_bytes 1073741824",
-                        "keel_member_lag_entries{member=\"2\"} 0",
-                        "keel_member_lag_entries{member=\"8e9e05c52164694d\"} 40",
-                        "etcd_server_leader_changes_seen_total 1",
-                        "etcd_debugging_mvcc_current_revision 1",
+                        "etcd_server_has_leader 1.0",
+                        "keel_member_info{clients=\"http://127.0.0.1:2379\",id=\"8e9e05c52164694d\",leads=\"true\","
+                                + "learner=\"false\",name=\"n1\",self=\"true\"} 1.0",
+                        "etcd_server_is_leader 1.0",
+                        "etcd_server_quota_backend_bytes 1.073741824E9",
+                        "keel_member_lag_entries{member=\"2\"} 0.0",
+                        "keel_member_lag_entries{member=\"8e9e05c52164694d\"} 40.0",
+                        "etcd_server_leader_changes_seen_total 1.0",
+                        "etcd_debugging_mvcc_current_revision 1.0",
                         "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"0.001\"} 1",
                         "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"0.002\"} 2",
                         "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"0.004\"} 3",
                         "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"8.192\"} 3",
                         "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"+Inf\"} 4");
+        // The library would add or drop some suffixes by itself.
+        assertThat(text.lines().map(line -> line.split("[ {]", -1)[0]))
+                .contains(
+                        "etcd_server_proposals_committed_total",
+                        "etcd_server_proposals_applied_total",
+                        "etcd_debugging_mvcc_keys_total",
+                        "keel_snapshots_written_total",
+                        "keel_snapshots_installed_total",
+                        "etcd_disk_wal_fsync_duration_seconds_sum",
+                        "etcd_disk_wal_fsync_duration_seconds_count",
+                        "process_start_time_seconds",
+                        "process_cpu_seconds_total");
         Pattern format = Pattern.compile("# (HELP|TYPE) [a-z_]+ .+|[a-z_]+(\\{[a-z]+=\".*\"})? [0-9.E]+");
         assertThat(text.lines()).allMatch(line -> format.matcher(line).matches());
     }
