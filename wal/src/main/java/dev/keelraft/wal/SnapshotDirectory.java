@@ -61,7 +61,7 @@ final class SnapshotDirectory {
     PreparedSnapshot prepare(SnapshotFile described) throws IOException {
         Path file = path(described);
         if (unforced.contains(described.name())) {
-            throw Wal.refused(
+            throw new WalAppendRefused(
                     "an earlier sync of the snapshot file " + file + " has failed, and a second sync may report success"
                             + " for data that is not on the disk; write the snapshot again, under another name");
         }
@@ -69,8 +69,8 @@ final class SnapshotDirectory {
             FileStamp before = files.stamp(file);
             SnapshotFile found = SnapshotFile.of(files, file);
             if (!found.equals(described)) {
-                throw Wal.refused("the snapshot file " + file + " does not match its description: it is " + found
-                        + ", not " + described);
+                throw new WalAppendRefused("the snapshot file " + file + " does not match its description: it is "
+                        + found + ", not " + described);
             }
             force(file, described.name());
             // A write after this check is detected as a change of a prepared file.
@@ -104,7 +104,7 @@ final class SnapshotDirectory {
     void check(PreparedSnapshot prepared) throws IOException {
         Path file = path(prepared.file());
         if (!prepared.isOf(this)) {
-            throw Wal.refused(
+            throw new WalAppendRefused(
                     "the snapshot file " + file + " was prepared for another log, or before the log was opened");
         }
         try {
@@ -117,11 +117,12 @@ final class SnapshotDirectory {
     }
 
     private static WalAppendRefused changed(Path file) {
-        return Wal.refused("the snapshot file " + file + " was changed or replaced during or after its preparation");
+        return new WalAppendRefused(
+                "the snapshot file " + file + " was changed or replaced during or after its preparation");
     }
 
     private static WalAppendRefused missing(Path file) {
-        return Wal.refused("the snapshot file " + file + " is missing");
+        return new WalAppendRefused("the snapshot file " + file + " is missing");
     }
 
     /** Chooses the name of a new file, and marks the file as in use. */

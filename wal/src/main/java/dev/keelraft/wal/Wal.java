@@ -352,7 +352,7 @@ public final class Wal implements AutoCloseable {
             @Nullable PreparedSnapshot prepared,
             List<Entry> entries) {
         if (snapshot.isNone() != snapshotFile.isNone()) {
-            throw refused(
+            throw new WalAppendRefused(
                     snapshot.isNone()
                             ? "there is a snapshot file, " + snapshotFile + ", but no snapshot"
                             : "there is no file for " + snapshot);
@@ -364,7 +364,7 @@ public final class Wal implements AutoCloseable {
             batch.snapshot(new SavedSnapshot(snapshot, snapshotFile), true);
         }
         if (!batch.entries(entries)) {
-            throw refused("the entries of the batch are not consecutive");
+            throw new WalAppendRefused("the entries of the batch are not consecutive");
         }
         store(group, batch, prepared, entries, false);
     }
@@ -393,7 +393,7 @@ public final class Wal implements AutoCloseable {
      */
     public void begin(long group, Snapshot snapshot, PreparedSnapshot prepared) {
         if (!groups.of(group).state().isEmpty()) {
-            throw refused("group " + Long.toUnsignedString(group) + " has a log already");
+            throw new WalAppendRefused("group " + Long.toUnsignedString(group) + " has a log already");
         }
         HardState hardState = new HardState(snapshot.term(), NodeId.NONE, snapshot.index());
         append(group, hardState, snapshot, prepared.file(), prepared, List.of());
@@ -447,7 +447,7 @@ public final class Wal implements AutoCloseable {
      */
     public PreparedSnapshot prepare(SnapshotFile snapshotFile) throws IOException {
         if (snapshotFile.isNone()) {
-            throw refused("there is no snapshot file to prepare");
+            throw new WalAppendRefused("there is no snapshot file to prepare");
         }
         return snapshots.prepare(snapshotFile);
     }
@@ -509,7 +509,7 @@ public final class Wal implements AutoCloseable {
 
     private void save(long group, Snapshot snapshot, SnapshotFile snapshotFile, @Nullable PreparedSnapshot prepared) {
         if (snapshot.isNone() || snapshotFile.isNone()) {
-            throw refused("a snapshot needs an index and a file");
+            throw new WalAppendRefused("a snapshot needs an index and a file");
         }
         Group saving = groups.of(group);
         Batch batch = saving.newBatch();
@@ -546,7 +546,7 @@ public final class Wal implements AutoCloseable {
         Group releasing = groups.of(group);
         GroupState state = releasing.state();
         if (index > state.newestSnapshot().index()) {
-            throw refused("the log cannot be released up to " + index + ": the newest snapshot is at "
+            throw new WalAppendRefused("the log cannot be released up to " + index + ": the newest snapshot is at "
                     + state.newestSnapshot().index());
         }
         if (index > state.startIndex()) {
@@ -712,16 +712,16 @@ public final class Wal implements AutoCloseable {
             return;
         }
         if (group.isGone()) {
-            throw refused("group " + Long.toUnsignedString(group.id()) + " was removed");
+            throw new WalAppendRefused("group " + Long.toUnsignedString(group.id()) + " was removed");
         }
         String violation = group.state().violation(batch);
         if (violation != null) {
-            throw refused(violation);
+            throw new WalAppendRefused(violation);
         }
         long payloadBytes = payloadBytes(batch, entries);
         long stateBytes = writer.isIntroduced(group) ? RecordWriter.introductionBytes(group) : 0;
         if (payloadBytes + stateBytes > Frame.MAX_PAYLOAD_BYTES) {
-            throw refused(
+            throw new WalAppendRefused(
                     "the batch has " + payloadBytes + " bytes, but a frame can hold only " + Frame.MAX_PAYLOAD_BYTES);
         }
         if (!batch.snapshot().isNone()) {
@@ -801,11 +801,5 @@ public final class Wal implements AutoCloseable {
             throw new IllegalStateException("the log is closed");
         }
         writer.checkUsable();
-    }
-
-    static WalAppendRefused refused(String why) {
-        return new WalAppendRefused(why
-                + ". Nothing was stored, and the log stays usable. This is a defect of the host or of the kernel: do"
-                + " not try again, but stop the member and report the defect.");
     }
 }

@@ -8,7 +8,11 @@ package dev.keelraft.wal;
 public final class WalAppendRefused extends WalException {
     private static final long serialVersionUID = 1L;
 
-    WalAppendRefused(String text) {
-        super(text, null);
+    WalAppendRefused(String why) {
+        super(
+                why
+                        + ". Nothing was stored, and the log stays usable. This is a defect of the host or of the kernel: do"
+                        + " not try again, but stop the member and report the defect.",
+                null);
     }
 }

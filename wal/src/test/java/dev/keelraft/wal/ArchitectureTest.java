@@ -5,6 +5,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import java.util.List;
 import net.jqwik.api.Example;
 
 /** The log depends on the JDK and the kernel's open packages, and touches files in one place. */
@@ -38,6 +39,27 @@ class ArchitectureTest {
                 .dependOnClassesThat()
                 .resideInAnyPackage("dev.keelraft", "dev.keelraft.model", "dev.keelraft.wal")
                 .check(CLASSES);
+    }
+
+    /** The package is flat, because its public types and its internals use each other. These are its upper layers, from the top. */
+    private static final List<String> LAYERS = List.of(
+            "WalInspection|WalRepair|WalUpgrade|LogInspector|SalvageScan|Quarantine",
+            "Wal|LogOpener",
+            "LogWriter|RunStart",
+            "Recovery|Replay|TailRewrite");
+
+    @Example
+    void no_class_uses_a_layer_above_its_own() {
+        for (int count = 1; count <= LAYERS.size(); count++) {
+            String upper = "dev.keelraft.wal.(" + String.join("|", LAYERS.subList(0, count)) + ")(\\$.*)?";
+            noClasses()
+                    .that()
+                    .haveNameNotMatching(upper)
+                    .should()
+                    .dependOnClassesThat()
+                    .haveNameMatching(upper)
+                    .check(CLASSES);
+        }
     }
 
     @Example
