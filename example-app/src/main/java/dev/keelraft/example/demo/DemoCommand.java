@@ -1,6 +1,5 @@
 package dev.keelraft.example.demo;
 
-import dev.keelraft.example.Main;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,6 +26,9 @@ import picocli.CommandLine.Spec;
             "The exit code is 0 if the check succeeds, and 1 if it fails."
         })
 public final class DemoCommand implements Callable<Integer> {
+    /** By its name, because that class knows all commands, and no command may know it. */
+    private static final String MAIN_CLASS = "dev.keelraft.example.Main";
+
     private static final int SECONDS_MIN = 4;
     private static final int SECONDS_MAX = 600;
 
@@ -96,7 +98,7 @@ public final class DemoCommand implements Callable<Integer> {
                 .orElse(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         List<String> command = new ArrayList<>(List.of(java));
         command.addAll(jvmOptions);
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), Main.class.getName()));
+        command.addAll(List.of("-cp", System.getProperty("java.class.path"), MAIN_CLASS));
         command.addAll(List.of(arguments));
         return command;
     }
