@@ -433,6 +433,10 @@
           <configuration>
             <parameter>
               <accessModifier>protected</accessModifier>
+              <excludes>
+                <!-- Not exported. -->
+                <exclude>dev.keelraft.host.internal</exclude>
+              </excludes>
               <ignoreMissingClasses>true</ignoreMissingClasses>
               <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
               <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
@@ -702,6 +706,7 @@
               <failOnWarnings>true</failOnWarnings>
               <quiet>true</quiet>
               <notimestamp>true</notimestamp>
+              <excludePackageNames>dev.keelraft.host.internal.*</excludePackageNames>
               <!-- Tags that only repeat the sentence before them are left out. -->
               <doclint>all,-missing</doclint>
             </configuration>

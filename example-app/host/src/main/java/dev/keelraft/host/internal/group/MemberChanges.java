@@ -348,7 +348,7 @@ public final class MemberChanges {
 
     /**
      * Returns the change that gives the group the incarnation of a member that it lacks. From then on, the others ignore the votes of that
-     * member if it comes back with an empty disk.
+     * member if it comes back with an empty disk (fencing).
      */
     private Optional<ConfChange> nextIncarnation() {
         ConfState now = group.confState();

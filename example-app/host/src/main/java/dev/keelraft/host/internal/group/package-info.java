@@ -1,0 +1,21 @@
+/**
+ * One group on this member. Read {@link dev.keelraft.host.internal.group.GroupLoop} first: it ticks and steps the kernel, and sends, stores
+ * and applies its Readys. Each other class has one job in that loop.
+ *
+ * <ul>
+ *   <li>{@link dev.keelraft.host.internal.group.Writes} proposes the commands of this member's clients until they are applied.
+ *   <li>{@link dev.keelraft.host.internal.group.Reads} lets linearizable reads wait for the leader's confirmation.
+ *   <li>{@link dev.keelraft.host.internal.group.Forwarding} is the way of both to the leader.
+ *   <li>{@link dev.keelraft.host.internal.group.Storing} has the Readys on their way to the disk.
+ *   <li>{@link dev.keelraft.host.internal.group.Effects} does what a committed entry or a leader's snapshot demands.
+ *   <li>{@link dev.keelraft.host.internal.group.MemberChanges} chooses the steps of a change of the members.
+ *   <li>{@link dev.keelraft.host.internal.group.Members} lets the leader refuse a step after which the group would stop.
+ *   <li>{@link dev.keelraft.host.internal.group.HandOvers} transfers the leadership.
+ *   <li>{@link dev.keelraft.host.internal.group.Founding} keeps founders without data from founding a group again.
+ *   <li>{@link dev.keelraft.host.internal.group.Founder} asks and answers for it.
+ * </ul>
+ */
+@NullMarked
+package dev.keelraft.host.internal.group;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,16 @@
+/**
+ * The replicated state of one group: how commands change it, and how it gets into a snapshot.
+ *
+ * <ul>
+ *   <li>{@link dev.keelraft.host.internal.state.Applier} executes committed commands, for a bounded time in each turn.
+ *   <li>{@link dev.keelraft.host.internal.state.AppliedState} is the state with its index and its members.
+ *   <li>{@link dev.keelraft.host.internal.state.StateMachineApplication} puts a user's state machine into the form that the host runs.
+ *   <li>{@link dev.keelraft.host.internal.state.SessionTable} is <b>why a command runs once</b>, however often it is in the log.
+ *   <li>{@link dev.keelraft.host.internal.state.Snapshots} decides <b>when a snapshot is taken</b>, and how much of the log is released.
+ *   <li>{@link dev.keelraft.host.internal.state.Splits} keeps the log of a group until the groups that were split off are stored.
+ * </ul>
+ */
+@NullMarked
+package dev.keelraft.host.internal.state;
+
+import org.jspecify.annotations.NullMarked;

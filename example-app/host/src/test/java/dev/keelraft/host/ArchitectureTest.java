@@ -1,0 +1,113 @@
+package dev.keelraft.host;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Holds the layers that the tour of the package describes. */
+class ArchitectureTest {
+    private static final String ROOT = "dev.keelraft.host";
+    private static final JavaClasses MAIN = new ClassFileImporter()
+            .importUrl(RaftHost.class.getProtectionDomain().getCodeSource().getLocation());
+
+    /** The classes of the root package that put the layers together. Its other types are the contracts that the layers fulfil. */
+    private static final Set<String> ENTRANCES = Set.of("RaftHost", "RaftGroup", "GroupClient");
+
+    /** From the bottom. */
+    private static final List<String> LAYERS = List.of(
+            "internal.threads",
+            "contracts",
+            "internal.disk",
+            "internal.state",
+            "internal.member",
+            "internal.rest",
+            "internal.guard",
+            "internal.group",
+            "internal.loop",
+            "entrances",
+            "transport",
+            "tcp");
+
+    private static String layerOf(JavaClass type) {
+        String name = type.getName().substring(ROOT.length() + 1).split("\\$", -1)[0];
+        if (name.contains(".")) {
+            return name.substring(0, name.lastIndexOf('.'));
+        }
+        return ENTRANCES.contains(name) ? "entrances" : "contracts";
+    }
+
+    private record Use(JavaClass user, JavaClass used) {
+        @Override
+        public String toString() {
+            return user.getName() + " uses " + used.getName();
+        }
+    }
+
+    private static Stream<Use> uses() {
+        return MAIN.stream()
+                .flatMap(user -> user.getDirectDependenciesFromSelf().stream()
+                        .map(dependency ->
+                                new Use(user, dependency.getTargetClass().getBaseComponentType())))
+                .filter(use -> use.used.getName().startsWith(ROOT + "."))
+                .distinct();
+    }
+
+    @Test
+    void each_layer_uses_only_those_below_it() {
+        assertThat(MAIN.stream().map(ArchitectureTest::layerOf).distinct()).containsExactlyInAnyOrderElementsOf(LAYERS);
+        assertThat(uses().filter(use -> LAYERS.indexOf(layerOf(use.used)) > LAYERS.indexOf(layerOf(use.user))))
+                .isEmpty();
+    }
+
+    /* A user's transport has no more than these either. */
+    @Test
+    void transports_use_only_the_contracts_and_their_shared_parts() {
+        assertThat(uses().filter(use -> List.of("transport", "tcp").contains(layerOf(use.user))))
+                .allMatch(use -> List.of("contracts", "transport", "tcp").contains(layerOf(use.used)));
+    }
+
+    /* Listeners is what HostListener.both returns. */
+    @Test
+    void the_root_package_is_the_api() {
+        assertThat(MAIN.stream()
+                        .filter(type -> type.getPackageName().equals(ROOT) && type.isTopLevelClass())
+                        .filter(type -> !type.getModifiers().contains(JavaModifier.PUBLIC))
+                        .map(JavaClass::getSimpleName))
+                .containsExactlyInAnyOrder("Listeners", "package-info");
+    }
+
+    @Test
+    void no_internal_type_shows_in_the_api() {
+        assertThat(MAIN.stream()
+                        .filter(type -> !type.getPackageName().contains(".internal."))
+                        .filter(type -> type.getModifiers().contains(JavaModifier.PUBLIC))
+                        .flatMap(type -> type.getMembers().stream())
+                        .filter(member -> member.getModifiers().contains(JavaModifier.PUBLIC))
+                        .flatMap(member -> member.getAllInvolvedRawTypes().stream()))
+                .isNotEmpty()
+                .noneMatch(type -> type.getName().contains(".internal."));
+    }
+
+    /* The wait for a real thread to end takes real time. */
+    @Test
+    void the_layers_read_the_time_from_their_clock() {
+        noClasses()
+                .that()
+                .resideInAPackage(ROOT + ".internal..")
+                .and()
+                .haveNameNotMatching(".*\\.(Clock|HostThreads)")
+                .should()
+                .callMethod(System.class, "nanoTime")
+                .orShould()
+                .callMethod(System.class, "currentTimeMillis")
+                .check(MAIN);
+    }
+}
