@@ -168,7 +168,7 @@ class TransportPartsTest {
             assertThat(proposals.find(large.number())).isEmpty();
 
             var first = proposals.add(1, "first", NEVER, TimeoutException::new).orElseThrow();
-            proposals.add(1, "second", NEVER, TimeoutException::new).orElseThrow();
+            assertThat(proposals.add(1, "second", NEVER, TimeoutException::new)).isPresent();
             assertThat(proposals.add(1, "too many", NEVER, TimeoutException::new))
                     .isEmpty();
             proposals.close(() -> new IOException("closed"));

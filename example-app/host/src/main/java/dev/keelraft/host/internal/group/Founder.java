@@ -40,6 +40,11 @@ public final class Founder {
         return founding != null;
     }
 
+    /** Returns whether this founder waits for an answer that is probably on its way. */
+    public boolean expectsAnswer() {
+        return founding != null && founding.expectsAnswer();
+    }
+
     /** Gives the founding that this member {@linkplain #waits waits} for some news, and does what it decides then. */
     public void decideAfter(Consumer<Founding> news) {
         Founding asked = requireNonNull(founding);

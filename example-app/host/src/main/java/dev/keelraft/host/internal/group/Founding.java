@@ -87,6 +87,7 @@ public final class Founding {
 
     private boolean isFoundedElsewhere;
     private long firstTick;
+    private long askedTick;
     private long ticks;
     private boolean hasWarned;
 
@@ -170,6 +171,7 @@ public final class Founding {
     /** Asks the other founders, at the tick with this number. */
     public void begin(long now) {
         firstTick = now;
+        askedTick = now;
         founders.forEach(this::ask);
     }
 
@@ -179,11 +181,19 @@ public final class Founding {
         }
     }
 
-    /** Lets a tick pass, and asks again: a question may be lost, and an answer may change. */
-    public void tick(long now) {
+    /**
+     * Lets time pass, and asks again: a question may be lost, and an answer may change.
+     *
+     * @param now the number of the current tick
+     * @param pauseTicks the time between two questions
+     */
+    public void tick(long now, int pauseTicks) {
         ticks = now - firstTick;
         differing.removeIf(member -> !transport.isReachable(member));
-        founders.stream().filter(transport::isReachable).forEach(this::ask);
+        if (now - askedTick >= pauseTicks) {
+            askedTick = now;
+            founders.stream().filter(transport::isReachable).forEach(this::ask);
+        }
     }
 
     /**
@@ -238,6 +248,12 @@ public final class Founding {
             warn("the group exists, and member " + name(member) + " does not know this one as a member. Add it with"
                     + " RaftGroup.add, under an id that the group has never had");
         }
+    }
+
+    /** Returns whether an answer is probably on its way. */
+    boolean expectsAnswer() {
+        return founders.stream()
+                .anyMatch(member -> member != self && !answers.containsKey(member) && transport.isReachable(member));
     }
 
     /** Returns what to do now. */

@@ -3,6 +3,7 @@ package dev.keelraft.host.internal.loop;
 import dev.keelraft.host.internal.group.Founding;
 import dev.keelraft.host.internal.group.GroupLoop;
 import dev.keelraft.model.Message;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -11,8 +12,23 @@ import java.util.function.Consumer;
 
 /** The groups of a thread that wait for a {@link Founding}. They get ticks only for the requests that wait. Belongs to that thread. */
 final class Foundings {
-    /** How many groups ask again in one tick. All at once would keep the other processes busy. */
-    private static final int MOST_ASKING = 2000;
+    /** How many groups hear of the time in one tick. */
+    private static final int MOST_TICKING = 2000;
+
+    /**
+     * About how many groups ask again in one tick, beside those that a client waits for. If many groups wait, their answers are usually on
+     * their way, and more questions would only delay them.
+     */
+    private static final int MOST_ASKING = 64;
+
+    /**
+     * With so many open questions, no further group begins. A question makes the other members begin the group too. Without a limit, the
+     * fastest member would fill their inboxes, and each message of a client's group would wait there.
+     */
+    private static final int MOST_OPEN = 32;
+
+    /** The groups that have begun since the last tick, and expect an answer. Older questions do not count: they may never get one. */
+    private final Set<ScheduledGroup<?, ?, ?>> open = new HashSet<>();
 
     private final Set<ScheduledGroup<?, ?, ?>> waiting = new LinkedHashSet<>();
     private final Set<ScheduledGroup<?, ?, ?>> awaited = new LinkedHashSet<>();
@@ -21,7 +37,13 @@ final class Foundings {
     /** Adds a group, which asks the other founders. */
     void add(ScheduledGroup<?, ?, ?> group) {
         waiting.add(group);
+        open.add(group);
         decideAfter(group, founding -> founding.begin(now));
+    }
+
+    /** Returns whether a group may begin that nobody waits for. */
+    boolean hasRoom() {
+        return open.size() < MOST_OPEN;
     }
 
     /** Notes that a client waits for a group. */
@@ -37,12 +59,16 @@ final class Foundings {
     /** Lets a tick pass. */
     void tick(long nowNanos) {
         now++;
-        for (ScheduledGroup<?, ?, ?> group : waiting.stream().limit(MOST_ASKING).toList()) {
+        open.clear();
+        int pauseTicks = 1 + waiting.size() / MOST_ASKING;
+        for (ScheduledGroup<?, ?, ?> group :
+                waiting.stream().limit(MOST_TICKING).toList()) {
             // To the end of the queue.
             waiting.remove(group);
             waiting.add(group);
-            decideAfter(group, founding -> founding.tick(now));
+            decideAfter(group, founding -> founding.tick(now, pauseTicks));
         }
+        List.copyOf(awaited).forEach(group -> decideAfter(group, founding -> founding.tick(now, 1)));
         awaited.removeIf(group -> !waiting.contains(group) || !group.loop().isAwaited());
         List.copyOf(awaited).forEach(group -> group.run(() -> group.loop().tick(nowNanos)));
     }
@@ -53,6 +79,9 @@ final class Foundings {
         }
         GroupLoop<?, ?, ?> loop = group.loop();
         group.guard(() -> loop.founder().decideAfter(news));
+        if (!loop.founder().expectsAnswer()) {
+            open.remove(group);
+        }
         if (loop.hasEnded() || !loop.founder().waits()) {
             waiting.remove(group);
             if (!loop.hasEnded()) {

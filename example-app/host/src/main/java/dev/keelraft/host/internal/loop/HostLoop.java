@@ -10,7 +10,6 @@ import dev.keelraft.host.internal.state.Applier;
 import dev.keelraft.host.internal.threads.Clock;
 import dev.keelraft.host.internal.threads.Inbox;
 import dev.keelraft.host.internal.threads.Worker;
-import java.lang.System.Logger;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
@@ -27,8 +26,6 @@ import java.util.function.Consumer;
  * RestingGroups} get no ticks. A group that fails ends alone; the others go on.
  */
 public final class HostLoop {
-    private static final Logger LOG = System.getLogger(HostLoop.class.getName());
-
     /** How many tasks one turn takes if no tick is due. It bounds how large a batch becomes. */
     private static final int TASKS_PER_TURN = 1024;
 
@@ -134,7 +131,7 @@ public final class HostLoop {
      * that is busy does not believe that its leader is gone.
      */
     public void turn(long nowNanos) {
-        for (int i = 0; i < BEGINNINGS_PER_TURN && !arrived.isEmpty(); i++) {
+        for (int i = 0; i < BEGINNINGS_PER_TURN && canBegin(); i++) {
             arrived.remove().begin();
         }
         boolean tick = nowNanos - nextTick >= 0;
@@ -152,9 +149,13 @@ public final class HostLoop {
         }
     }
 
+    private boolean canBegin() {
+        return !arrived.isEmpty() && foundings.hasRoom();
+    }
+
     /** Returns whether a group waits for its next turn. */
     public boolean isDue() {
-        return !due.isEmpty() || !arrived.isEmpty() || groups.canRecover();
+        return !due.isEmpty() || canBegin() || groups.canRecover();
     }
 
     /** Returns when the next turn is due if no task arrives, by the {@link Clock}. */
