@@ -7,6 +7,10 @@ import java.util.List;
 
 /** Starts a class of the tests in a JVM of its own. */
 public final class JavaProcess {
+    /** The class path of the tests. Surefire gives it to their JVM under a name of its own. */
+    public static final String CLASS_PATH =
+            System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
+
     private JavaProcess() {}
 
     /** Starts a process, whose output is appended to a file. */
@@ -17,8 +21,7 @@ public final class JavaProcess {
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
                 "-cp",
-                // Surefire gives the class path to the JVM of the tests under a name of its own.
-                System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"))));
+                CLASS_PATH));
         command.addAll(options);
         command.add(main.getName());
         command.addAll(arguments);

@@ -49,12 +49,14 @@ final class ChaosMember implements StateMachine {
     public SnapshotWriter snapshot() {
         List<Long> copy = List.copyOf(values);
         return stream -> {
-            try (DataOutputStream out = new DataOutputStream(new GZIPOutputStream(stream))) {
-                out.writeInt(copy.size());
-                for (long value : copy) {
-                    out.writeLong(value);
-                }
+            GZIPOutputStream zipped = new GZIPOutputStream(stream);
+            DataOutputStream out = new DataOutputStream(zipped);
+            out.writeInt(copy.size());
+            for (long value : copy) {
+                out.writeLong(value);
             }
+            // With release 0.2.0, the stream must stay open.
+            zipped.finish();
         };
     }
 

@@ -8,18 +8,24 @@ import dev.keelraft.host.JavaProcess;
 import dev.keelraft.host.tcp.FreePorts;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
+import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -51,6 +57,9 @@ class HostChaosTest {
     private final List<FaultyProxy> proxies = new ArrayList<>();
     private final Map<Integer, Process> processes = new TreeMap<>();
 
+    /** The members that run with the jars of release 0.2.0. */
+    private final Set<Integer> released = new HashSet<>();
+
     /** The value that each client was told to be at a place. */
     private final Map<Integer, Long> told = new ConcurrentHashMap<>();
 
@@ -76,28 +85,73 @@ class HostChaosTest {
     @Test
     void clients_see_one_history_whatever_happens_to_the_members() throws Exception {
         long seed = Long.getLong("keel.chaos.seed", 1);
+        List<CompletableFuture<Void>> clients = startAll();
+        Random random = new Random(seed);
+        List<Fault> faults = new ArrayList<>();
+        // The faults take about three seconds each, and each kind comes up.
+        while (faults.size() < Math.max(Fault.values().length, Integer.getInteger("keel.chaos.seconds", 0) / 3)) {
+            awaitWrites(clients);
+            Fault fault = Fault.values()[faults.size() % Fault.values().length];
+            faults.add(fault);
+            cause(fault, random.nextInt(MEMBERS), 500 + random.nextInt(2_000));
+        }
+        finish(clients, "seed " + seed);
+        System.out.println("HostChaosTest, seed " + seed + ": " + faults.size() + " faults, " + told.size()
+                + " writes, " + reads + " reads");
+    }
+
+    /* The member that is away misses so many writes that it needs a snapshot, which the other release may have to send. */
+    @Test
+    void members_go_from_release_0_2_0_to_this_one_and_back_while_clients_write() throws Exception {
+        released.addAll(List.of(0, 1, 2));
+        List<CompletableFuture<Void>> clients = startAll();
+        for (int step = 0; step < 2 * MEMBERS; step++) {
+            int member = step % MEMBERS;
+            awaitWrites(clients);
+            requireNonNull(processes.get(member)).destroyForcibly().waitFor();
+            IntStream.range(0, 6).forEach(any -> awaitWrites(clients));
+            if (!released.remove(member)) {
+                released.add(member);
+            }
+            start(member);
+            try (ChaosClient client = new ChaosClient(List.of(ports.get(MEMBERS + member)), 0)) {
+                int before = highest.get();
+                assertThat(Integer.parseInt(client.ask("size"))).isGreaterThanOrEqualTo(before);
+            }
+        }
+        finish(clients, "after the way back");
+        // The log names the class that has installed a snapshot, which is not the same in both releases.
+        StringBuilder logs = new StringBuilder();
+        for (int member = 0; member < MEMBERS; member++) {
+            logs.append(Files.readString(directory.resolve("log" + member)));
+        }
+        assertThat(logs)
+                .containsPattern("internal.member.GroupContext.*\\R.*snapshot of the leader installed")
+                .containsPattern("host.GroupLoop.*\\R.*snapshot of the leader installed");
+        System.out.println("HostChaosTest, rolling upgrade: " + told.size() + " writes, " + reads + " reads");
+    }
+
+    /** Starts the members, and returns the clients. */
+    private List<CompletableFuture<Void>> startAll() throws IOException {
         for (int member = 0; member < MEMBERS; member++) {
             proxies.add(new FaultyProxy(ports.get(member)));
         }
         for (int member = 0; member < MEMBERS; member++) {
             start(member);
         }
-        List<CompletableFuture<Void>> clients = IntStream.range(0, CLIENTS)
+        return IntStream.range(0, CLIENTS)
                 .mapToObj(client -> CompletableFuture.runAsync(() -> work(client), task -> new Thread(task).start()))
                 .toList();
+    }
 
-        Random random = new Random(seed);
-        List<Fault> faults = new ArrayList<>();
-        // The faults take about three seconds each, and each kind comes up.
-        while (faults.size() < Math.max(Fault.values().length, Integer.getInteger("keel.chaos.seconds", 0) / 3)) {
-            int before = highest.get();
-            Await.that(
-                    "writes between two faults",
-                    () -> highest.get() > before + 200 || clients.stream().anyMatch(CompletableFuture::isDone));
-            Fault fault = Fault.values()[faults.size() % Fault.values().length];
-            faults.add(fault);
-            cause(fault, random.nextInt(MEMBERS), 500 + random.nextInt(2_000));
-        }
+    private void awaitWrites(List<CompletableFuture<Void>> clients) {
+        int before = highest.get();
+        Await.that(
+                "more writes",
+                () -> highest.get() > before + 200 || clients.stream().anyMatch(CompletableFuture::isDone));
+    }
+
+    private void finish(List<CompletableFuture<Void>> clients, String run) {
         isOver = true;
         clients.forEach(CompletableFuture::join);
 
@@ -105,12 +159,10 @@ class HostChaosTest {
         for (int member = 0; member < MEMBERS; member++) {
             try (ChaosClient client = new ChaosClient(List.of(ports.get(MEMBERS + member)), 0)) {
                 assertThat(client.ask("list").equals(expected))
-                        .as("seed %d: member %d has exactly the acknowledged writes", seed, member + 1)
+                        .as("%s: member %d has exactly the acknowledged writes", run, member + 1)
                         .isTrue();
             }
         }
-        System.out.println("HostChaosTest, seed " + seed + ": " + faults.size() + " faults, " + told.size()
-                + " writes, " + reads + " reads");
     }
 
     private void work(int id) {
@@ -193,7 +245,22 @@ class HostChaosTest {
                 "" + ports.get(member),
                 "" + ports.get(MEMBERS + member)));
         proxies.forEach(proxy -> arguments.add("127.0.0.1:" + proxy.port()));
+        // The later option counts.
+        List<String> options = released.contains(member) ? List.of("-cp", releasedClassPath()) : List.of();
         processes.put(
-                member, JavaProcess.start(ChaosMember.class, List.of(), arguments, directory.resolve("log" + member)));
+                member, JavaProcess.start(ChaosMember.class, options, arguments, directory.resolve("log" + member)));
+    }
+
+    /** Returns the class path of this test, with the jars of release 0.2.0 before it. */
+    private static String releasedClassPath() {
+        Path root = Path.of(System.getProperty("basedir", "")).toAbsolutePath().resolve("../..");
+        Stream<String> jars = Stream.of("kernel", "proto", "wal", "example-app/host")
+                .map(module -> {
+                    Path jar = root.resolve(
+                            module + "/src/compat/keel-" + Path.of(module).getFileName() + "-0.2.0.jar");
+                    assertThat(jar).exists();
+                    return jar.toString();
+                });
+        return Stream.concat(jars, Stream.of(JavaProcess.CLASS_PATH)).collect(Collectors.joining(File.pathSeparator));
     }
 }
