@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.tcp.FreePorts;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import queue.QueueServer;
 
 /** The steps of the guide, {@code example-app/host/README.md}, with processes that are killed. */
+@LongRun
 class QueueServerTest {
     @TempDir
     Path directory;

@@ -185,6 +185,7 @@ class RaftHostTest {
     }
 
     @Test
+    @LongRun
     void a_member_moves_to_another_process_with_one_call_also_if_it_leads() throws Exception {
         startThree();
         say(on(1), "x");

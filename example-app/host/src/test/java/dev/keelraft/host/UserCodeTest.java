@@ -14,6 +14,7 @@ import dev.keelraft.host.internal.disk.SnapshotOutput;
 import dev.keelraft.host.tcp.TcpOptions;
 import dev.keelraft.host.tcp.TcpTransport;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -187,6 +188,7 @@ class UserCodeTest {
     }
 
     @Test
+    @LongRun
     void a_restore_that_does_not_return_costs_only_its_group() throws Exception {
         Map<Long, RaftGroup<Scripted>> leaders = new TreeMap<>();
         RaftHost first = members.open(1, options());

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.keelraft.example.etcd.ServerStatus;
 import dev.keelraft.example.etcd.wire.KeyValue;
 import dev.keelraft.example.files.Directories;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;
@@ -91,6 +92,7 @@ class BackupTest {
     }
 
     @Test
+    @LongRun
     void the_survivor_of_a_lost_majority_gives_a_backup_for_a_cluster_with_other_ids() throws Exception {
         try (TestCluster cluster = new TestCluster(directory.resolve("two"), 2, 1 << 20).startAll()) {
             ServerStatus old = cluster.server(1).status();

@@ -155,6 +155,7 @@ class JetcdClusterTest {
      * created the key.
      */
     @Test
+    @LongRun
     void every_acknowledged_write_survives_the_loss_of_the_leader_under_load() throws Exception {
         TestCluster cluster = cluster(64 << 10);
         KV kv = client(cluster.clientUrls()).getKVClient();

@@ -205,6 +205,7 @@ class KeelServerTest {
      * attempt has succeeded.
      */
     @Test
+    @LongRun
     void no_write_is_lost_or_doubled_while_leaders_come_and_go() throws Exception {
         try (TestCluster cluster = cluster(3, NO_SNAPSHOT).startAll()) {
             cluster.awaitLeader();
