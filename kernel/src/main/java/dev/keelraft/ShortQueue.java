@@ -7,8 +7,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue that nearly always has two elements or fewer. It needs no array then, which saves memory in hosts with many nodes, and time
- * with each message.
+ * A queue that nearly always has two elements or fewer. It needs no array then, which saves memory in hosts with many nodes: beside
+ * {@link ArrayDeque}, about 130 bytes of each idle node's 900. It is no faster.
  */
 final class ShortQueue<E> {
     private @Nullable E first;

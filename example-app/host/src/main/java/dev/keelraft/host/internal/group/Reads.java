@@ -31,6 +31,8 @@ public final class Reads<S> {
     /** How many reads may wait. */
     static final int MAX_WAITING = 65_536;
 
+    private static final byte[] NO_QUESTION = {};
+
     /** The way to the leader. */
     interface Question {
         /** Asks the leader to confirm that it leads. */
@@ -57,7 +59,7 @@ public final class Reads<S> {
     /** The reads of the question that is out; empty if none is. */
     private List<Read<S>> asked = new ArrayList<>();
 
-    private byte[] context = new byte[0];
+    private byte[] context = NO_QUESTION;
     private long questions;
     private final ArrayDeque<Confirmed<S>> confirmed = new ArrayDeque<>(1);
 

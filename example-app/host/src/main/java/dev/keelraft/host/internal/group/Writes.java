@@ -176,7 +176,7 @@ public final class Writes<C, R> {
     private int handingOver;
 
     /** By sequence, in ascending order. */
-    private final LinkedHashMap<Long, Write<C, R>> pending = new LinkedHashMap<>();
+    private final LinkedHashMap<Long, Write<C, R>> pending = new LinkedHashMap<>(2);
 
     /** How many bytes these have. */
     private long outBytes;

@@ -9,8 +9,8 @@ import dev.keelraft.host.internal.threads.HostFuture;
 import dev.keelraft.host.internal.threads.HostThreads;
 import dev.keelraft.model.NodeId;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /** Checks the arguments of requests before the host sees them, and makes their futures. Any thread may call all methods. */
@@ -105,11 +105,16 @@ public final class Reception {
 
     /** Returns a copy of the addresses of members, after it has checked the copy. */
     public Map<Long, String> checkMembers(Map<Long, String> members) {
-        Map<Long, String> copy = new HashMap<>(requireNonNull(members, "members"));
-        copy.forEach((member, address) -> {
-            NodeId.check(requireNonNull(member, "the id of a member"));
-            checkAddress(requireNonNull(address, () -> "the address of member " + member));
+        requireNonNull(members, "members").forEach((member, address) -> {
+            requireNonNull(member, "the id of a member");
+            requireNonNull(address, () -> "the address of member " + member);
         });
-        return Map.copyOf(copy);
+        // An immutable map is not copied, so the groups share it.
+        Map<Long, String> copy = Map.copyOf(members);
+        new TreeMap<>(copy).forEach((member, address) -> {
+            NodeId.check(member);
+            checkAddress(address);
+        });
+        return copy;
     }
 }
