@@ -480,8 +480,7 @@ public final class PeerTransport implements Transport {
             listening = server;
         }
         // From here on `links` does not change. The rest happens outside of the monitor, because it waits for threads
-        // that
-        // may wait for the monitor: see meet().
+        // that may wait for the monitor: see meet().
         boolean interrupted = false;
         try {
             List<CompletableFuture<?>> ends = new ArrayList<>();

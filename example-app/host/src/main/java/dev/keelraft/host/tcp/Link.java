@@ -71,6 +71,7 @@ final class Link {
 
     /** With their groups. */
     private final ForwardedProposals<Long> proposals;
+
     /** Held while frames are read, so that the frames of a new connection come after those of the last one. */
     private final ReentrantLock reading = new ReentrantLock();
 
@@ -294,9 +295,8 @@ final class Link {
             Hello hello = answer(context, connection, member);
             Runnable report;
             synchronized (this) {
-                // If the side that decides had another connection in the meantime, this answer is old, and the process
-                // that
-                // has sent it may have ended.
+                // If the side that decides had another connection in the meantime, this answer is old, and the
+                // process that has sent it may have ended.
                 if (closed || !tried.equals(addresses) || (decides && choices != choicesBefore)) {
                     return;
                 }

@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * to send heartbeats, and hear through their inboxes what is durable.
  *
  * <p>It does its jobs in the order in which they come. The Readys that arrive during a sync share the next sync, whatever group they
- * belong to (group commit). The kernels bound how much can wait: a leader bounds the entries that it accepts, and those that it sends a follower without
- * an answer.
+ * belong to (group commit). The kernels bound how much can wait: a leader bounds the entries that it accepts, and those that it sends a
+ * follower without an answer.
  */
 public final class LogThread {
     private static final Logger LOG = System.getLogger(LogThread.class.getName());

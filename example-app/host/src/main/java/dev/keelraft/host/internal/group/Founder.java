@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The part of this member in the founding of its group: it waits for its own {@link Founding}, and answers that of others. Belongs to the host's thread. */
+/**
+ * The part of this member in the founding of its group. It waits for its own {@link Founding}, and answers the questions of other founders.
+ * Belongs to the host's thread.
+ */
 public final class Founder {
     private final GroupContext context;
     private final GroupView view;

@@ -49,9 +49,7 @@ final class Storing<S> {
         this.log = log;
     }
 
-    /**
-     * Gives the log a Ready. Returns true if nothing has to wait for that; otherwise {@link #nextDurable} returns the Ready later.
-     */
+    /** Gives the log a Ready. Returns true if nothing has to wait for that; otherwise {@link #nextDurable} returns the Ready later. */
     /*
      * A Ready that needs no sync has at most a new commit index, which the leader sends again after a crash. Its messages promise what was
      * written before. If all of that is durable, nothing has to wait for the log. With few clients, this is every second Ready.

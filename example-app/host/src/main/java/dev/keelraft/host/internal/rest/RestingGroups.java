@@ -19,12 +19,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which groups get ticks. A group without work rests, which other libraries call quiescence: no member of it ticks, sends anything or is touched, until one of them has
- * something to do. So it costs nothing but its memory. Belongs to one thread of the host, as its groups do.
+ * Decides which groups get ticks. A group without work rests (quiescence): no member of it ticks, sends anything or is touched, until one of
+ * them has something to do. So it costs nothing but its memory. Belongs to one thread of the host, as its groups do.
  *
- * <p>A leader that has had nothing to do for a few ticks asks the other members to rest: see {@link Agreements}. From then on,
- * {@link Neighbours} watches
- * the processes for all groups together:
+ * <p>A leader that has had nothing to do for a few ticks asks the other members to rest: see {@link Agreements}. From then on, {@link
+ * Neighbours} watches the processes for all groups together:
  *
  * <ul>
  *   <li>If a process is lost, the groups that it led are {@link Orphans}, which elect a new leader. The others go on to rest, unless they lack
