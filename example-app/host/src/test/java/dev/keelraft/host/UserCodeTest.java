@@ -87,6 +87,17 @@ class UserCodeTest {
     }
 
     @Test
+    void a_read_fails_with_the_error_of_its_query() throws IOException {
+        RaftGroup<Scripted> group = alone(options());
+        write(group);
+        CompletableFuture<Object> read = group.read(state -> {
+            throw new AssertionError("of the query");
+        });
+
+        assertThatThrownBy(read::join).hasRootCauseMessage("of the query");
+    }
+
+    @Test
     void a_stuck_thread_is_reported_with_its_stack_and_all_requests_get_an_answer() throws Exception {
         RaftGroup<Scripted> group = alone(options().requestTimeout(Duration.ofMillis(500)));
         write(group);
