@@ -128,11 +128,13 @@ final class MutantRunner {
     private MutantResult search(Mutant mutant, Path folder) throws IOException, InterruptedException {
         long seed = 1;
         double used = 0;
+        // No test follows for such a fault, and a slow machine must reach its seed too.
+        int limit = mutant.isForSimulation() ? 3 * seconds : seconds;
         while (true) {
-            String[] words = search(seed, seconds - used, folder);
+            String[] words = search(seed, limit - used, folder);
             seed = Long.parseLong(words[1]);
             used += Double.parseDouble(words[2]);
-            if (words[0].equals("SURVIVED") || used > seconds) {
+            if (words[0].equals("SURVIVED") || used > limit) {
                 return new MutantResult(mutant, End.SURVIVES, seed, used, "");
             } else if (words[0].equals("HANGS")) {
                 return new MutantResult(mutant, End.HANGS_SIMULATION, seed, used, "");
