@@ -58,7 +58,9 @@ final class ViewUpdates {
 
     private ViewUpdate oldest = new ViewUpdate();
     private ViewUpdate last = oldest;
-    private ViewUpdate next = new ViewUpdate();
+
+    /** Taken as late as possible: by then the view has usually passed a link, and a quiet group needs no third one. */
+    private @Nullable ViewUpdate next;
 
     /** The number of links from {@code oldest} to {@code last}. */
     private int links = 1;
@@ -67,19 +69,23 @@ final class ViewUpdates {
 
     /** Returns the update that {@link #add} will add; fill it first. Called on the writer's thread. */
     ViewUpdate next() {
+        if (next == null) {
+            ViewUpdate free = free();
+            if (links > MAX_KEPT && free != null) {
+                free = free();
+            }
+            next = free == null ? new ViewUpdate() : free;
+        }
         return next;
     }
 
     /** Adds the next update. Called on the writer's thread. */
     void add() {
-        last.next = next;
-        last = next;
+        ViewUpdate added = next();
+        next = null;
+        last.next = added;
+        last = added;
         links++;
-        ViewUpdate free = free();
-        if (links > MAX_KEPT && free != null) {
-            free = free();
-        }
-        next = free == null ? new ViewUpdate() : free;
     }
 
     private @Nullable ViewUpdate free() {

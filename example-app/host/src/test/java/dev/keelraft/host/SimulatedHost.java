@@ -282,7 +282,7 @@ public final class SimulatedHost<S, C, R> implements Host {
         Member<S, C, R> group =
                 start(id, id == SimulatedTransport.FIRST_GROUP ? new SiteObserver() : clients.agreement(id));
         groups.put(id, group);
-        entrance.add(group.scheduled, application);
+        entrance.add(group.scheduled);
         group.scheduled.begin();
     }
 

@@ -250,7 +250,7 @@ public final class SingleMember implements AutoCloseable {
     public final Entrance newEntrance(Duration patience) {
         Entrance another = new Entrance(
                 loops, files, MemoryLogDisk::unprepared, patience, () -> clock.nanos(), threads, (any, message) -> {});
-        another.add(group, APPLICATION);
+        another.add(group);
         return another;
     }
 
@@ -265,7 +265,7 @@ public final class SingleMember implements AutoCloseable {
     public GroupClient<Replica<Store>, Proposal, byte[]> addGroup(long id) {
         ScheduledGroup<Replica<Store>, Proposal, byte[]> added = groupOf(id);
         added.begin();
-        entrance.add(added, APPLICATION);
+        entrance.add(added);
         return clientOf(added);
     }
 

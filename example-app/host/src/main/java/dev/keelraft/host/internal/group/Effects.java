@@ -18,6 +18,7 @@ import dev.keelraft.model.Entry;
 import dev.keelraft.model.Snapshot;
 import java.lang.System.Logger.Level;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a committed entry or a leader's snapshot does to a group: to its state, its members, its waiting clients and its own snapshots.
@@ -33,12 +34,13 @@ final class Effects<S, R> implements Applier.Group<S, R> {
     private final Members members;
     private final Writes<?, R> writes;
     private final Snapshots snapshots;
-    private final Splits splits;
+
+    /** Null until the first split: most groups never have one. */
+    private @Nullable Splits splits;
 
     /** The end of the log at the start. */
     private final long startIndex;
 
-    /** Only the host's thread writes it. */
     private volatile long installedSnapshots;
 
     Effects(
@@ -54,7 +56,6 @@ final class Effects<S, R> implements Applier.Group<S, R> {
         this.members = members;
         this.writes = writes;
         this.snapshots = snapshots;
-        this.splits = new Splits(context.host().newGroups(), this::runLater);
         this.startIndex = context.storage().lastIndex();
     }
 
@@ -88,6 +89,9 @@ final class Effects<S, R> implements Applier.Group<S, R> {
         ConfState same =
                 new ConfState(now.voters(), now.votersOutgoing(), now.learners(), now.learnersNext(), now.autoLeave());
         Snapshot point = new Snapshot(entry.index(), entry.term(), same, new byte[0]);
+        if (splits == null) {
+            splits = new Splits(context.host().newGroups(), this::runLater);
+        }
         splits.add(new NewGroups.Beginning(
                 splitOff.group(), point, () -> applied.snapshot(splitOff, point), view.leads()));
     }
@@ -104,18 +108,18 @@ final class Effects<S, R> implements Applier.Group<S, R> {
 
     /** Lets {@link Snapshots} decide, unless a group that was split off still needs the log. Only while no command is away. */
     void takeSnapshotIfDue() {
-        if (splits.isEmpty()) {
+        if (hasStoredSplits()) {
             snapshots.takeIfDue(applied);
         }
     }
 
     /** Replaces the state by a leader's snapshot that is durable. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // No other thread writes the count.
     void install(Arrived<S> installed) {
         applied.install(installed.state(), installed.snapshot());
         snapshots.installed(installed.stored());
         members.changed();
-        long count = installedSnapshots;
-        installedSnapshots = count + 1;
+        installedSnapshots++;
         context.host()
                 .listener()
                 .snapshotInstalled(context.group(), installed.stored().file().bytes());
@@ -136,12 +140,18 @@ final class Effects<S, R> implements Applier.Group<S, R> {
     /** Lets a tick pass. */
     void tick() {
         snapshots.tick();
-        splits.tick();
+        if (splits != null) {
+            splits.tick();
+        }
     }
 
     /** Returns whether no snapshot and no new group is being stored. */
     boolean isIdle() {
-        return snapshots.isIdle() && splits.isEmpty();
+        return snapshots.isIdle() && hasStoredSplits();
+    }
+
+    private boolean hasStoredSplits() {
+        return splits == null || splits.isEmpty();
     }
 
     @Override

@@ -113,7 +113,7 @@ public final class MemberChanges {
     private boolean mayLackIncarnation = true;
 
     /** The incarnations that this leader knows, and that the group may lack. */
-    private final Map<Long, Long> heard = new TreeMap<>();
+    private Map<Long, Long> heard = Map.of();
 
     /** The ticks since the last step was proposed. */
     private int ticks;
@@ -182,6 +182,7 @@ public final class MemberChanges {
      */
     void heard(long member, long incarnation) {
         if (incarnation != 0 && group.confState().incarnation(member) == 0 && group.isUsed()) {
+            heard = heard.isEmpty() ? new TreeMap<>() : heard;
             heard.put(member, incarnation);
             mayLackIncarnation = true;
             hasChanged = true;
@@ -263,7 +264,7 @@ public final class MemberChanges {
             Optional<ConfChange> next = nextIncarnation();
             mayLackIncarnation = next.isPresent();
             if (!mayLackIncarnation) {
-                heard.clear();
+                heard = Map.of();
             }
             next.ifPresent(change -> propose(change, result -> isOut = false));
         }

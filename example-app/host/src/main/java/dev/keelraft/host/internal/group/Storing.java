@@ -12,6 +12,7 @@ import dev.keelraft.model.MessageType;
 import dev.keelraft.wal.PreparedSnapshot;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -34,8 +35,8 @@ final class Storing<S> {
     /** A leader's snapshot that the kernel has been given, until it comes out in a Ready. */
     private @Nullable Arrived<S> arrived;
 
-    /** The leaders' snapshots that are with the log, in their order. */
-    private final ArrayDeque<Arrived<S>> installing = new ArrayDeque<>(1);
+    /** The leaders' snapshots that are with the log, in their order. Null until the first: most groups never get one. */
+    private @Nullable ArrayDeque<Arrived<S>> installing;
 
     /** Whether the disk has completed nothing for so long that the kernel gives up its leadership. */
     private boolean diskStalled;
@@ -74,6 +75,9 @@ final class Storing<S> {
             throw new IllegalStateException("the kernel hands out " + ready.snapshot() + ", which it was not given");
         }
         arrived = null;
+        if (installing == null) {
+            installing = new ArrayDeque<>(1);
+        }
         installing.add(wanted);
         return Optional.of(wanted.prepared());
     }
@@ -102,7 +106,7 @@ final class Storing<S> {
 
     /** Removes and returns the snapshot of the Ready that {@link #nextDurable} has returned. */
     Arrived<S> nextSnapshot() {
-        return installing.remove();
+        return Objects.requireNonNull(installing).remove();
     }
 
     /** Returns whether the kernel has heard of all Readys as durable. */

@@ -1,7 +1,6 @@
 package dev.keelraft.host.internal.loop;
 
 import dev.keelraft.ProposalResult;
-import dev.keelraft.host.Application;
 import dev.keelraft.host.SnapshotPoint;
 import dev.keelraft.host.SnapshotSink;
 import dev.keelraft.host.TransportHandler;
@@ -9,7 +8,6 @@ import dev.keelraft.host.internal.disk.ReceivedSnapshot;
 import dev.keelraft.host.internal.disk.ReceivedSnapshot.Arrived;
 import dev.keelraft.host.internal.disk.SnapshotFiles;
 import dev.keelraft.host.internal.disk.SnapshotFiles.Preparation;
-import dev.keelraft.host.internal.group.GroupLoop;
 import dev.keelraft.host.internal.guard.Reception;
 import dev.keelraft.host.internal.member.ForwardedChange;
 import dev.keelraft.host.internal.rest.Neighbours;
@@ -48,13 +46,6 @@ public final class Entrance implements TransportHandler {
     /** How long a received snapshot waits for the host's thread. */
     public static final Duration PATIENCE = Duration.ofSeconds(30);
 
-    /* What a member needs to know about a group to receive for it. */
-    private record Group<S>(ScheduledGroup<S, ?, ?> scheduled, Application<S, ?, ?> application) {
-        GroupLoop<S, ?, ?> loop() {
-            return scheduled.loop();
-        }
-    }
-
     /** Takes the messages for groups that this member does not run. */
     public interface Absent {
         void received(long group, Message message);
@@ -67,10 +58,10 @@ public final class Entrance implements TransportHandler {
     private final Clock clock;
     private final Absent absent;
     private final HostThreads threads;
-    private final Map<Long, Group<?>> groups = new ConcurrentHashMap<>();
+    private final Map<Long, ScheduledGroup<?, ?, ?>> groups = new ConcurrentHashMap<>();
 
     /** The group whose snapshot is arriving. One arrives at a time, as each takes as much disk and memory as the state itself. */
-    private final AtomicReference<@Nullable Group<?>> receiving = new AtomicReference<>();
+    private final AtomicReference<@Nullable ScheduledGroup<?, ?, ?>> receiving = new AtomicReference<>();
 
     /** The groups whose state machine does not return from reading a snapshot. The other groups do not wait for them. */
     private final Set<Long> stuck = ConcurrentHashMap.newKeySet();
@@ -99,8 +90,8 @@ public final class Entrance implements TransportHandler {
     }
 
     /** Receives for a group from now on. */
-    public <S> void add(ScheduledGroup<S, ?, ?> group, Application<S, ?, ?> application) {
-        groups.put(group.loop().id(), new Group<>(group, application));
+    public void add(ScheduledGroup<?, ?, ?> group) {
+        groups.put(group.loop().id(), group);
     }
 
     /** Receives for a group no longer. */
@@ -121,14 +112,14 @@ public final class Entrance implements TransportHandler {
             }
             return isTaken;
         }
-        Group<?> receiver = groups.get(group);
+        ScheduledGroup<?, ?, ?> receiver = groups.get(group);
         if (receiver == null) {
             absent.received(group, message);
         }
         if (receiver == null || message.type() == MessageType.PROPOSE) {
             return false;
         }
-        return receiver.scheduled.inbox().offer(() -> receiver.scheduled.receive(message), bytesOf(message));
+        return receiver.inbox().offer(() -> receiver.receive(message), bytesOf(message));
     }
 
     private static long bytesOf(Message message) {
@@ -141,12 +132,14 @@ public final class Entrance implements TransportHandler {
 
     @Override
     public CompletableFuture<ProposalResult> propose(long group, byte[] data, Duration timeout) {
-        Group<?> receiver = groups.get(group);
+        ScheduledGroup<?, ?, ?> receiver = groups.get(group);
         if (receiver == null) {
             return CompletableFuture.failedFuture(new IllegalArgumentException("this member has no group " + group));
         }
         try {
-            if (data.length > 0 && !ForwardedChange.isOne(data) && !receiver.application.isCommand(data)) {
+            if (data.length > 0
+                    && !ForwardedChange.isOne(data)
+                    && !receiver.application().isCommand(data)) {
                 // No member could apply it.
                 throw new IllegalArgumentException("the data is no command");
             }
@@ -165,20 +158,20 @@ public final class Entrance implements TransportHandler {
         };
         Inbox.Task task = Inbox.Task.of(
                 () -> {
-                    receiver.scheduled.run(propose);
+                    receiver.run(propose);
                     if (!answer.isDone()) {
                         answer.completeExceptionally(new IllegalStateException("the group has ended on this member"));
                     }
                 },
                 () -> answer.completeExceptionally(new IllegalStateException("the member stops")));
-        return receiver.scheduled.inbox().offer(task, data.length)
+        return receiver.inbox().offer(task, data.length)
                 ? answer
                 : CompletableFuture.failedFuture(new IllegalStateException("the member has too much to do"));
     }
 
     @Override
     public SnapshotSink receiveSnapshot(long group, Message message, long bytes) throws IOException {
-        Group<?> receiver = groups.get(group);
+        ScheduledGroup<?, ?, ?> receiver = groups.get(group);
         if (receiver == null || receiver.loop().ended().isDone()) {
             throw new IOException("this member has no group " + group);
         }
@@ -193,9 +186,9 @@ public final class Entrance implements TransportHandler {
         }
     }
 
-    private <S> SnapshotSink receive(Group<S> receiver, Message message, long bytes) throws IOException {
+    private <S> SnapshotSink receive(ScheduledGroup<S, ?, ?> receiver, Message message, long bytes) throws IOException {
         long group = receiver.loop().id();
-        long cluster = receiver.scheduled.thread().host().cluster();
+        long cluster = receiver.thread().host().cluster();
         return new ReceivedSnapshot<S>(
                 files,
                 group,
@@ -203,14 +196,14 @@ public final class Entrance implements TransportHandler {
                 bytes,
                 (in, snapshot) -> read(receiver, in, AppliedState.pointOf(cluster, group, snapshot)),
                 preparation,
-                arrived -> handOver(receiver.scheduled, arrived),
+                arrived -> handOver(receiver, arrived),
                 () -> {
                     receiving.compareAndSet(receiver, null);
                     stuck.remove(group);
                 });
     }
 
-    private <S> S read(Group<S> receiver, InputStream in, SnapshotPoint point) throws IOException {
+    private <S> S read(ScheduledGroup<S, ?, ?> receiver, InputStream in, SnapshotPoint point) throws IOException {
         Runnable whenStuck = () -> {
             if (receiving.compareAndSet(receiver, null)) {
                 stuck.add(point.group());
@@ -220,7 +213,7 @@ public final class Entrance implements TransportHandler {
             return threads.watch(
                     "reads a snapshot of group " + point.group(),
                     whenStuck,
-                    () -> receiver.application.read(in, point));
+                    () -> receiver.application().read(in, point));
         } catch (Throwable thrown) {
             LOG.log(
                     Level.ERROR,
@@ -268,10 +261,10 @@ public final class Entrance implements TransportHandler {
 
     @Override
     public void snapshotSent(long group, long member, boolean arrived) {
-        Group<?> sender = groups.get(group);
+        ScheduledGroup<?, ?, ?> sender = groups.get(group);
         if (sender != null) {
             Runnable report = () -> sender.loop().node().reportSnapshot(member, arrived);
-            sender.scheduled.inbox().add(() -> sender.scheduled.run(report));
+            sender.inbox().add(() -> sender.run(report));
         }
     }
 }

@@ -188,7 +188,7 @@ public final class Groups {
         }
         host.moved().given(members);
         groups.put(id, group);
-        shared.entrance.add(group, application);
+        shared.entrance.add(group);
         thread.addLater(group);
         return new Started<>(group, application, config.maxEntryBytes());
     }

@@ -1,5 +1,6 @@
 package dev.keelraft.host.internal.loop;
 
+import dev.keelraft.host.Application;
 import dev.keelraft.host.GroupMember;
 import dev.keelraft.host.RequestFailedException;
 import dev.keelraft.host.RequestFailure;
@@ -31,17 +32,23 @@ public final class ScheduledGroup<S, C, R> implements Scheduler {
 
     private final HostLoop thread;
     private final GroupLoop<S, C, R> loop;
+    private final Application<S, C, R> application;
     private boolean hasBegun;
     private boolean isDue;
 
     /** Makes a group, which takes no part before {@link #begin}. Any thread. */
     public ScheduledGroup(HostLoop thread, GroupStart<S, C, R> start) {
         this.thread = thread;
+        this.application = start.application();
         this.loop = new GroupLoop<>(thread.host(), this, start);
     }
 
     public GroupLoop<S, C, R> loop() {
         return loop;
+    }
+
+    Application<S, C, R> application() {
+        return application;
     }
 
     public HostLoop thread() {

@@ -40,6 +40,8 @@ public final class Applier<S, R> {
     /** What a group can owe at most, in ticks. So it returns after 600 ticks without a slow command, which is usually a minute. */
     private static final int MOST_TICKS_OWED = 6;
 
+    private static final CompletableFuture<Boolean> NONE_AWAY = CompletableFuture.completedFuture(true);
+
     /** The group whose entries these are. */
     public interface Group<S, R> {
         /**
@@ -87,7 +89,7 @@ public final class Applier<S, R> {
     private boolean hasOwnThread;
 
     /** Completes when the commands that have left last are executed. */
-    private CompletableFuture<Boolean> executed = CompletableFuture.completedFuture(true);
+    private CompletableFuture<Boolean> executed = NONE_AWAY;
 
     private boolean isAway;
 
