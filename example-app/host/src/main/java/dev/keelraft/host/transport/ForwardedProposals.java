@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -46,9 +47,11 @@ public final class ForwardedProposals<T> {
      * @param timer ends proposals whose time is over. It should remove tasks that are cancelled
      */
     public ForwardedProposals(int openMax, long bytesMax, ScheduledExecutorService timer) {
+        Sizes.check("openMax", openMax);
+        Sizes.check("bytesMax", bytesMax);
         this.openMax = openMax;
         this.bytesMax = bytesMax;
-        this.timer = timer;
+        this.timer = Objects.requireNonNull(timer, "timer");
     }
 
     /**
@@ -57,6 +60,9 @@ public final class ForwardedProposals<T> {
      * @param late makes the failure of the proposal when its time is over
      */
     public Optional<Open<T>> add(int dataBytes, T attachment, Duration timeout, Supplier<? extends Exception> late) {
+        Sizes.check("dataBytes", dataBytes);
+        Objects.requireNonNull(timeout, "timeout");
+        Objects.requireNonNull(late, "late");
         Open<T> added;
         synchronized (this) {
             if (isClosed || open.size() >= openMax || (!open.isEmpty() && bytes + dataBytes > bytesMax)) {

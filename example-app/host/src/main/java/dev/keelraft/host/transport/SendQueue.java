@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
@@ -71,6 +72,8 @@ public final class SendQueue<T> {
 
     /** Creates an open queue with these limits. */
     public SendQueue(int itemsMax, long bytesMax) {
+        Sizes.check("itemsMax", itemsMax);
+        Sizes.check("bytesMax", bytesMax);
         this.itemsMax = itemsMax;
         this.bytesMax = bytesMax;
     }
@@ -82,6 +85,8 @@ public final class SendQueue<T> {
      * @param itemBytes the length of the item on the wire
      */
     public synchronized Offer offer(T item, long group, int itemBytes) {
+        Objects.requireNonNull(item, "item");
+        Sizes.check("itemBytes", itemBytes);
         if (isClosed) {
             return Offer.CLOSED;
         }

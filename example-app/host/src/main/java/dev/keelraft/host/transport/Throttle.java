@@ -16,6 +16,7 @@ public final class Throttle {
      * @param bytesPerSecond 0 for no limit
      */
     public Throttle(long bytesPerSecond) {
+        Sizes.check("bytesPerSecond", bytesPerSecond);
         this.bytesPerSecond = bytesPerSecond;
     }
 
@@ -26,6 +27,7 @@ public final class Throttle {
 
     /** Waits until these bytes may pass. */
     public void pass(int bytes) {
+        Sizes.check("bytes", bytes);
         if (bytesPerSecond == 0) {
             return;
         }

@@ -2,6 +2,8 @@ package dev.keelraft.host.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.keelraft.ProposalResult;
 import dev.keelraft.host.SnapshotSink;
@@ -21,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -214,5 +217,23 @@ class TransportPartsTest {
         assertThat(roster.removed()).containsExactlyInAnyOrder(2L, 3L);
         roster.name(Set.of(2L, 4L));
         assertThat(roster.removed()).containsExactly(3L);
+    }
+
+    @Test
+    void aNegativeSizeOrANullIsRefusedAtTheCallAndLeavesNothingBehind() {
+        SendQueue<String> queue = new SendQueue<>(1, 10);
+        ScheduledThreadPoolExecutor unused = new ScheduledThreadPoolExecutor(0);
+        ForwardedProposals<String> proposals = new ForwardedProposals<>(1, 10, unused);
+
+        assertThrows(NullPointerException.class, () -> queue.offer(null, 1, 1));
+        assertThrows(IllegalArgumentException.class, () -> queue.offer("item", 1, -1));
+        assertThrows(IllegalArgumentException.class, () -> new SendQueue<String>(1, -1));
+        assertThrows(IllegalArgumentException.class, () -> new Throttle(-1));
+        assertThrows(IllegalArgumentException.class, () -> new Throttle(1).pass(-1));
+        assertThrows(IllegalArgumentException.class, () -> proposals.add(-1, "", Duration.ZERO, Exception::new));
+        assertThrows(NullPointerException.class, () -> proposals.add(1, "", null, Exception::new));
+
+        assertEquals(Optional.empty(), queue.poll());
+        assertEquals(List.of(), proposals.all());
     }
 }

@@ -1,0 +1,14 @@
+package dev.keelraft.example.peer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.keelraft.host.transport.Traffic;
+import java.util.Arrays;
+import org.junit.jupiter.api.Test;
+
+class PeerCountersTest {
+    @Test
+    void theCausesOfDropsAreThoseOfAllTransports() {
+        assertEquals(Arrays.toString(Traffic.Drop.values()), Arrays.toString(PeerCounters.Drop.values()));
+    }
+}
