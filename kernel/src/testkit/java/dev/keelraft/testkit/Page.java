@@ -11,12 +11,12 @@ final class Page {
 
     /** Returns the page of a recorded run, which opens at the violated rule. */
     static String of(Report report) {
-        return with(
-                "Keel simulation, seed " + report.seed(),
-                report.command() + "\n" + report.setup(),
-                report.recording(),
-                "",
-                file("report.js"));
+        return of(
+                "Keel simulation, seed " + report.seed(), report.command() + "\n" + report.setup(), report.recording());
+    }
+
+    static String of(String title, String about, String recording) {
+        return with(title, about, recording, "", file("report.js"));
     }
 
     /**
