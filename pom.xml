@@ -78,6 +78,7 @@
     <grpc.version>1.85.1</grpc.version>
     <!-- The one that grpc-core brings. -->
     <gson.version>2.14.0</gson.version>
+    <h2.version>2.5.252</h2.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jctools.version>4.0.7</jctools.version>
     <jetcd.version>0.8.7</jetcd.version>
@@ -92,6 +93,7 @@
     <snakeyaml.version>2.7</snakeyaml.version>
     <prometheus.version>1.10.0</prometheus.version>
     <protobuf.version>4.36.2</protobuf.version>
+    <rocksdb.version>10.10.1</rocksdb.version>
     <slf4j.version>2.0.20</slf4j.version>
   </properties>
 
@@ -260,6 +262,16 @@
         <version>${prometheus.version}</version>
       </dependency>
       <dependency>
+        <groupId>com.h2database</groupId>
+        <artifactId>h2-mvstore</artifactId>
+        <version>${h2.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.rocksdb</groupId>
+        <artifactId>rocksdbjni</artifactId>
+        <version>${rocksdb.version}</version>
+      </dependency>
+      <dependency>
         <groupId>com.tngtech.archunit</groupId>
         <artifactId>archunit-junit5</artifactId>
         <version>${archunit.version}</version>
@@ -307,7 +319,7 @@
         <directory>src/main/resources</directory>
       </resource>
       <resource>
-        <directory>${project.basedir}/..</directory>
+        <directory>${maven.multiModuleProjectDirectory}</directory>
         <includes>
           <include>LICENSE</include>
         </includes>

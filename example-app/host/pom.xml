@@ -52,6 +52,17 @@
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
+    <!-- The stores of the bank. -->
+    <dependency>
+      <groupId>com.h2database</groupId>
+      <artifactId>h2-mvstore</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.rocksdb</groupId>
+      <artifactId>rocksdbjni</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -70,6 +81,8 @@
             <configuration>
               <sources>
                 <source>src/example/java</source>
+                <!-- keel-simulator needs this module, and the careless user here needs its network. -->
+                <source>../simulator/src/main/java/dev/keelraft/simulator/internal</source>
               </sources>
             </configuration>
           </execution>
@@ -94,6 +107,11 @@
               <!-- The contract of transports, which the example server's passes too. -->
               <goal>test-jar</goal>
             </goals>
+            <configuration>
+              <excludes>
+                <exclude>dev/keelraft/simulator/**</exclude>
+              </excludes>
+            </configuration>
           </execution>
         </executions>
       </plugin>
@@ -108,6 +126,7 @@
       -->
       <id>bench</id>
       <properties>
+        <bench.main>dev.keelraft.host.ManyGroupsCluster</bench.main>
         <bench.args>1000 10</bench.args>
       </properties>
       <build>
@@ -144,7 +163,7 @@
                 <configuration>
                   <executable>java</executable>
                   <classpathScope>test</classpathScope>
-                  <commandlineArgs>-cp %classpath dev.keelraft.host.ManyGroupsCluster ${bench.args}</commandlineArgs>
+                  <commandlineArgs>-cp %classpath ${bench.main} ${bench.args}</commandlineArgs>
                 </configuration>
               </execution>
             </executions>

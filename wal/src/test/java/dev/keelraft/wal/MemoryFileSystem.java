@@ -109,7 +109,7 @@ final class MemoryFileSystem extends FileSystem {
             if (options.contains(StandardOpenOption.WRITE)) {
                 throw new UnsupportedOperationException(options.toString());
             }
-            return new MemoryChannel(files.openToRead(path));
+            return new MemoryChannel(files.isDirectory(path) ? files.openDirectory(path) : files.openToRead(path));
         }
 
         @Override

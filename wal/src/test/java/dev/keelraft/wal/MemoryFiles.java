@@ -10,6 +10,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.NonWritableChannelException;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -425,7 +426,7 @@ public final class MemoryFiles implements FileLayer, Executor {
         Directory parent = parent(path);
         Node node = parent.get(path);
         if (node instanceof Directory directory && !directory.cache.isEmpty()) {
-            throw new IOException("directory not empty: " + path);
+            throw new DirectoryNotEmptyException(path.toString());
         }
         change("delete", name(path), () -> parent.change(new Change(name(path), null, node)));
     }
@@ -697,6 +698,15 @@ public final class MemoryFiles implements FileLayer, Executor {
     }
 
     // ---------------------------------------------------------------- names
+
+    boolean isDirectory(Path path) {
+        try {
+            directory(path);
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
 
     private Directory directory(Path path) throws IOException {
         Directory directory = root;

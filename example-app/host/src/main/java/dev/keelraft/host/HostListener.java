@@ -49,6 +49,14 @@ public interface HostListener {
     default void snapshotInstalled(long group, long bytes) {}
 
     /**
+     * Another member has another {@linkplain DigestingStateMachine#digest digest} than this one. The host has logged this too, and goes on. The
+     * member that differs from most others is probably the wrong one: replace it.
+     *
+     * @param index the place in the log at which both have computed their digests
+     */
+    default void statesDiffer(long group, long index, long member) {}
+
+    /**
      * A thread of the host has not got further for five election time-outs, usually because code of the user does not return. The host has
      * logged this too. The call comes once, on another thread.
      *

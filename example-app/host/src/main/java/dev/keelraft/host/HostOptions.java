@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /** The settings of a {@link RaftHost}. */
@@ -18,6 +19,7 @@ public final class HostOptions {
     private final int maxEntryBytes;
     private final long snapshotLogBytes;
     private final Duration requestTimeout;
+    private final Duration comparisonPause;
     private final int loopThreads;
     private final Optional<ThreadFactory> threads;
     private final Consumer<Throwable> onFailure;
@@ -35,6 +37,7 @@ public final class HostOptions {
         this.maxEntryBytes = builder.maxEntryBytes;
         this.snapshotLogBytes = builder.snapshotLogBytes;
         this.requestTimeout = builder.requestTimeout;
+        this.comparisonPause = builder.comparisonPause;
         this.loopThreads = builder.loopThreads;
         this.threads = builder.threads;
         this.onFailure = builder.onFailure;
@@ -65,6 +68,7 @@ public final class HostOptions {
         builder.maxEntryBytes = maxEntryBytes;
         builder.snapshotLogBytes = snapshotLogBytes;
         builder.requestTimeout = requestTimeout;
+        builder.comparisonPause = comparisonPause;
         builder.loopThreads = loopThreads;
         builder.threads = threads;
         builder.onFailure = onFailure;
@@ -124,6 +128,10 @@ public final class HostOptions {
         return onNewGroup;
     }
 
+    Duration comparisonPause() {
+        return comparisonPause;
+    }
+
     boolean allowsRest() {
         return allowsRest;
     }
@@ -161,6 +169,7 @@ public final class HostOptions {
         private int maxEntryBytes = 1 << 20;
         private long snapshotLogBytes = 64L << 20;
         private Duration requestTimeout = Duration.ofSeconds(5);
+        private Duration comparisonPause = Duration.ofMinutes(1);
         private int loopThreads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
         private Optional<ThreadFactory> threads = Optional.empty();
         private Consumer<Throwable> onFailure = failure -> {};
@@ -285,21 +294,28 @@ public final class HostOptions {
             return this;
         }
 
+        /** Sets how often the members compare the digests of a {@link DigestingStateMachine} that gets commands. By default once a minute. */
+        public Builder compareStatesEvery(Duration pause) {
+            comparisonPause = positive("compareStatesEvery", pause);
+            return this;
+        }
+
+        /**
+         * Lets the host run in a simulation: with {@link #turnedByHand}, the same calls then have the same effects. <b>Never in production</b>: two
+         * processes that draw the same numbers take each other's commands for their own.
+         *
+         * @param nanoTime what the host reads in place of {@link System#nanoTime}
+         * @param numbers where the host draws its random numbers; other ones for each member, and for each of its starts
+         */
+        public Builder simulated(LongSupplier nanoTime, RandomGenerator numbers) {
+            clock = requireNonNull(nanoTime, "nanoTime")::getAsLong;
+            random = requireNonNull(numbers, "numbers");
+            return this;
+        }
+
         /** Lets no group rest, so that a benchmark can measure what resting saves. */
         Builder withoutRest() {
             allowsRest = false;
-            return this;
-        }
-
-        /** Sets what the host reads in place of {@link System#nanoTime}. */
-        Builder clock(Clock source) {
-            clock = source;
-            return this;
-        }
-
-        /** Sets where the host draws its random numbers. Several threads may use it at a time. */
-        Builder random(RandomGenerator source) {
-            random = source;
             return this;
         }
 

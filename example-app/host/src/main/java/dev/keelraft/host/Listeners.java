@@ -56,6 +56,11 @@ final class Listeners implements HostListener {
     }
 
     @Override
+    public void statesDiffer(long group, long index, long member) {
+        tell("HostListener.statesDiffer", listener -> listener.statesDiffer(group, index, member));
+    }
+
+    @Override
     public void threadStuck(Thread thread, List<StackTraceElement> stack) {
         tell("HostListener.threadStuck", listener -> listener.threadStuck(thread, stack));
     }

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.host.internal.guard.Reception;
 import dev.keelraft.host.internal.loop.Groups;
+import dev.keelraft.host.internal.state.Replica;
 import dev.keelraft.host.internal.state.StateMachineApplication;
 import dev.keelraft.host.internal.state.StateMachineApplication.Proposal;
 import java.nio.ByteBuffer;
@@ -29,12 +30,11 @@ public final class RaftGroup<M extends StateMachine> {
     /** A new member may have to receive a large state. */
     private static final Duration MEMBER_TIMEOUT = Duration.ofMinutes(10);
 
-    private final GroupClient<StateMachineApplication.Replica<M>, Proposal, byte[]> client;
+    private final GroupClient<Replica<M>, Proposal, byte[]> client;
     private final Groups groups;
     private final Duration timeout;
 
-    RaftGroup(
-            GroupClient<StateMachineApplication.Replica<M>, Proposal, byte[]> client, Groups groups, Duration timeout) {
+    RaftGroup(GroupClient<Replica<M>, Proposal, byte[]> client, Groups groups, Duration timeout) {
         this.client = client;
         this.groups = groups;
         this.timeout = timeout;

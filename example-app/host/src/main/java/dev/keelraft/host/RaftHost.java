@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import dev.keelraft.host.internal.disk.LogThread;
 import dev.keelraft.host.internal.disk.NewGroups;
 import dev.keelraft.host.internal.disk.SnapshotFiles;
+import dev.keelraft.host.internal.disk.StoreDirectories;
 import dev.keelraft.host.internal.group.Founding;
 import dev.keelraft.host.internal.guard.Deadlines;
 import dev.keelraft.host.internal.guard.GuardedTransport;
@@ -21,8 +22,8 @@ import dev.keelraft.host.internal.member.MovedMembers;
 import dev.keelraft.host.internal.member.Timing;
 import dev.keelraft.host.internal.rest.Neighbours;
 import dev.keelraft.host.internal.rest.RestingGroups;
+import dev.keelraft.host.internal.state.Replica;
 import dev.keelraft.host.internal.state.StateMachineApplication.Proposal;
-import dev.keelraft.host.internal.state.StateMachineApplication.Replica;
 import dev.keelraft.host.internal.threads.Background;
 import dev.keelraft.host.internal.threads.HostThreads;
 import dev.keelraft.host.internal.threads.HostThreads.Job;
@@ -79,7 +80,12 @@ import org.jspecify.annotations.Nullable;
  *   <tr><td>{@link StateMachine#snapshot}<td>the group's thread<td>is logged; the host tries again later<td>the same
  *   <tr><td>{@link SnapshotWriter}<td>a thread for snapshots<td>is logged; the host tries again later
  *       <td>the log of this group grows; other groups get another thread
- *   <tr><td>the supplier and {@link StateMachine#restore}, or {@link Application#read}, at a start<td>the caller's thread
+ *   <tr><td>{@link DiskStateMachine#commit}, the methods of a {@link VersionedStateMachine}<td>the group's thread<td>as for {@code apply}
+ *       <td>as for {@code apply}
+ *   <tr><td>{@link DiskStateMachine#sync}<td>a thread for snapshots<td>ends the group on this member<td>as for a {@code SnapshotWriter}
+ *   <tr><td>{@link DigestingStateMachine#digest}<td>the group's thread<td>is logged<td>as for {@code apply}
+ *   <tr><td>{@link DiskStateMachine#close}, {@link SnapshotWriter#release}<td>any thread<td>is logged<td>that thread waits
+ *   <tr><td>the supplier or the opener, {@code hostRows} and {@link StateMachine#restore}, or {@link Application#read}, at a start<td>the caller's thread
  *       <td>goes to the caller<td>the caller waits
  *   <tr><td>the same for a leader's snapshot<td>a thread of the transport<td>is logged; the leader sends the snapshot again
  *       <td>this group stays behind on this member
@@ -306,7 +312,9 @@ public final class RaftHost implements AutoCloseable {
                 newGroups,
                 options.snapshotLogBytes(),
                 background.inTurn(Job.SNAPSHOTS),
-                background.sideBySide(Job.SLOW_COMMANDS));
+                background.sideBySide(Job.SLOW_COMMANDS),
+                background.inTurn(Job.STORES),
+                Reception.nanosOf(options.comparisonPause()));
     }
 
     private HostLoop firstLoop(HostParts parts) {
@@ -324,6 +332,7 @@ public final class RaftHost implements AutoCloseable {
 
     private RaftHost start() throws IOException {
         try {
+            StoreDirectories.deleteRemoved(wal);
             transport.start(entrance);
         } catch (Throwable thrown) {
             transport.close();
@@ -390,6 +399,29 @@ public final class RaftHost implements AutoCloseable {
     public <M extends StateMachine> RaftGroup<M> join(long id, Supplier<M> machines, Map<Long, String> members)
             throws IOException {
         return groupOf(groups.start(id, machines, members, true));
+    }
+
+    /**
+     * Starts a state machine that keeps its state on the disk, as {@link #group(long, Supplier, Map)} does for one on the heap. It gets only the
+     * commands that its store lacks. The stores are in {@code stores/ID} in the directory of the host.
+     *
+     * <p>If the store is deleted, or is older than all that the log has, the member gets the state from the leader. A group that has been on the
+     * heap so far is restored from its last snapshot.
+     *
+     * @param id the id of the group
+     * @param opener opens a store. The host calls it when the group starts, and for each snapshot that it receives
+     * @param founders see {@link #group(long, Supplier, Map)}
+     * @throws IOException if the store cannot be opened, or is that of another member, cluster or log
+     */
+    public <M extends DiskStateMachine> RaftGroup<M> groupOnDisk(
+            long id, DiskStateMachine.Opener<M> opener, Map<Long, String> founders) throws IOException {
+        return groupOf(groups.startOnDisk(id, opener, founders, false));
+    }
+
+    /** Lets a state machine on the disk join: see {@link #join(long, Supplier, Map)} and {@link #groupOnDisk}. */
+    public <M extends DiskStateMachine> RaftGroup<M> joinOnDisk(
+            long id, DiskStateMachine.Opener<M> opener, Map<Long, String> members) throws IOException {
+        return groupOf(groups.startOnDisk(id, opener, members, true));
     }
 
     private <M extends StateMachine> RaftGroup<M> groupOf(Groups.Started<Replica<M>, Proposal, byte[]> started) {

@@ -14,4 +14,10 @@ public interface SnapshotWriter {
      * @throws IOException if {@code out} throws it
      */
     void writeTo(OutputStream out) throws IOException;
+
+    /**
+     * Lets go of what keeps the state of that moment, such as a snapshot of a database. The host calls this once: after {@link #writeTo}, however
+     * that has ended, or in its place. By default it does nothing.
+     */
+    default void release() {}
 }

@@ -11,7 +11,8 @@ import java.io.InputStream;
  * anything outside. Decide such things before the command is proposed, and put them into it.
  *
  * <p>The host executes each command once, also when it had to propose the command several times. <b>A state machine must begin empty:</b>
- * after a restart, a new object gets the last snapshot, and then the later commands again.
+ * after a restart, a new object gets the last snapshot, and then the later commands again. One that keeps its state in files or in a database
+ * is a {@link DiskStateMachine}.
  *
  * <p>{@link RaftHost} says what a failure of each method does.
  */

@@ -16,6 +16,7 @@
  * internal.rest      when a group rests (quiescence): RestingGroups
  * internal.member    what a member knows: who leads, the members, their addresses
  * internal.state     why a command runs once (sessions): SessionTable; when a snapshot is taken: Snapshots
+ *                    when a state on the disk commits: DiskStore
  * internal.disk      the log (group commit) and the files of snapshots; what a full disk does: DiskRoom
  * the other types of this package
  * internal.threads   threads, their inboxes, the clock
@@ -53,6 +54,9 @@
  * log         LogThread: the log refers to the file; sync > Inbox
  * loop        GroupLoop.persisted > Effects.install: the new state replaces the old one
  * }</pre>
+ *
+ * <p>For a state on the disk, the log gets only a checkpoint, when {@code DiskStore} has synced. {@code Transfers} writes a snapshot when a
+ * follower needs one, and {@code DiskReplicas} restores it there into a new directory.
  */
 @NullMarked
 package dev.keelraft.host;

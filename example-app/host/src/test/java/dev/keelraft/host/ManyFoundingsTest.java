@@ -46,8 +46,11 @@ class ManyFoundingsTest {
                 return true;
             }
         };
-        HostOptions options =
-                VirtualOptions.of(HostOptions.builder().tick(TICK).turnedByHand(() -> {}), nanos::get, new Random(1));
+        HostOptions options = HostOptions.builder()
+                .tick(TICK)
+                .turnedByHand(() -> {})
+                .simulated(nanos::get, new Random(1))
+                .build();
         host = RaftHost.open(directory.resolve("log"), 1, 1, silent, options);
         for (int id = 0; id < GROUPS; id++) {
             groups.add(host.group(id, Store::new, Map.of(1L, "a", 2L, "b", 3L, "c")));

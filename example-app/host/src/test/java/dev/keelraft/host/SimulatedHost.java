@@ -26,9 +26,10 @@ import dev.keelraft.host.internal.rest.RestableGroup;
 import dev.keelraft.host.internal.rest.RestingGroups;
 import dev.keelraft.host.internal.state.AppliedState;
 import dev.keelraft.host.internal.state.Applier;
+import dev.keelraft.host.internal.state.HeapReplicas;
+import dev.keelraft.host.internal.state.Replica;
 import dev.keelraft.host.internal.state.StateMachineApplication;
 import dev.keelraft.host.internal.state.StateMachineApplication.Proposal;
-import dev.keelraft.host.internal.state.StateMachineApplication.Replica;
 import dev.keelraft.host.internal.threads.HostThreads;
 import dev.keelraft.host.internal.threads.Inbox;
 import dev.keelraft.model.ConfState;
@@ -146,7 +147,7 @@ public final class SimulatedHost<S, C, R> implements Host {
         return simulation(
                 seed,
                 groups,
-                new StateMachineApplication<>(machines, 0, new MemberInfo("", 0)),
+                new StateMachineApplication<>(new HeapReplicas<>(machines, null), 0, new MemberInfo("", 0)),
                 new SimulatedClients.Registers<>() {
                     @Override
                     public Proposal set(int register, long value) {
@@ -244,7 +245,9 @@ public final class SimulatedHost<S, C, R> implements Host {
                 newGroups,
                 40L * site.snapshotEntries(),
                 this::inBackground,
-                this::inBackground);
+                this::inBackground,
+                this::inBackground,
+                Long.MAX_VALUE);
         host = new HostLoop(parts, inbox, resting, 2, SimulatedHost::fail);
         loops.add(host);
         for (long id = 0; id < clients.groups(); id++) {

@@ -27,9 +27,10 @@ import dev.keelraft.host.internal.rest.Neighbours;
 import dev.keelraft.host.internal.rest.RestableGroup;
 import dev.keelraft.host.internal.rest.RestingGroups;
 import dev.keelraft.host.internal.state.AppliedState;
+import dev.keelraft.host.internal.state.HeapReplicas;
+import dev.keelraft.host.internal.state.Replica;
 import dev.keelraft.host.internal.state.StateMachineApplication;
 import dev.keelraft.host.internal.state.StateMachineApplication.Proposal;
-import dev.keelraft.host.internal.state.StateMachineApplication.Replica;
 import dev.keelraft.host.internal.threads.Clock;
 import dev.keelraft.host.internal.threads.HostThreads;
 import dev.keelraft.host.internal.threads.Inbox;
@@ -63,7 +64,7 @@ public final class SingleMember implements AutoCloseable {
     public static final long GROUP = 0;
     public static final long ID = 7;
     public static final StateMachineApplication<Store> APPLICATION =
-            new StateMachineApplication<>(Store::new, 1, new MemberInfo("", 0));
+            new StateMachineApplication<>(new HeapReplicas<>(Store::new, null), 1, new MemberInfo("", 0));
     public static final Duration PATIENCE = Await.PATIENCE;
     public static final Stored NO_SNAPSHOT = new Stored(Snapshot.NONE, SnapshotFile.NONE);
 
@@ -180,7 +181,9 @@ public final class SingleMember implements AutoCloseable {
                         Clock.SYSTEM),
                 Long.MAX_VALUE,
                 Runnable::run,
-                task -> ownThreads.execute(task));
+                task -> ownThreads.execute(task),
+                Runnable::run,
+                Long.MAX_VALUE);
         host = new HostLoop(parts, inbox, groups, NEVER, failure -> {});
         loops.add(host);
         this.voters = voters;

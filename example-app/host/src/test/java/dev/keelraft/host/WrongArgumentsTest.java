@@ -135,7 +135,7 @@ class WrongArgumentsTest {
                 0xc1,
                 1,
                 network.of(1),
-                VirtualOptions.of(options, () -> nanos, new Dice(random.nextLong())));
+                options.simulated(() -> nanos, new Dice(random.nextLong())).build());
     }
 
     private void turn(RaftHost host, int ticks) {

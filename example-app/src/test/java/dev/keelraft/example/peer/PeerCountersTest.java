@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class PeerCountersTest {
     @Test
-    void theCausesOfDropsAreThoseOfAllTransports() {
+    void the_causes_of_drops_are_those_of_all_transports() {
         assertEquals(Arrays.toString(Traffic.Drop.values()), Arrays.toString(PeerCounters.Drop.values()));
     }
 }

@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -92,7 +93,7 @@ final class CarelessClients {
 
     /** Makes a mistake in a call or in a callback. */
     void make(Mistake mistake, VirtualMember member, long id) {
-        RaftGroup<CarelessCounter> group = member.group(id);
+        RaftGroup<? extends CarelessCounter> group = member.group(id);
         CarelessCounter.Traps traps = member.traps(id);
         switch (mistake) {
             case APPLY_THROWS_EXCEPTION, APPLY_THROWS_ERROR ->
@@ -101,11 +102,10 @@ final class CarelessClients {
                 });
             case APPLY_WAITS -> traps.inApply.add(() -> waitOnHostThread(member.group(id)));
             case SNAPSHOT_CODE_THROWS ->
-                List.of(traps.inSnapshot, traps.inWriter, traps.inRestore)
-                        .get(dice.nextInt(3))
-                        .add(() -> {
-                            throw Mistake.thrown(dice, dice.nextBoolean());
-                        });
+                throwInOne(List.of(traps.inSnapshot, traps.inWriter, traps.inRestore, traps.inRelease));
+            case STORE_CODE_THROWS ->
+                throwInOne(List.of(traps.inOpener, traps.inRows, traps.inCommit, traps.inSync, traps.inClose));
+            case DIGEST_OR_MIGRATION_THROWS -> throwInOne(List.of(traps.inDigest, traps.inMigration));
             case QUERY_THROWS_ERROR ->
                 mustFail(member, "careless", () -> group.read(counter -> Mistake.thrown(dice, true)));
             case QUERY_WAITS -> mustFail(member, "must not wait", () -> group.read(counter -> waitOnHostThread(group)));
@@ -131,8 +131,14 @@ final class CarelessClients {
         }
     }
 
+    private void throwInOne(List<Queue<Runnable>> places) {
+        places.get(dice.nextInt(places.size())).add(() -> {
+            throw Mistake.thrown(dice, dice.nextBoolean());
+        });
+    }
+
     /* With a limit, so that a host which does not refuse the wait does not hang the test. */
-    private static Long waitOnHostThread(RaftGroup<CarelessCounter> group) {
+    private static Long waitOnHostThread(RaftGroup<? extends CarelessCounter> group) {
         try {
             return group.read(CarelessCounter::count).get(1, TimeUnit.MILLISECONDS);
         } catch (IllegalStateException refusal) {
@@ -147,7 +153,12 @@ final class CarelessClients {
     private void closeInCallback(VirtualMember member, long group) {
         RaftHost host = member.host();
         if (dice.nextBoolean()) {
-            member.traps(group).inApply.add(host::close);
+            member.traps(group).inApply.add(() -> {
+                // A process that was killed does nothing more.
+                if (member.isUp() && member.host() == host) {
+                    host.close();
+                }
+            });
         } else {
             var unused = write(member, group).thenRun(host::close);
         }
@@ -172,7 +183,7 @@ final class CarelessClients {
 
     private void proposeBig(VirtualMember member, long group) {
         // Too large for the transport, for the log, and for all queues.
-        int size = dice.chance(50) ? 70 << 20 : dice.nextBoolean() ? VirtualNetwork.MAX_MESSAGE_BYTES : 2 << 20;
+        int size = dice.chance(50) ? 70 << 20 : dice.nextBoolean() ? CarelessRun.MAX_MESSAGE_BYTES : 2 << 20;
         var unused = follow(
                 member,
                 member.group(group).propose(new byte[size]),
@@ -183,7 +194,7 @@ final class CarelessClients {
     }
 
     private void useNumberAgain(VirtualMember member, long id) {
-        RaftGroup<CarelessCounter> group = member.group(id);
+        RaftGroup<? extends CarelessCounter> group = member.group(id);
         var unused = group.openSession().thenAccept(session -> {
             for (int i = 0; i < 2; i++) {
                 long command = run.history(id).next();

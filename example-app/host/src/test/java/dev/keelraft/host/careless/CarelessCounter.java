@@ -1,27 +1,35 @@
 package dev.keelraft.host.careless;
 
+import dev.keelraft.host.DigestingStateMachine;
 import dev.keelraft.host.SnapshotWriter;
-import dev.keelraft.host.StateMachine;
+import dev.keelraft.host.VersionedStateMachine;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.Queue;
 import java.util.Set;
 
 /** Counts commands, reports each one to the {@link History}, and has the habits of its run. */
-final class CarelessCounter implements StateMachine {
+class CarelessCounter implements DigestingStateMachine, VersionedStateMachine {
     /** A command of this length gets null as its answer. */
     static final int SILENT_BYTES = Long.BYTES + 1;
 
-    private final History history;
+    final History history;
     private final Set<Mistake> habits;
-    private final Traps traps;
+    final Traps traps;
     private final byte[] reused = new byte[Long.BYTES];
-    private int count;
+    int count;
+    int migrations;
+    private int version;
+
+    /** How many writers are not released. */
+    int writers;
 
     /** What the state machines of one group on one member do before their next call of each kind. */
     static final class Traps {
@@ -29,6 +37,19 @@ final class CarelessCounter implements StateMachine {
         final Queue<Runnable> inSnapshot = new ArrayDeque<>();
         final Queue<Runnable> inWriter = new ArrayDeque<>();
         final Queue<Runnable> inRestore = new ArrayDeque<>();
+        final Queue<Runnable> inRelease = new ArrayDeque<>();
+        final Queue<Runnable> inDigest = new ArrayDeque<>();
+        final Queue<Runnable> inMigration = new ArrayDeque<>();
+        final Queue<Runnable> inOpener = new ArrayDeque<>();
+        final Queue<Runnable> inRows = new ArrayDeque<>();
+        final Queue<Runnable> inCommit = new ArrayDeque<>();
+        final Queue<Runnable> inSync = new ArrayDeque<>();
+        final Queue<Runnable> inClose = new ArrayDeque<>();
+
+        int highestVersion = 2;
+
+        /** The stores of this start that are not closed. */
+        final Set<CarelessStore> open = new HashSet<>();
 
         static void spring(Queue<Runnable> traps) {
             if (!traps.isEmpty()) {
@@ -53,9 +74,10 @@ final class CarelessCounter implements StateMachine {
         if (Thread.currentThread().isInterrupted()) {
             throw new IllegalStateException("a state machine meets the interrupt that other code has left");
         }
-        Traps.spring(traps.inApply);
         history.executes(++count, ByteBuffer.wrap(command).getLong());
+        Traps.spring(traps.inApply);
         Arrays.fill(command, (byte) 0);
+        history.require(version == 1 + migrations, "version " + version + " after " + migrations + " migrations");
         leaveInterrupt();
         byte[] answer = habits.contains(Mistake.REUSES_ANSWER_ARRAY) ? reused : new byte[Long.BYTES];
         return command.length == SILENT_BYTES
@@ -67,13 +89,26 @@ final class CarelessCounter implements StateMachine {
     public SnapshotWriter snapshot() {
         Traps.spring(traps.inSnapshot);
         int copy = count;
-        return stream -> {
-            Traps.spring(traps.inWriter);
-            leaveInterrupt();
-            DataOutputStream out = new DataOutputStream(stream);
-            out.writeInt(copy);
-            if (habits.contains(Mistake.WRITER_CLOSES_STREAM)) {
-                out.close();
+        int migrated = migrations;
+        writers++;
+        return new SnapshotWriter() {
+            @Override
+            public void writeTo(OutputStream stream) throws IOException {
+                Traps.spring(traps.inWriter);
+                leaveInterrupt();
+                DataOutputStream out = new DataOutputStream(stream);
+                out.writeInt(copy);
+                out.writeInt(migrated);
+                if (habits.contains(Mistake.WRITER_CLOSES_STREAM)) {
+                    out.close();
+                }
+            }
+
+            @Override
+            public void release() {
+                history.require(--writers >= 0, "a writer is released twice");
+                leaveInterrupt();
+                Traps.spring(traps.inRelease);
             }
         };
     }
@@ -83,10 +118,33 @@ final class CarelessCounter implements StateMachine {
         Traps.spring(traps.inRestore);
         try (DataInputStream in = new DataInputStream(stream)) {
             count = in.readInt();
+            migrations = in.readInt();
         }
     }
 
-    private void leaveInterrupt() {
+    @Override
+    public long digest() {
+        Traps.spring(traps.inDigest);
+        return 10L * count + migrations;
+    }
+
+    @Override
+    public int highestVersion() {
+        return traps.highestVersion;
+    }
+
+    @Override
+    public void useVersion(int next) {
+        version = next;
+    }
+
+    @Override
+    public void migrateTo(int next) {
+        migrations++;
+        Traps.spring(traps.inMigration);
+    }
+
+    void leaveInterrupt() {
         if (habits.contains(Mistake.LEAVES_INTERRUPT)) {
             Thread.currentThread().interrupt();
         }

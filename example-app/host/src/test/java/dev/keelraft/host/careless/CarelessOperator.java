@@ -38,6 +38,9 @@ final class CarelessOperator {
         for (int i = 0; i < 3; i++) {
             VirtualMember founder = newMember();
             list.put(founder.id, founder.address);
+            // A founder may get the newer code only with a restart.
+            int version = dice.between(1, 2);
+            founder.traps.values().forEach(traps -> traps.highestVersion = version);
         }
         for (VirtualMember founder : members.values()) {
             start(founder);
@@ -132,6 +135,7 @@ final class CarelessOperator {
             case MOVES_ONE -> move(List.of(member));
             case MOVES_ALL -> move(List.copyOf(members.values()));
             case RESTORES_OLD_COPY -> restoreOldCopy(member);
+            case DELETES_STORE, RESTORES_OLD_STORE -> loseStore(member, mistake);
             case WIPES_ONE -> wipeOne(member);
             case WIPES_MAJORITY -> {
                 return !wipeMajority(member);
@@ -145,7 +149,7 @@ final class CarelessOperator {
         member.traps(group).inApply.add(() -> {
             throw Mistake.thrown(dice, false);
         });
-        RaftGroup<CarelessCounter> running = member.group(group);
+        RaftGroup<? extends CarelessCounter> running = member.group(group);
         // A full disk may keep the last write of the group waiting.
         member.disk.fill(false);
         if (run.runUntil(3_000, () -> running.ended().isDone()) && member.isUp() && !member.disk.isOff()) {
@@ -203,6 +207,14 @@ final class CarelessOperator {
         replace(member);
     }
 
+    /* The other members must have the state, so they catch up first. */
+    private void loseStore(VirtualMember member, Mistake how) {
+        settle();
+        member.close();
+        member.storeMistake = Optional.of(how);
+        start(member);
+    }
+
     private void wipeOne(VirtualMember member) {
         settle();
         list.replaceAll((id, address) -> presentAddresses().getOrDefault(id, address));
@@ -227,7 +239,7 @@ final class CarelessOperator {
         change(group -> group.add(added.id, added.address));
     }
 
-    private void change(Function<RaftGroup<CarelessCounter>, CompletableFuture<?>> call) {
+    private void change(Function<RaftGroup<? extends CarelessCounter>, CompletableFuture<?>> call) {
         for (long group : VirtualMember.GROUPS) {
             for (int attempt = 0; ; attempt++) {
                 assertThat(attempt)

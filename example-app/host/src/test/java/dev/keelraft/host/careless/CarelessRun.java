@@ -2,6 +2,7 @@ package dev.keelraft.host.careless;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.simulator.internal.VirtualNetwork;
 import dev.keelraft.testkit.Dice;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -19,6 +20,8 @@ import java.util.function.BooleanSupplier;
  * ever wrong, every future completes, and after the faults all members serve again.
  */
 final class CarelessRun {
+    static final int MAX_MESSAGE_BYTES = 32 << 10;
+
     private static final int STEPS = 12;
 
     final Dice dice;
@@ -36,7 +39,7 @@ final class CarelessRun {
     /** Prepares a run that has about half of these mistakes, and at least one. */
     CarelessRun(long seed, List<Mistake> possible) {
         dice = new Dice(seed);
-        network = new VirtualNetwork(new Dice(dice.nextLong()));
+        network = new VirtualNetwork(new Dice(dice.nextLong()), MAX_MESSAGE_BYTES, (message, arrival) -> {});
         mistakes = EnumSet.of(possible.get(dice.nextInt(possible.size())));
         possible.stream().filter(any -> dice.nextBoolean()).forEach(mistakes::add);
         requiresAllFounders = dice.chance(250);

@@ -74,7 +74,7 @@ final class History {
         };
     }
 
-    private void require(boolean holds, String problem) {
+    void require(boolean holds, String problem) {
         if (!holds) {
             problems.add("group " + group + ": " + problem);
         }

@@ -3,31 +3,42 @@ package dev.keelraft.host.careless;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.host.DiskStateMachine;
 import dev.keelraft.host.HostListener;
 import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RaftHost;
-import dev.keelraft.host.VirtualOptions;
+import dev.keelraft.host.internal.disk.StoreDirectories;
+import dev.keelraft.simulator.internal.Turns;
+import dev.keelraft.simulator.internal.VirtualNetwork;
 import dev.keelraft.testkit.Dice;
 import dev.keelraft.testkit.SimulatedDisk;
 import dev.keelraft.wal.OpenLog;
+import dev.keelraft.wal.Wal;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A process with a whole {@link RaftHost} and two groups, in virtual time. It uses only the public API, and is turned by hand. */
+/** A process with a whole {@link RaftHost} and two groups, one of them on the disk, in virtual time. It uses only the public API, and is turned by hand. */
 final class VirtualMember {
     static final List<Long> GROUPS = List.of(1L, 2L);
 
+    private static final long ON_DISK = 2;
+
     final long id;
-    final Map<Long, RaftGroup<CarelessCounter>> groups = new TreeMap<>();
+    final Map<Long, RaftGroup<? extends CarelessCounter>> groups = new TreeMap<>();
     final Map<Long, CarelessCounter.Traps> traps = new TreeMap<>();
 
     /** The futures of this start that a client waits for. */
@@ -40,16 +51,18 @@ final class VirtualMember {
     /** Whether the operator has given this member a directory that lacks what it has promised. */
     boolean hasForgotten;
 
+    /** What the operator does to the store before the next start. */
+    Optional<Mistake> storeMistake = Optional.empty();
+
     private final CarelessRun run;
     private @Nullable RaftHost host;
     private VirtualNetwork.@Nullable Port port;
-    private long turnAt;
-    private boolean turnsAtOnce;
-    private long pausedUntil;
+    private final Turns turns;
 
     VirtualMember(CarelessRun run, long id) {
         this.run = run;
         this.id = id;
+        turns = new Turns(run.network, this::ended);
         address = "member-" + id + ":1";
         disk = OpenLog.disk(id, new Dice(run.dice.nextLong()));
         GROUPS.forEach(group -> traps.put(group, new CarelessCounter.Traps()));
@@ -63,7 +76,7 @@ final class VirtualMember {
         return requireNonNull(host);
     }
 
-    RaftGroup<CarelessCounter> group(long group) {
+    RaftGroup<? extends CarelessCounter> group(long group) {
         return requireNonNull(groups.get(group));
     }
 
@@ -74,15 +87,35 @@ final class VirtualMember {
     void start(Map<Long, String> members, boolean joins) {
         disk.heal();
         port = run.network
-        .new Port(id, address, this::whileTurning, () -> run.sometimesThrow(Mistake.TRANSPORT_THROWS, 20));
+        .new Port(id, address, turns::whileTurning, () -> run.sometimesThrow(Mistake.TRANSPORT_THROWS, 20));
         try {
-            host = RaftHost.over(((OpenLog) disk.open()).wal(), 0xc1, id, port, options());
+            Wal wal = ((OpenLog) disk.open()).wal();
+            if (storeMistake.isPresent()) {
+                spoilStore(wal, storeMistake.get());
+                storeMistake = Optional.empty();
+            }
+            host = RaftHost.over(wal, 0xc1, id, port, options());
         } catch (Exception e) {
             throw new AssertionError("member " + id + " does not start", e);
         }
-        turnAt = Long.MAX_VALUE;
+        turns.of(host);
         GROUPS.forEach(group -> startGroup(group, members, joins));
-        turnIn(0);
+    }
+
+    private static void spoilStore(Wal wal, Mistake how) throws IOException {
+        StoreDirectories stores = new StoreDirectories(wal, ON_DISK);
+        if (how == Mistake.DELETES_STORE) {
+            stores.deleteAll();
+            return;
+        }
+        try (Stream<Path> directories = Files.list(requireNonNull(stores.of(0).getParent()))) {
+            for (Path directory : directories.toList()) {
+                for (int file :
+                        CarelessStore.filesIn(directory).stream().skip(1).toList()) {
+                    Files.delete(directory.resolve(Integer.toString(file)));
+                }
+            }
+        }
     }
 
     private HostOptions options() {
@@ -109,27 +142,43 @@ final class VirtualMember {
             }
 
             @Override
+            public void statesDiffer(long group, long index, long member) {
+                run.require(
+                        false, "the members " + id + " and " + member + " differ at " + index + " of group " + group);
+            }
+
+            @Override
             public void snapshotInstalled(long group, long bytes) {
                 run.sometimesThrow(Mistake.LISTENERS_THROW, 500);
             }
         };
         HostOptions.Builder options = HostOptions.builder()
                 .snapshotLogBytes(1500)
+                .compareStatesEvery(Duration.ofSeconds(3))
                 .requestTimeout(Duration.ofSeconds(2))
                 .requireAllFounders(run.requiresAllFounders)
                 .listener(listener)
                 .onFailure(failure -> run.sometimesThrow(Mistake.LISTENERS_THROW, 500))
                 .turnedByHand(this::wakeUp);
-        return VirtualOptions.of(
-                options, () -> TimeUnit.MILLISECONDS.toNanos(run.network.millis()), new Dice(run.dice.nextLong()));
+        return options.simulated(
+                        () -> TimeUnit.MILLISECONDS.toNanos(run.network.millis()), new Dice(run.dice.nextLong()))
+                .build();
     }
 
     /** Starts a group. A failure of the user's own code goes to the caller, who tries again. */
     void startGroup(long group, Map<Long, String> members, boolean joins) {
         Supplier<CarelessCounter> machines = () -> new CarelessCounter(run.history(group), run.mistakes, traps(group));
+        DiskStateMachine.Opener<CarelessStore> stores =
+                directory -> new CarelessStore(run.history(group), run.mistakes, traps(group), directory);
         Map<Long, String> given = new HashMap<>(members);
         try {
-            groups.put(group, joins ? host().join(group, machines, given) : host().group(group, machines, given));
+            if (group == ON_DISK) {
+                groups.put(
+                        group,
+                        joins ? host().joinOnDisk(group, stores, given) : host().groupOnDisk(group, stores, given));
+            } else {
+                groups.put(group, joins ? host().join(group, machines, given) : host().group(group, machines, given));
+            }
         } catch (Throwable thrown) {
             if (!CarelessRun.isCareless(thrown)) {
                 throw new AssertionError("group " + group + " does not start on member " + id, thrown);
@@ -144,57 +193,23 @@ final class VirtualMember {
     }
 
     private void wakeUp() {
-        if (turnsAtOnce) {
-            turnsAtOnce = false;
-            turn();
-        } else {
-            turnIn(0);
-        }
+        turns.wakeUp();
         run.sometimesThrow(Mistake.LISTENERS_THROW, 10);
     }
 
-    /* The thread of a real transport would wait for the next turn. */
-    private void whileTurning(Runnable action) {
-        if (run.network.millis() >= pausedUntil && turn()) {
-            turnsAtOnce = true;
-            action.run();
-            turnsAtOnce = false;
-        }
-    }
-
-    private void turnIn(long millis) {
-        long at = Math.max(run.network.millis() + millis, pausedUntil);
-        RaftHost turned = host;
-        if (at < turnAt) {
-            turnAt = at;
-            run.network.in(at - run.network.millis(), () -> {
-                if (turnAt == at && host == turned && turned != null) {
-                    turnAt = Long.MAX_VALUE;
-                    turn();
-                }
-            });
-        }
-    }
-
-    /** Turns the host until it has nothing to do. Returns whether it still runs. */
-    private boolean turn() {
-        RaftHost turned = host();
-        long pause = 0;
-        for (int turns = 0; pause == 0; turns++) {
-            assertThat(turns).as("turns of member %d in a row", id).isLessThan(10_000);
-            pause = turned.turn();
-            Thread.interrupted();
-        }
-        if (!turned.ended().isDone()) {
-            turnIn(Math.max(1, TimeUnit.NANOSECONDS.toMillis(pause)));
-            return true;
-        }
-        turned.ended().join().filter(failure -> !disk.isOff()).ifPresent(failure -> {
+    private void ended() {
+        host().ended().join().filter(failure -> !disk.isOff()).ifPresent(failure -> {
             throw new AssertionError("the whole host of member " + id + " has ended", failure);
         });
+        afterClose();
+    }
+
+    private void afterClose() {
         requireAnswers();
+        assertThat(traps(ON_DISK).open)
+                .as("stores of member %d that are open after its end", id)
+                .isEmpty();
         kill(disk.isOff());
-        return false;
     }
 
     void requireAnswers() {
@@ -202,9 +217,7 @@ final class VirtualMember {
     }
 
     void pause(long millis) {
-        pausedUntil = run.network.millis() + millis;
-        turnAt = Long.MAX_VALUE;
-        turnIn(0);
+        turns.pause(millis);
     }
 
     void close() {
@@ -212,8 +225,7 @@ final class VirtualMember {
             // A hand-over would wait in real time.
             host().stop();
             host().close();
-            requireAnswers();
-            kill(disk.isOff());
+            afterClose();
         }
     }
 
@@ -221,7 +233,10 @@ final class VirtualMember {
         if (isUp()) {
             requireNonNull(port).close();
             host = null;
+            turns.of(null);
             requests.clear();
+            traps(ON_DISK).open.clear();
+            traps.values().forEach(each -> each.highestVersion = 2);
             if (losesPower) {
                 disk.losePower(run.dice);
             } else {

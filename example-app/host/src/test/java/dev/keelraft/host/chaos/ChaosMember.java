@@ -2,6 +2,8 @@ package dev.keelraft.host.chaos;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.keelraft.host.DigestingStateMachine;
+import dev.keelraft.host.HostListener;
 import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RaftHost;
@@ -26,6 +28,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
@@ -35,8 +39,26 @@ import java.util.zip.GZIPOutputStream;
  *
  * <p>A client sends one line and gets one: {@code session}, {@code add SESSION NUMBER VALUE}, {@code size} or {@code list}.
  */
-final class ChaosMember implements StateMachine {
-    private final List<Long> values = new ArrayList<>();
+class ChaosMember implements StateMachine {
+    final List<Long> values = new ArrayList<>();
+
+    /** Release 0.2.0 does not have this interface. Its members must pass over the entries with which the others compare their digests. */
+    private static final class WithDigest extends ChaosMember implements DigestingStateMachine {
+        static Supplier<ChaosMember> machines(HostOptions.Builder options) {
+            options.compareStatesEvery(Duration.ofMillis(200)).listener(new HostListener() {
+                @Override
+                public void statesDiffer(long group, long index, long member) {
+                    Runtime.getRuntime().halt(1);
+                }
+            });
+            return WithDigest::new;
+        }
+
+        @Override
+        public long digest() {
+            return values.hashCode();
+        }
+    }
 
     /** Answers with the place of the value in the list, counted from 1. */
     @Override
@@ -73,14 +95,19 @@ final class ChaosMember implements StateMachine {
         long id = Long.parseLong(arguments[0]);
         TcpOptions tcp =
                 TcpOptions.builder().silenceTimeout(Duration.ofSeconds(1)).build();
-        HostOptions options = HostOptions.builder()
-                .tick(Duration.ofMillis(50))
-                .snapshotLogBytes(32 << 10)
-                .build();
+        HostOptions.Builder options =
+                HostOptions.builder().tick(Duration.ofMillis(50)).snapshotLogBytes(32 << 10);
+        boolean hasDigests = Stream.of(HostOptions.Builder.class.getMethods())
+                .anyMatch(method -> method.getName().equals("compareStatesEvery"));
+        Supplier<ChaosMember> machines = hasDigests ? WithDigest.machines(options) : ChaosMember::new;
         RaftHost host = RaftHost.open(
-                Path.of(arguments[1]), 1, id, new TcpTransport(1, id, "127.0.0.1:" + arguments[2], tcp), options);
+                Path.of(arguments[1]),
+                1,
+                id,
+                new TcpTransport(1, id, "127.0.0.1:" + arguments[2], tcp),
+                options.build());
         RaftGroup<ChaosMember> group =
-                host.group(1, ChaosMember::new, Map.of(1L, arguments[4], 2L, arguments[5], 3L, arguments[6]));
+                host.group(1, machines, Map.of(1L, arguments[4], 2L, arguments[5], 3L, arguments[6]));
         var unused = group.ended().thenRun(() -> Runtime.getRuntime().halt(1));
         try (ServerSocket server =
                 new ServerSocket(Integer.parseInt(arguments[3]), 50, InetAddress.getLoopbackAddress())) {

@@ -220,7 +220,8 @@ class TransportPartsTest {
     }
 
     @Test
-    void aNegativeSizeOrANullIsRefusedAtTheCallAndLeavesNothingBehind() {
+    @SuppressWarnings("NullAway") // That is the mistake.
+    void a_negative_size_or_a_null_is_refused_at_the_call_and_leaves_nothing_behind() {
         SendQueue<String> queue = new SendQueue<>(1, 10);
         ScheduledThreadPoolExecutor unused = new ScheduledThreadPoolExecutor(0);
         ForwardedProposals<String> proposals = new ForwardedProposals<>(1, 10, unused);

@@ -472,8 +472,8 @@ public final class LogThread {
         confirm();
         boolean saved = false;
         try {
-            // A leader may have sent a newer snapshot meanwhile.
-            if (stored.snapshot().index() > group.newestSnapshot().snapshot().index()) {
+            // A leader may have sent a newer snapshot meanwhile. At the same index, a checkpoint names another store.
+            if (stored.snapshot().index() >= group.newestSnapshot().snapshot().index()) {
                 group.observer().saves(stored.snapshot(), releaseIndex);
                 wal.saveSnapshot(group.id(), stored.snapshot(), prepared);
                 group.observer().synced();

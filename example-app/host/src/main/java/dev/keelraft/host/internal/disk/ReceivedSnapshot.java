@@ -1,6 +1,7 @@
 package dev.keelraft.host.internal.disk;
 
 import dev.keelraft.host.SnapshotSink;
+import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.host.internal.disk.SnapshotFiles.Preparation;
 import dev.keelraft.host.internal.disk.SnapshotFiles.Stored;
 import dev.keelraft.host.internal.threads.Worker;
@@ -17,6 +18,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.StandardOpenOption;
+import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
@@ -28,8 +30,12 @@ import java.util.zip.CRC32C;
  * @param <S> the state
  */
 public final class ReceivedSnapshot<S> implements SnapshotSink {
-    /** A snapshot that is complete on the disk and ready for the log, and its state. */
-    public record Arrived<S>(Message message, Stored stored, PreparedSnapshot prepared, S state) {
+    /**
+     * A snapshot that is complete on the disk and ready for the log, and its state.
+     *
+     * @param bytes how many have arrived; the log may get a smaller file in their place
+     */
+    public record Arrived<S>(Message message, Stored stored, PreparedSnapshot prepared, S state, long bytes) {
         public Snapshot snapshot() {
             return stored.snapshot();
         }
@@ -44,6 +50,14 @@ public final class ReceivedSnapshot<S> implements SnapshotSink {
     /** Reads the state from a file. */
     public interface Loader<S> {
         S read(InputStream in, Snapshot snapshot) throws IOException;
+
+        /** Returns a writer of what the log gets in place of the file, if the state is durable without it. */
+        default Optional<SnapshotWriter> checkpointOf(S state, Snapshot snapshot) {
+            return Optional.empty();
+        }
+
+        /** Lets go of a state that the host's thread will not get. */
+        default void discard(S state) {}
     }
 
     private final SnapshotFiles files;
@@ -125,10 +139,7 @@ public final class ReceivedSnapshot<S> implements SnapshotSink {
             try (InputStream in = new BufferedInputStream(watched(Files.newInputStream(files.unfinished(name))))) {
                 state = loader.read(in, snapshot);
             }
-            files.finish(group, name);
-            SnapshotFile file = new SnapshotFile(name, bytes, descriptor.crc32c());
-            PreparedSnapshot prepared = preparation.prepare(file);
-            destination.take(new Arrived<>(message, new Stored(snapshot, file), prepared, state));
+            handOver(state);
         } catch (Throwable e) {
             // Errors too: the state may be too large for the memory that is left.
             channel.close();
@@ -136,6 +147,28 @@ public final class ReceivedSnapshot<S> implements SnapshotSink {
             throw e;
         } finally {
             end.run();
+        }
+    }
+
+    private void handOver(S state) throws IOException {
+        String kept = name;
+        try {
+            Optional<SnapshotWriter> checkpoint = loader.checkpointOf(state, snapshot);
+            SnapshotFile file;
+            if (checkpoint.isPresent()) {
+                files.discard(group, name);
+                file = files.write(group, snapshot, checkpoint.get()).file();
+                kept = file.name();
+            } else {
+                files.finish(group, name);
+                file = new SnapshotFile(name, bytes, descriptor.crc32c());
+            }
+            PreparedSnapshot prepared = preparation.prepare(file);
+            destination.take(new Arrived<>(message, new Stored(snapshot, file), prepared, state, bytes));
+        } catch (Throwable e) {
+            loader.discard(state);
+            files.discard(group, kept);
+            throw e;
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.keelraft.host.internal.disk;
 
 import dev.keelraft.host.SnapshotWriter;
+import dev.keelraft.host.internal.threads.Worker;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.wal.PreparedSnapshot;
 import dev.keelraft.wal.SnapshotFile;
@@ -107,7 +108,20 @@ public final class SnapshotFiles {
         } catch (Throwable thrown) {
             discard(group, name);
             throw thrown;
+        } finally {
+            release(writer);
         }
+    }
+
+    /** Tells a writer that it is not needed any more, and logs what it throws. {@link #write} does this too. */
+    public static void release(SnapshotWriter writer) {
+        try {
+            Worker.clearInterrupt();
+            writer.release();
+        } catch (Throwable thrown) {
+            LOG.log(Level.ERROR, "SnapshotWriter.release has failed", thrown);
+        }
+        Worker.clearInterrupt();
     }
 
     /** Closes the files that are being written, and lets later ones fail: the directory is about to be another host's. */
@@ -165,6 +179,15 @@ public final class SnapshotFiles {
             completeOf(group).remove(name);
         } finally {
             release(name);
+        }
+    }
+
+    /** Deletes a complete file that the log will never refer to. */
+    public void delete(long group, SnapshotFile file) {
+        try {
+            discard(group, file.name());
+        } catch (IOException e) {
+            warn(e);
         }
     }
 

@@ -7,6 +7,7 @@
  *   <li>{@link dev.keelraft.host.internal.disk.DiskRoom} decides <b>what a full disk does</b>: commands are refused, and elections and reads go on.
  *   <li>{@link dev.keelraft.host.internal.disk.SnapshotFiles} writes, checks and deletes the files of snapshots.
  *   <li>{@link dev.keelraft.host.internal.disk.ReceivedSnapshot} stores and reads a leader's snapshot, before the kernel sees it.
+ *   <li>{@link dev.keelraft.host.internal.disk.StoreDirectories} makes, syncs and deletes the directories of states on the disk.
  *   <li>{@link dev.keelraft.host.internal.disk.NewGroups} stores the first snapshot of a group that was split off.
  *   <li>{@link dev.keelraft.host.internal.disk.Observer} lets the simulator check each write.
  * </ul>

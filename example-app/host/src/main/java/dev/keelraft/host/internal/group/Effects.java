@@ -10,6 +10,8 @@ import dev.keelraft.host.internal.member.GroupContext;
 import dev.keelraft.host.internal.member.GroupView;
 import dev.keelraft.host.internal.state.AppliedState;
 import dev.keelraft.host.internal.state.Applier;
+import dev.keelraft.host.internal.state.DiskStore;
+import dev.keelraft.host.internal.state.RollCall;
 import dev.keelraft.host.internal.state.Snapshots;
 import dev.keelraft.host.internal.state.Splits;
 import dev.keelraft.model.ConfChange;
@@ -34,6 +36,13 @@ final class Effects<S, R> implements Applier.Group<S, R> {
     private final Members members;
     private final Writes<?, R> writes;
     private final Snapshots snapshots;
+    private final Forwarding forwarding;
+
+    /** Null unless the state machine has a digest or versions. */
+    private final @Nullable RollCalls rollCalls;
+
+    /** Null unless the state is missing. */
+    private @Nullable Refill<S> refill;
 
     /** Null until the first split: most groups never have one. */
     private @Nullable Splits splits;
@@ -49,13 +58,18 @@ final class Effects<S, R> implements Applier.Group<S, R> {
             AppliedState<S, R> applied,
             Members members,
             Writes<?, R> writes,
-            Snapshots snapshots) {
+            Snapshots snapshots,
+            Storing<S> storing,
+            Forwarding forwarding) {
         this.context = context;
         this.view = view;
         this.applied = applied;
         this.members = members;
         this.writes = writes;
         this.snapshots = snapshots;
+        this.forwarding = forwarding;
+        this.rollCalls = RollCalls.of(context, view, forwarding);
+        this.refill = applied.isMissing() ? new Refill<>(context, view, storing) : null;
         this.startIndex = context.storage().lastIndex();
     }
 
@@ -69,9 +83,13 @@ final class Effects<S, R> implements Applier.Group<S, R> {
             applied.moveTo(entry, outcome.get().state());
             outcome.get().splitOff().ifPresent(splitOff -> split(entry, splitOff));
             writes.applied(outcome.get());
+            if (rollCalls != null) {
+                rollCalls.applied(entry, outcome.get());
+            }
             context.scheduler().served();
         }
         snapshots.applied(entry);
+        refillIfDue();
     }
 
     private void reconfigure(Entry entry) {
@@ -103,26 +121,82 @@ final class Effects<S, R> implements Applier.Group<S, R> {
                 .applied(context.group(), ready.committedEntries().size());
         context.node().applied(ready);
         members.changes().applied();
+        callIfDue();
         takeSnapshotIfDue();
     }
 
     /** Lets {@link Snapshots} decide, unless a group that was split off still needs the log. Only while no command is away. */
     void takeSnapshotIfDue() {
+        if (snapshots.mustRelease() && !applied.canBeSaved() && !applied.isMissing() && forwarding.canPropose()) {
+            // After a start, a store may need one more entry before its next checkpoint. A group without commands would
+            // keep its log for good.
+            forwarding.propose(RollCall.NOTHING.encode(), attempt -> {});
+        }
         if (hasStoredSplits()) {
             snapshots.takeIfDue(applied);
         }
     }
 
+    /** Lets {@link RollCalls} decide. Only while no command is away. */
+    void callIfDue() {
+        if (rollCalls != null) {
+            rollCalls.callIfDue();
+        }
+    }
+
+    /** Notes that the log has a new snapshot or checkpoint of the present state. */
+    void saved() {
+        Optional.ofNullable(applied.store()).ifPresent(DiskStore::named);
+    }
+
+    /** Notes a leader's snapshot, before the kernel sees it. */
+    void arrives(Arrived<S> snapshot) {
+        if (refill != null) {
+            refill.arrives(snapshot);
+        }
+    }
+
+    /** Takes a leader's snapshot that the kernel does not want, if the state is missing. Returns whether it has. */
+    boolean keeps(Arrived<S> snapshot) {
+        if (refill == null) {
+            return false;
+        }
+        refill.keep(snapshot);
+        refillIfDue();
+        return true;
+    }
+
+    @Override
+    public boolean covers(Entry entry) {
+        return refill != null && refill.covers(entry);
+    }
+
+    private void refillIfDue() {
+        if (refill != null) {
+            refill.due().ifPresent(snapshot -> {
+                snapshots.adopt(snapshot.stored(), snapshot.prepared());
+                replaceState(snapshot);
+            });
+        }
+    }
+
     /** Replaces the state by a leader's snapshot that is durable. */
-    @SuppressWarnings("NonAtomicVolatileUpdate") // No other thread writes the count.
     void install(Arrived<S> installed) {
-        applied.install(installed.state(), installed.snapshot());
+        if (refill != null) {
+            refill.end();
+        }
         snapshots.installed(installed.stored());
+        replaceState(installed);
+        saved();
+    }
+
+    @SuppressWarnings("NonAtomicVolatileUpdate") // No other thread writes the count.
+    private void replaceState(Arrived<S> installed) {
+        refill = null;
+        applied.install(installed.state(), installed.snapshot());
         members.changed();
         installedSnapshots++;
-        context.host()
-                .listener()
-                .snapshotInstalled(context.group(), installed.stored().file().bytes());
+        context.host().listener().snapshotInstalled(context.group(), installed.bytes());
         context.log(
                 Level.INFO,
                 "snapshot of the leader installed: index "
@@ -140,14 +214,18 @@ final class Effects<S, R> implements Applier.Group<S, R> {
     /** Lets a tick pass. */
     void tick() {
         snapshots.tick();
+        if (refill != null) {
+            refill.tick();
+        }
         if (splits != null) {
             splits.tick();
         }
     }
 
-    /** Returns whether no snapshot and no new group is being stored. */
+    /** Returns whether no snapshot and no new group is being stored, and a state on the disk is committed. */
     boolean isIdle() {
-        return snapshots.isIdle() && hasStoredSplits();
+        DiskStore store = applied.store();
+        return snapshots.isIdle() && hasStoredSplits() && (store == null || store.isCommitted());
     }
 
     private boolean hasStoredSplits() {

@@ -18,6 +18,7 @@ import dev.keelraft.host.internal.member.Scheduler;
 import dev.keelraft.host.internal.rest.RestableGroup;
 import dev.keelraft.host.internal.state.AppliedState;
 import dev.keelraft.host.internal.state.Applier;
+import dev.keelraft.host.internal.state.DiskStore;
 import dev.keelraft.host.internal.state.Snapshots;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.Message;
@@ -47,9 +48,10 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
      * The end of the group on this member.
      *
      * @param failure empty if the host stops
+     * @param released see {@link #released}
      * @param settled see {@link #settled}
      */
-    private record End(Optional<Throwable> failure, CompletableFuture<Stored> settled) {}
+    private record End(Optional<Throwable> failure, CompletableFuture<?> released, CompletableFuture<Stored> settled) {}
 
     private final GroupContext context;
     private final GroupView view;
@@ -68,6 +70,9 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
     private final Founder founder;
     private final RestableGroup rest;
     private final CompletableFuture<Optional<Throwable>> ended = new CompletableFuture<>();
+
+    /** Null until a member needs a snapshot on demand. */
+    private @Nullable Transfers transfers;
 
     /** Null while the group runs. */
     private @Nullable End end;
@@ -95,7 +100,7 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
                 start.application(), forwarding, host.random(), host.timing().electionTicks());
         reads = new Reads<>(forwarding, host.random().nextLong());
         handOvers = new HandOvers(context, view);
-        effects = new Effects<>(context, view, applied, members, writes, snapshots);
+        effects = new Effects<>(context, view, applied, members, writes, snapshots, storing, forwarding);
         applier = new Applier<>(effects, applied, host.timing().tickNanos(), host.clock(), host.slowCommands());
         founder = new Founder(context, view, campaigns, applier);
         rest = new RestableGroup(context, view, campaigns, this);
@@ -126,11 +131,18 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
         members.tick(nowNanos);
         effects.tick();
         applier.tick();
+        if (transfers != null) {
+            transfers.tick();
+        }
+        if (!applier.isAway()) {
+            applied.commit();
+            effects.callIfDue();
+        }
     }
 
     @Override
     public void step(Message message) {
-        if (!storing.admits(message)) {
+        if (!storing.admits(message) || (message.type() == MessageType.TIMEOUT_NOW && applied.isMissing())) {
             return;
         }
         node().step(message);
@@ -149,14 +161,35 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
     public void step(Arrived<S> snapshot) {
         if (founder.waits()) {
             storing.dismiss(snapshot);
-        } else {
-            storing.offer(snapshot, this::work);
+            return;
         }
+        effects.arrives(snapshot);
+        if (!storing.offer(snapshot, this::work) && !effects.keeps(snapshot)) {
+            storing.dismiss(snapshot);
+        }
+    }
+
+    /** Notes that the transport is done with a snapshot for a member. */
+    public void snapshotSent(long member, boolean arrived) {
+        node().reportSnapshot(member, arrived);
+        if (transfers != null) {
+            transfers.sent(member, arrived);
+        }
+    }
+
+    private Transfers transfers() {
+        if (transfers == null) {
+            transfers = new Transfers(context, view, snapshots);
+            members.know(transfers);
+        }
+        return transfers;
     }
 
     /** Proposes for a member that takes this one for the leader. */
     public ProposalResult propose(byte[] data) {
         if (ForwardedChange.isOne(data)) {
+            // The log gets nothing for such a request, and its sender does not look at the answer.
+            Refill.Request.decode(data).ifPresent(request -> transfers().request(request));
             return members.proposeForwarded(data);
         }
         // A leader without room refuses the commands of its own clients too.
@@ -174,7 +207,7 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
             // The answer to a question makes room for the reads that have arrived meanwhile.
         } while (reads.ask());
         if (!applier.isEmpty()) {
-            if (!applier.isAway()) {
+            if (applier.canRun()) {
                 context.scheduler().touch();
             }
         } else if (node().isRemoved() && !node().hasReady() && node().readysOut() == 0) {
@@ -191,6 +224,9 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
         }
         if (applier.isEmpty()) {
             effects.takeSnapshotIfDue();
+        }
+        if (transfers != null && !applier.isAway() && !context.disk().standsStill()) {
+            transfers.proceed();
         }
         view.publish();
     }
@@ -217,10 +253,18 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
     }
 
     private void send(Message message) {
-        if (message.type() != MessageType.INSTALL_SNAPSHOT) {
+        MessageType type = message.type();
+        if (type == MessageType.INSTALL_SNAPSHOT && applied.store() != null) {
+            transfers().need(message.to());
+        } else if (type == MessageType.INSTALL_SNAPSHOT) {
+            sendStored(message);
+        } else if (!((type == MessageType.PRE_VOTE || type == MessageType.VOTE) && applied.isMissing())) {
+            // A leader without a state could not send one.
             context.transport().send(context.group(), message);
-            return;
         }
+    }
+
+    private void sendStored(Message message) {
         try {
             Snapshot snapshot = ((Body.InstallSnapshot) message.body()).snapshot();
             context.transport().sendSnapshot(context.group(), message, snapshots.open(snapshot));
@@ -240,7 +284,9 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
     }
 
     private void serveReads() {
-        if (!applier.isAway()) {
+        if (reads.areDue(applied.index()) && !applier.isAway() && !applied.isMissing()) {
+            // A query may use another connection to the store than the commands.
+            applied.commit();
             reads.applied(applied.index(), applied.state());
         }
     }
@@ -275,6 +321,9 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
             // A group without new entries would never let go of the old ones.
             context.storage().catchUp();
             snapshots.saved(stored, saved);
+            if (saved) {
+                effects.saved();
+            }
         });
     }
 
@@ -287,10 +336,17 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
             return;
         }
         snapshots.stop();
+        if (transfers != null) {
+            transfers.end();
+        }
+        DiskStore store = applied.store();
+        CompletableFuture<?> released =
+                store == null ? applier.executed() : applier.executed().thenCompose(executed -> store.end());
         end = new End(
                 failure,
+                released,
                 failure.isPresent()
-                        ? log.settle().thenCombine(applier.executed(), (newest, executed) -> newest)
+                        ? log.settle().thenCombine(released, (newest, any) -> newest)
                         : new CompletableFuture<>());
         RequestFailedException why = stopped();
         writes.stop(why);
@@ -323,9 +379,9 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
         return end == null ? new CompletableFuture<>() : end.settled;
     }
 
-    /** Returns what completes when the state machine of this group, which has ended, executes no command any more. */
-    public CompletableFuture<Boolean> lastCommand() {
-        return applier.executed();
+    /** Returns what completes when the state machine of this group, which has ended, executes no command any more, and is closed. */
+    public CompletableFuture<?> released() {
+        return end == null ? applier.executed() : end.released;
     }
 
     // How much there is to do
@@ -334,6 +390,7 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
     public boolean isAwaited() {
         return !writes.isIdle()
                 || !reads.isIdle()
+                || applied.isMissing()
                 || (founder.waits() && !members.changes().hasNoRequests());
     }
 
@@ -349,8 +406,9 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
         return !isAwaited()
                 && handOvers.isIdle()
                 && members.changes().isIdle()
-                && effects.isIdle()
                 && applier.isEmpty()
+                && effects.isIdle()
+                && (transfers == null || transfers.isIdle())
                 && forwarding.isIdle()
                 && !context.disk().isFull();
     }

@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The members of a group and their addresses. A leader accepts only those changes of them after which the group can go on; {@link
@@ -42,6 +43,9 @@ final class Members implements MemberChanges.Group {
 
     private final long incarnation;
 
+    /** Null until a member needs a snapshot on demand. */
+    private @Nullable Transfers transfers;
+
     Members(GroupContext context, GroupView view, Map<Long, String> founders, long incarnation) {
         this.context = context;
         this.view = view;
@@ -49,6 +53,11 @@ final class Members implements MemberChanges.Group {
         this.incarnation = incarnation;
         this.changes = new MemberChanges(this, context.timing().electionTicks());
         view.members(changes.members());
+    }
+
+    /** Lets no member count as running that waits for a snapshot from there. */
+    void know(Transfers own) {
+        transfers = own;
     }
 
     /** Returns the changes that this member's clients want. */
@@ -180,14 +189,19 @@ final class Members implements MemberChanges.Group {
 
     /* The kernel notices after an election time-out that a member is silent. A broken connection shows it at once. */
     private boolean isRunning(Status.Peer peer) {
+        if (transfers != null && transfers.isAwaitedBy(peer.id())) {
+            return false;
+        }
         return peer.id() == context.member()
                 || (peer.recentlyActive() && context.transport().isReachable(peer.id()));
     }
 
+    /* A member that still needs a snapshot has not, however few entries that stands for. */
     private boolean hasCaughtUp(Status now, long member) {
         return now.peers().stream()
                 .anyMatch(peer -> peer.id() == member
                         && isRunning(peer)
+                        && peer.match() + 1 >= context.storage().firstIndex()
                         && peer.match() + MAX_BEHIND >= now.hardState().commit());
     }
 

@@ -144,10 +144,15 @@ public final class Reads<S> {
         }
     }
 
+    /** Returns whether {@link #applied} would run a query. */
+    boolean areDue(long index) {
+        return !confirmed.isEmpty() && confirmed.peek().index() <= index;
+    }
+
     /** Completes the reads that are confirmed up to an applied index. */
     void applied(long index, S state) {
         // Later answers have no lower index: the commit index of a leader grows, and so does that of the next leader.
-        while (!confirmed.isEmpty() && confirmed.peek().index() <= index) {
+        while (areDue(index)) {
             for (Read<S> read : confirmed.remove().reads()) {
                 read.future.complete(state);
             }

@@ -6,6 +6,7 @@ import dev.keelraft.host.internal.disk.DiskRoom;
 import dev.keelraft.host.internal.disk.GroupLog;
 import dev.keelraft.host.internal.disk.ReceivedSnapshot.Arrived;
 import dev.keelraft.host.internal.member.GroupContext;
+import dev.keelraft.host.internal.state.DiskStore;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
@@ -119,25 +120,25 @@ final class Storing<S> {
      * does not want it if the member has got further meanwhile.
      *
      * @param work stores the Readys of the kernel
+     * @return whether the kernel wants it
      */
-    void offer(Arrived<S> snapshot, Runnable work) {
+    boolean offer(Arrived<S> snapshot, Runnable work) {
         // On a full disk the snapshot would have to wait for room, together with everything after it.
         if (disk.isFull()) {
-            dismiss(snapshot);
-            return;
+            return false;
         }
         arrived = snapshot;
         context.node().step(snapshot.message());
         work.run();
-        if (arrived != null) {
-            arrived = null;
-            dismiss(snapshot);
-        }
+        boolean isWanted = arrived == null;
+        arrived = null;
+        return isWanted;
     }
 
-    /** Deletes the file of a leader's snapshot that is not needed. */
+    /** Deletes the file of a leader's snapshot that is not needed, and its store. */
     void dismiss(Arrived<S> snapshot) {
         log.dismiss(snapshot.stored().file());
+        Optional.ofNullable(DiskStore.of(snapshot.state())).ifPresent(DiskStore::discard);
     }
 
     // A disk in trouble

@@ -8,6 +8,9 @@
  *   <li>{@link dev.keelraft.host.internal.group.Forwarding} is the way of both to the leader.
  *   <li>{@link dev.keelraft.host.internal.group.Storing} has the Readys on their way to the disk.
  *   <li>{@link dev.keelraft.host.internal.group.Effects} does what a committed entry or a leader's snapshot demands.
+ *   <li>{@link dev.keelraft.host.internal.group.Transfers} makes a snapshot of a state on the disk when a member needs one.
+ *   <li>{@link dev.keelraft.host.internal.group.Refill} asks for one if the store of this member is behind its log.
+ *   <li>{@link dev.keelraft.host.internal.group.RollCalls} compares the digests of the members, and raises the version of a state machine.
  *   <li>{@link dev.keelraft.host.internal.group.MemberChanges} chooses the steps of a change of the members.
  *   <li>{@link dev.keelraft.host.internal.group.Members} lets the leader refuse a step after which the group would stop.
  *   <li>{@link dev.keelraft.host.internal.group.HandOvers} transfers the leadership.

@@ -3,6 +3,7 @@ package dev.keelraft.host.internal.loop;
 import dev.keelraft.ProposalResult;
 import dev.keelraft.host.SnapshotPoint;
 import dev.keelraft.host.SnapshotSink;
+import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.host.TransportHandler;
 import dev.keelraft.host.internal.disk.ReceivedSnapshot;
 import dev.keelraft.host.internal.disk.ReceivedSnapshot.Arrived;
@@ -12,6 +13,7 @@ import dev.keelraft.host.internal.guard.Reception;
 import dev.keelraft.host.internal.member.ForwardedChange;
 import dev.keelraft.host.internal.rest.Neighbours;
 import dev.keelraft.host.internal.state.AppliedState;
+import dev.keelraft.host.internal.state.DiskStore;
 import dev.keelraft.host.internal.threads.Clock;
 import dev.keelraft.host.internal.threads.HostThreads;
 import dev.keelraft.host.internal.threads.Inbox;
@@ -19,6 +21,7 @@ import dev.keelraft.model.Body;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
+import dev.keelraft.model.Snapshot;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.System.Logger;
@@ -26,6 +29,7 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -188,19 +192,43 @@ public final class Entrance implements TransportHandler {
 
     private <S> SnapshotSink receive(ScheduledGroup<S, ?, ?> receiver, Message message, long bytes) throws IOException {
         long group = receiver.loop().id();
-        long cluster = receiver.thread().host().cluster();
         return new ReceivedSnapshot<S>(
                 files,
                 group,
                 message,
                 bytes,
-                (in, snapshot) -> read(receiver, in, AppliedState.pointOf(cluster, group, snapshot)),
+                loaderOf(receiver),
                 preparation,
                 arrived -> handOver(receiver, arrived),
                 () -> {
                     receiving.compareAndSet(receiver, null);
                     stuck.remove(group);
                 });
+    }
+
+    private <S> ReceivedSnapshot.Loader<S> loaderOf(ScheduledGroup<S, ?, ?> receiver) {
+        return new ReceivedSnapshot.Loader<>() {
+            @Override
+            public S read(InputStream in, Snapshot snapshot) throws IOException {
+                return Entrance.this.read(receiver, in, pointOf(snapshot));
+            }
+
+            @Override
+            public Optional<SnapshotWriter> checkpointOf(S state, Snapshot snapshot) {
+                return Optional.ofNullable(DiskStore.of(state))
+                        .map(store -> store.checkpointOfDurable(pointOf(snapshot)));
+            }
+
+            @Override
+            public void discard(S state) {
+                Optional.ofNullable(DiskStore.of(state)).ifPresent(DiskStore::discard);
+            }
+
+            private SnapshotPoint pointOf(Snapshot snapshot) {
+                return AppliedState.pointOf(
+                        receiver.thread().host().cluster(), receiver.loop().id(), snapshot);
+            }
+        };
     }
 
     private <S> S read(ScheduledGroup<S, ?, ?> receiver, InputStream in, SnapshotPoint point) throws IOException {
@@ -263,7 +291,7 @@ public final class Entrance implements TransportHandler {
     public void snapshotSent(long group, long member, boolean arrived) {
         ScheduledGroup<?, ?, ?> sender = groups.get(group);
         if (sender != null) {
-            Runnable report = () -> sender.loop().node().reportSnapshot(member, arrived);
+            Runnable report = () -> sender.loop().snapshotSent(member, arrived);
             sender.inbox().add(() -> sender.run(report));
         }
     }

@@ -5,8 +5,10 @@ import static java.util.Objects.requireNonNull;
 import dev.keelraft.Applied;
 import dev.keelraft.RaftConfig;
 import dev.keelraft.RawNode;
+import dev.keelraft.Storage;
 import dev.keelraft.host.Application;
 import dev.keelraft.host.CommandName;
+import dev.keelraft.host.DiskStateMachine;
 import dev.keelraft.host.MemberInfo;
 import dev.keelraft.host.MemberRemovedException;
 import dev.keelraft.host.StateMachine;
@@ -14,6 +16,7 @@ import dev.keelraft.host.Transport;
 import dev.keelraft.host.internal.disk.Observer;
 import dev.keelraft.host.internal.disk.SnapshotFiles;
 import dev.keelraft.host.internal.disk.SnapshotFiles.Stored;
+import dev.keelraft.host.internal.disk.StoreDirectories;
 import dev.keelraft.host.internal.group.Founding;
 import dev.keelraft.host.internal.group.GroupLoop;
 import dev.keelraft.host.internal.group.GroupStart;
@@ -21,9 +24,12 @@ import dev.keelraft.host.internal.guard.GuardedApplication;
 import dev.keelraft.host.internal.guard.Reception;
 import dev.keelraft.host.internal.member.HostParts;
 import dev.keelraft.host.internal.state.AppliedState;
+import dev.keelraft.host.internal.state.DiskReplicas;
+import dev.keelraft.host.internal.state.HeapReplicas;
+import dev.keelraft.host.internal.state.Replica;
+import dev.keelraft.host.internal.state.Replicas;
 import dev.keelraft.host.internal.state.StateMachineApplication;
 import dev.keelraft.host.internal.state.StateMachineApplication.Proposal;
-import dev.keelraft.host.internal.state.StateMachineApplication.Replica;
 import dev.keelraft.host.internal.threads.HostThreads;
 import dev.keelraft.host.internal.threads.Inbox;
 import dev.keelraft.model.Snapshot;
@@ -33,6 +39,8 @@ import dev.keelraft.wal.WalStorage;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -49,6 +57,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The groups that the application has started on a host: starts them, starts them again, and deletes them. Any thread may call all methods. */
 public final class Groups {
+    private static final Logger LOG = System.getLogger(Groups.class.getName());
+
     /** What a message needs beside the data of one entry. */
     private static final int MESSAGE_OVERHEAD_BYTES = 256;
 
@@ -84,6 +94,11 @@ public final class Groups {
     public record Started<S, C, R>(
             ScheduledGroup<S, C, R> group, Application<S, C, R> application, int maxEntryBytes) {}
 
+    /** Returns the state that a group begins with. */
+    private interface FirstState<S, R> {
+        AppliedState<S, R> of(Stored newest, Storage log) throws IOException;
+    }
+
     /** Waits for the work of the host. */
     public interface Waiting {
         /** Returns when the future is done, or when that takes too long or the caller must not wait. */
@@ -117,20 +132,55 @@ public final class Groups {
         requireNonNull(machines, "machines");
         Map<Long, String> members = shared.reception.checkMembers(given);
         return claimed(id, () -> {
-            long incarnation = shared.wal.recovered(id).incarnation().getMostSignificantBits();
-            MemberInfo self = new MemberInfo(members.getOrDefault(host.member(), ""), incarnation);
-            StateMachineApplication<M> application = new StateMachineApplication<>(machines, host.member(), self);
             ScheduledGroup<?, ?, ?> earlier = groups.get(id);
-            if (earlier != null && earlier.loop().state() instanceof Replica<?> used) {
-                application.hasUsed(used.machine());
-            }
-            int least = application.encodeRegistration(new CommandName(0, 0, 0), 0).length;
-            if (configOf(incarnation).maxEntryBytes() < least) {
-                throw new IllegalArgumentException(
-                        "maxEntryBytes is too low: the host's own entries have " + least + " bytes");
-            }
-            return start(id, application, members, joins, incarnation);
+            Object used = earlier != null && earlier.loop().state() instanceof Replica<?> last ? last.machine() : null;
+            StateMachineApplication<M> application = applicationOf(id, new HeapReplicas<>(machines, used), members);
+            return start(id, application, fromSnapshot(id, application), members, joins, incarnationOf(id));
         });
+    }
+
+    /** Starts a state machine on the disk. */
+    public <M extends DiskStateMachine> Started<Replica<M>, Proposal, byte[]> startOnDisk(
+            long id, DiskStateMachine.Opener<M> opener, Map<Long, String> given, boolean joins) throws IOException {
+        requireNonNull(opener, "opener");
+        Map<Long, String> members = shared.reception.checkMembers(given);
+        return claimed(id, () -> {
+            DiskReplicas.Owner owner = new DiskReplicas.Owner(host.cluster(), id, host.member(), incarnationOf(id));
+            DiskReplicas<M> replicas =
+                    new DiskReplicas<>(opener, owner, new StoreDirectories(shared.wal, id), host.stores());
+            StateMachineApplication<M> application = applicationOf(id, replicas, members);
+            FirstState<Replica<M>, byte[]> fromStore = (newest, log) -> {
+                DiskReplicas.First<M> first = replicas.first(newest, host.files(), log);
+                return new AppliedState<>(
+                        application, host.cluster(), id, Observer.NONE, first.replica(), first.place());
+            };
+            try {
+                return start(id, application, fromStore, members, joins, owner.incarnation());
+            } catch (Throwable thrown) {
+                replicas.close();
+                throw thrown;
+            }
+        });
+    }
+
+    private long incarnationOf(long id) {
+        return shared.wal.recovered(id).incarnation().getMostSignificantBits();
+    }
+
+    private <M extends StateMachine> StateMachineApplication<M> applicationOf(
+            long id, Replicas<M> replicas, Map<Long, String> members) {
+        MemberInfo self = new MemberInfo(members.getOrDefault(host.member(), ""), incarnationOf(id));
+        StateMachineApplication<M> application = new StateMachineApplication<>(replicas, host.member(), self);
+        int least = application.encodeRegistration(new CommandName(0, 0, 0), 0).length;
+        if (configOf(self.incarnation()).maxEntryBytes() < least) {
+            throw new IllegalArgumentException(
+                    "maxEntryBytes is too low: the host's own entries have " + least + " bytes");
+        }
+        return application;
+    }
+
+    private <S, R> FirstState<S, R> fromSnapshot(long id, Application<S, ?, R> application) {
+        return (newest, log) -> stateOf(host.cluster(), id, application, newest, host.files(), Observer.NONE);
     }
 
     /** Starts an application of the user. */
@@ -138,7 +188,8 @@ public final class Groups {
             long id, Application<S, C, R> application, Map<Long, String> given, boolean joins) throws IOException {
         requireNonNull(application, "application");
         Map<Long, String> members = shared.reception.checkMembers(given);
-        return claimed(id, () -> start(id, new GuardedApplication<>(application), members, joins, 0));
+        Application<S, C, R> guarded = new GuardedApplication<>(application);
+        return claimed(id, () -> start(id, guarded, fromSnapshot(id, guarded), members, joins, 0));
     }
 
     private <T> T claimed(long id, HostThreads.Reading<T> start) throws IOException {
@@ -160,13 +211,18 @@ public final class Groups {
     }
 
     private <S, C, R> Started<S, C, R> start(
-            long id, Application<S, C, R> application, Map<Long, String> members, boolean joins, long incarnation)
+            long id,
+            Application<S, C, R> application,
+            FirstState<S, R> first,
+            Map<Long, String> members,
+            boolean joins,
+            long incarnation)
             throws IOException {
         Stored newest = newestSnapshot(id, joins);
         WalStorage storage = shared.wal.storage(id);
         boolean founds = storage.isNew() && !joins;
         List<Long> founders = founds ? foundersOf(members) : List.of();
-        AppliedState<S, R> applied = stateOf(host.cluster(), id, application, newest, host.files(), Observer.NONE);
+        AppliedState<S, R> applied = first.of(newest, storage);
         RaftConfig config = configOf(incarnation);
         RawNode node = storage.isNew()
                 ? RawNode.join(config, storage)
@@ -203,7 +259,7 @@ public final class Groups {
     }
 
     /** Returns the snapshot that a group begins with, when the log has done all that an earlier run of the group has asked for. */
-    private Stored newestSnapshot(long id, boolean joins) {
+    private Stored newestSnapshot(long id, boolean joins) throws IOException {
         ScheduledGroup<?, ?, ?> earlier = groups.get(id);
         if (earlier != null) {
             return afterEarlierRun(earlier.loop());
@@ -213,6 +269,7 @@ public final class Groups {
                 throw new IllegalStateException(
                         "group " + id + " was deleted on this member. It can only join the group again");
             }
+            new StoreDirectories(shared.wal, id).deleteAll();
             shared.wal.recreate(id);
         }
         Recovered recovered = shared.wal.recovered(id);
@@ -317,13 +374,36 @@ public final class Groups {
     private void delete(long id, @Nullable ScheduledGroup<?, ?, ?> group, CompletableFuture<Void> done) {
         shared.entrance.remove(id);
         if (group == null) {
-            host.log().delete(id, done);
+            deleteData(id, done);
             return;
         }
         // In this way the host forgets the group also if it rests.
         group.run(() -> group.loop().end(Optional.of(new MemberRemovedException(host.member(), id))));
         host.addresses().update(id, Map.of());
         // A new state machine of this group must not meet a command of this one.
-        var unused = group.loop().lastCommand().thenRun(() -> host.log().delete(id, done));
+        var unused = group.loop().released().thenRun(() -> deleteData(id, done));
+    }
+
+    /* First the log: after a crash, the next start deletes the stores of a group that the log has removed. */
+    private void deleteData(long id, CompletableFuture<Void> done) {
+        StoreDirectories stores = new StoreDirectories(shared.wal, id);
+        CompletableFuture<Void> removed = new CompletableFuture<>();
+        var unused = removed.whenComplete((nothing, failure) -> {
+            if (failure == null && stores.exist()) {
+                host.stores().execute(() -> deleteStores(stores, done));
+            } else {
+                Reception.forward(removed, done);
+            }
+        });
+        host.log().delete(id, removed);
+    }
+
+    private static void deleteStores(StoreDirectories stores, CompletableFuture<Void> done) {
+        try {
+            stores.deleteAll();
+        } catch (IOException | RuntimeException e) {
+            LOG.log(Level.WARNING, "the store of a deleted group stays until the next start: " + e);
+        }
+        done.complete(null);
     }
 }

@@ -21,6 +21,8 @@ import java.util.random.RandomGenerator;
  * @param snapshotLogBytes how far the log of a group grows between two snapshots
  * @param snapshotWriter writes the files of snapshots
  * @param slowCommands executes slow commands, each group on another thread
+ * @param stores writes snapshots on demand, and deletes old stores
+ * @param comparisonNanos the time between two comparisons of digests
  */
 public record HostParts(
         long cluster,
@@ -36,7 +38,9 @@ public record HostParts(
         NewGroups newGroups,
         long snapshotLogBytes,
         Executor snapshotWriter,
-        Executor slowCommands) {
+        Executor slowCommands,
+        Executor stores,
+        long comparisonNanos) {
 
     /** Returns what hears of this host. */
     public HostListener listener() {

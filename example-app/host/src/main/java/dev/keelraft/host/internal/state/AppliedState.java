@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state of a group, and how far the log is applied to it. Belongs to the host's thread, which can {@linkplain #lend lend} the state to
@@ -84,7 +85,33 @@ public final class AppliedState<S, R> {
      */
     Outcome<S, R> execute(S from, Entry entry) {
         Worker.clearInterrupt();
-        return application.apply(from, entry.index(), entry.data());
+        DiskStore store = DiskStore.of(from);
+        if (store == null) {
+            return application.apply(from, entry.index(), entry.data());
+        }
+        store.beginCommand(entry);
+        Outcome<S, R> outcome = application.apply(from, entry.index(), entry.data());
+        store.endCommand(entry);
+        return outcome;
+    }
+
+    /** Returns the store that the state is in; null if it is on the heap. */
+    public @Nullable DiskStore store() {
+        return DiskStore.of(state);
+    }
+
+    /** Returns whether this member has lost the state at its index, and must get one from the leader. */
+    public boolean isMissing() {
+        DiskStore store = store();
+        return store != null && store.isGivenUp();
+    }
+
+    /** Commits a state on the disk. Not while the state is lent. */
+    public void commit() {
+        DiskStore store = store();
+        if (store != null) {
+            store.commit();
+        }
     }
 
     /** Lends the state to another thread. Until {@link #takeBack}, no other one may look at it. */
@@ -141,10 +168,18 @@ public final class AppliedState<S, R> {
         index = entry.index();
         term = entry.term();
         observer.applied(entry, confState);
+        DiskStore store = store();
+        if (store != null) {
+            store.moveTo(entry, confState);
+        }
     }
 
     /** Replaces everything by a leader's snapshot. */
     public void install(S snapshotState, Snapshot snapshot) {
+        DiskStore old = store();
+        if (old != null) {
+            requireNonNull(DiskStore.of(snapshotState)).replace(old);
+        }
         state = snapshotState;
         index = snapshot.index();
         term = snapshot.term();
@@ -157,9 +192,22 @@ public final class AppliedState<S, R> {
         return writerOf(splitOff.state(), pointOf(cluster, splitOff.group(), point));
     }
 
-    /** Returns a writer of the state as it is now. */
-    SnapshotWriter snapshot(Snapshot point) {
+    /** Returns a writer of the whole state as it is now. */
+    public SnapshotWriter snapshot(Snapshot point) {
+        commit();
         return writerOf(state, pointOf(cluster, group, point));
+    }
+
+    /** Returns whether the log may get a snapshot or a checkpoint of the state as it is now. */
+    public boolean canBeSaved() {
+        DiskStore store = store();
+        return store == null || store.allowsCheckpoint();
+    }
+
+    /** Returns a writer of what the log needs to release its entries: the whole state, or a checkpoint if that is on the disk. */
+    SnapshotWriter saver(Snapshot point) {
+        DiskStore store = store();
+        return store == null ? snapshot(point) : store.checkpoint(pointOf(cluster, group, point));
     }
 
     /* A failure costs only this snapshot, as one of the writer does: the state has not changed. */

@@ -51,6 +51,9 @@ public final class Applier<S, R> {
          */
         void apply(Entry entry, Optional<Outcome<S, R>> outcome);
 
+        /** Returns whether a snapshot has arrived that has the effect of an entry, while the state {@linkplain AppliedState#isMissing is missing}. */
+        boolean covers(Entry entry);
+
         /** All committed entries of a Ready are applied. */
         void applied(Ready ready);
 
@@ -129,6 +132,14 @@ public final class Applier<S, R> {
         return isAway;
     }
 
+    /** Returns whether {@link #run} has something to do. */
+    public boolean canRun() {
+        return !isAway
+                && !readys.isEmpty()
+                && (!state.isMissing()
+                        || group.covers(readys.element().committedEntries().get(next)));
+    }
+
     /** Returns what completes when no other thread executes a command of this group any more, if the group has ended. */
     public CompletableFuture<Boolean> executed() {
         return executed;
@@ -156,15 +167,16 @@ public final class Applier<S, R> {
 
     /** Applies entries until there are none, or the time of the turn is over, or the next ones are away. */
     public void run() {
-        while (!isAway && !readys.isEmpty() && (!hasApplied || clock.nanos() - deadline < 0)) {
+        while (canRun() && (!hasApplied || clock.nanos() - deadline < 0)) {
             hasApplied = true;
             Ready ready = readys.element();
             Entry entry = ready.committedEntries().get(next);
-            if (hasOwnThread && isCommand(entry)) {
+            boolean executes = isCommand(entry) && !state.isMissing();
+            if (hasOwnThread && executes) {
                 sendAway(ready.committedEntries());
                 return;
             }
-            apply(entry, isCommand(entry) ? Optional.of(execute(entry)) : Optional.empty());
+            apply(entry, executes ? Optional.of(execute(entry)) : Optional.empty());
         }
     }
 

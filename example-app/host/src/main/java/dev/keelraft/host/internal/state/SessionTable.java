@@ -56,9 +56,10 @@ public final class SessionTable {
         long lastUsed;
         long resultBytes;
 
-        void acknowledge(long below) {
+        /** Returns whether this is news. */
+        boolean acknowledge(long below) {
             if (below <= acknowledgedBelow) {
-                return;
+                return false;
             }
             acknowledgedBelow = below;
             Iterator<byte[]> acknowledged = results.headMap(below).values().iterator();
@@ -66,6 +67,7 @@ public final class SessionTable {
                 resultBytes -= acknowledged.next().length;
                 acknowledged.remove();
             }
+            return true;
         }
 
         void keep(long sequence, byte[] result) {
@@ -79,6 +81,22 @@ public final class SessionTable {
         }
     }
 
+    /** Hears of each change, in order to store it. */
+    interface Listener {
+        Listener NONE = new Listener() {};
+
+        /** A session was opened or used. */
+        default void touched(long session) {}
+
+        /** A session has dropped its results below a sequence. */
+        default void acknowledged(long session, long below) {}
+
+        default void kept(long session, long sequence, byte[] result) {}
+
+        default void removed(long session) {}
+    }
+
+    private Listener listener = Listener.NONE;
     private final int maxSessions;
     private final TreeMap<Long, Session> sessions = new TreeMap<>();
 
@@ -112,6 +130,7 @@ public final class SessionTable {
         Session session = new Session();
         session.lastUsed = index;
         sessions.put(index, session);
+        listener.touched(index);
     }
 
     /** Opens a session, unless the registration is an old copy. */
@@ -124,9 +143,16 @@ public final class SessionTable {
             sessions.put(name.session(), new Session());
         }
         Session session = sessions.get(name.session());
-        session.acknowledge(name.acknowledgedBelow());
+        acknowledge(session, name);
         session.lastUsed = Math.max(session.lastUsed, index);
+        listener.touched(name.session());
         return Outcome.Kind.REGISTERED;
+    }
+
+    private void acknowledge(Session session, CommandName name) {
+        if (session.acknowledge(name.acknowledgedBelow())) {
+            listener.acknowledged(name.session(), name.acknowledgedBelow());
+        }
     }
 
     private void makeRoom(long index) {
@@ -142,6 +168,7 @@ public final class SessionTable {
             }
         }
         sessions.remove(oldest);
+        listener.removed(oldest);
         removedAt = index;
     }
 
@@ -165,7 +192,7 @@ public final class SessionTable {
         if (session == null) {
             return new Verdict(Outcome.Kind.UNKNOWN_SESSION, null);
         }
-        session.acknowledge(name.acknowledgedBelow());
+        acknowledge(session, name);
         if (name.sequence() < session.acknowledgedBelow) {
             return new Verdict(Outcome.Kind.NOT_EXECUTED, null);
         }
@@ -181,6 +208,7 @@ public final class SessionTable {
         Session session = Objects.requireNonNull(sessions.get(name.session()));
         session.lastUsed = index;
         session.keep(name.sequence(), result);
+        listener.kept(name.session(), name.sequence(), result);
     }
 
     /**
@@ -188,10 +216,9 @@ public final class SessionTable {
      * acknowledges it, also on a member of release 0.2.0.
      */
     void keepFingerprint(CommandName name, int fingerprint) {
-        requireNonNull(sessions.get(name.session()))
-                .keep(
-                        FINGERPRINT,
-                        ByteBuffer.allocate(Integer.BYTES).putInt(fingerprint).array());
+        byte[] bytes = ByteBuffer.allocate(Integer.BYTES).putInt(fingerprint).array();
+        requireNonNull(sessions.get(name.session())).keep(FINGERPRINT, bytes);
+        listener.kept(name.session(), FINGERPRINT, bytes);
     }
 
     /** Returns whether a client's last command had another fingerprint. */
@@ -199,6 +226,43 @@ public final class SessionTable {
         byte[] kept = requireNonNull(sessions.get(name.session())).results.get(FINGERPRINT);
         return kept != null && ByteBuffer.wrap(kept).getInt() != fingerprint;
     }
+
+    // For the rows in a store
+
+    /** Tells a listener of all that the table has, and then of each change. */
+    void listen(Listener next) {
+        listener = next;
+        sessions.forEach((id, session) -> {
+            listener.touched(id);
+            session.results.forEach((sequence, result) -> listener.kept(id, sequence, result));
+        });
+    }
+
+    /** Adds what one commit has stored of a session. */
+    void add(long id, long acknowledgedBelow, long lastUsed, Map<Long, byte[]> results) {
+        Session session = sessions.computeIfAbsent(id, any -> new Session());
+        session.acknowledge(acknowledgedBelow);
+        session.lastUsed = lastUsed;
+        results.forEach(session::keep);
+    }
+
+    long acknowledgedBelow(long session) {
+        return requireNonNull(sessions.get(session)).acknowledgedBelow;
+    }
+
+    long lastUsed(long session) {
+        return requireNonNull(sessions.get(session)).lastUsed;
+    }
+
+    long removedAt() {
+        return removedAt;
+    }
+
+    void removedAt(long index) {
+        removedAt = index;
+    }
+
+    // For snapshots
 
     /** Returns a writer of the table as it is now. */
     SnapshotWriter snapshot() {

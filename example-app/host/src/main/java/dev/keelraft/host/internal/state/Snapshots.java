@@ -33,6 +33,8 @@ import java.util.function.LongSupplier;
  * <p>A snapshot is also due when the members have changed since the last one, because a new member accepts no snapshot that does not
  * name it. If its vote is needed to commit anything more, as that of the second member is, the log would not grow, and so no
  * snapshot would be due by size.
+ *
+ * <p>For a state on the disk, the snapshot is only a {@link Checkpoint}, which is written when the store has synced.
  */
 public final class Snapshots {
     private static final Logger LOG = System.getLogger(Snapshots.class.getName());
@@ -77,6 +79,12 @@ public final class Snapshots {
     /** For how many ticks such a change alone makes no snapshot due, because a snapshot has just failed. */
     private int pauseTicks;
 
+    /** The bytes of all entries that were applied since the start. */
+    private long logBytesSoFar;
+
+    /** The entries after this index stay, whatever the limit says. */
+    private long keptAfter = Long.MAX_VALUE;
+
     private boolean writing;
     private boolean isStopped;
 
@@ -117,6 +125,7 @@ public final class Snapshots {
         if (entry.type().isConfChange()) {
             changeIndex = entry.index();
         }
+        logBytesSoFar += entry.wireBytes();
         appliedBytes += entry.wireBytes();
         quarterBytes += entry.wireBytes();
         long quarter = Math.max(1, logBytes / 4);
@@ -140,8 +149,32 @@ public final class Snapshots {
         return mustRelease;
     }
 
+    /** Keeps the entries after an index for a member that gets a snapshot on demand; {@link Long#MAX_VALUE} for none. */
+    public void keepAfter(long index) {
+        keptAfter = index;
+    }
+
+    public long keptAfter() {
+        return keptAfter;
+    }
+
+    /** Returns the bytes of all entries that were applied since the start. */
+    public long logBytesSoFar() {
+        return logBytesSoFar;
+    }
+
+    /** Returns the index of the newest snapshot. */
+    public long newestIndex() {
+        return newest.snapshot().index();
+    }
+
     /** Begins to write a snapshot if one is due. */
     public void takeIfDue(AppliedState<?, ?> state) {
+        if (!state.canBeSaved()) {
+            mustRelease = false;
+            return;
+        }
+        mustRelease &= keptAfter == Long.MAX_VALUE;
         boolean isLarge = appliedBytes >= logBytes || mustRelease;
         if (mustRelease && !writing && state.index() <= newest.snapshot().index()) {
             writing = true;
@@ -155,7 +188,7 @@ public final class Snapshots {
         }
         writing = true;
         Snapshot point = new Snapshot(state.index(), state.term(), state.confState(), new byte[0]);
-        SnapshotWriter writer = state.snapshot(point);
+        SnapshotWriter writer = state.saver(point);
         long unneeded = mustRelease ? point.index() : quarters[KEPT];
         long old = mustRelease
                 ? point.index()
@@ -169,6 +202,7 @@ public final class Snapshots {
             background.execute(() -> write(point, writer, old, unneeded));
         } catch (RejectedExecutionException e) {
             // The host is about to stop.
+            SnapshotFiles.release(writer);
             writing = false;
         }
     }
@@ -228,11 +262,17 @@ public final class Snapshots {
             log.dismiss(stored.file());
             return;
         }
-        long safe = Math.max(safeCompactIndex.getAsLong(), old);
+        long safe = Math.min(Math.max(safeCompactIndex.getAsLong(), old), keptAfter);
         log.saveSnapshot(
                 stored,
                 prepared,
                 Math.min(Math.min(safe, unneeded), stored.snapshot().index()));
+    }
+
+    /** Stores the checkpoint of a leader's snapshot whose entries the log has too. */
+    public void adopt(Stored stored, PreparedSnapshot prepared) {
+        writing = true;
+        log.saveSnapshot(stored, prepared, 0);
     }
 
     /** Handles {@link GroupLog.Listener#saved}. */

@@ -1,9 +1,9 @@
 package dev.keelraft.host.internal.state;
 
-import static java.util.Objects.requireNonNull;
-
 import dev.keelraft.host.Application;
 import dev.keelraft.host.CommandName;
+import dev.keelraft.host.DigestingStateMachine;
+import dev.keelraft.host.GroupMember;
 import dev.keelraft.host.MemberInfo;
 import dev.keelraft.host.Outcome;
 import dev.keelraft.host.SnapshotPoint;
@@ -11,24 +11,22 @@ import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.host.SplitOff;
 import dev.keelraft.host.SplittableStateMachine;
 import dev.keelraft.host.StateMachine;
-import dev.keelraft.model.ConfState;
-import dev.keelraft.proto.ConfStateCodec;
-import dev.keelraft.proto.DecodeLimits;
-import dev.keelraft.proto.MalformedMessageException;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Supplier;
+import java.util.TreeSet;
 import java.util.zip.CRC32C;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Replicates a {@link StateMachine}, with a {@link SessionTable} beside it.
@@ -36,34 +34,42 @@ import org.jspecify.annotations.Nullable;
  * @param <M> the state machine
  */
 /*
- * A command in the log:                A snapshot:
- *   kind                 1 byte          "KEELHOST", version 1          12 bytes
- *   session              8               cluster, group, index, term    8 each
- *   sequence             8               members                        length (4), then as in messages
- *   acknowledgedBelow    8               what is known of members       count (4), then id (8), incarnation (8), address
- *   then a command: the rest             sessions of processes          see SessionTable
- *   or a client's command:               sessions of clients            see SessionTable
- *     session            8               state of the application       the rest
+ * A command in the log:
+ *   kind                 1 byte
+ *   session              8
+ *   sequence             8
+ *   acknowledgedBelow    8
+ *   then a command: the rest
+ *   or a client's command:
+ *     session            8
  *     number             8
  *     the command        the rest
  *   or a new client: nothing
  *   or a split:
  *     new group          8
  *     what to take       the rest
- *   or a registration:
+ *   or a registration, whose form a RollCall has too:
  *     appliedIndex       8
  *     member             8
  *     incarnation        8
  *     address            the rest
+ *   or a rise of the version, without a session:
+ *     version            4
+ *     members            8 each
+ *
+ * SnapshotFormat has the snapshots.
  */
 public final class StateMachineApplication<M extends StateMachine>
-        implements Application<StateMachineApplication.Replica<M>, StateMachineApplication.Proposal, byte[]> {
+        implements Application<Replica<M>, StateMachineApplication.Proposal, byte[]> {
+    private static final Logger LOG = System.getLogger(StateMachineApplication.class.getName());
+
     private static final byte COMMAND = 1;
-    private static final byte REGISTRATION = 2;
+    static final byte REGISTRATION = 2;
     private static final byte CLIENT_COMMAND = 3;
     private static final byte NEW_CLIENT = 4;
     private static final byte SPLIT = 5;
-    private static final int NAME_BYTES = 1 + 3 * Long.BYTES;
+    private static final byte RISE = 6;
+    static final int NAME_BYTES = 1 + 3 * Long.BYTES;
     private static final int REGISTRATION_BYTES = 3 * Long.BYTES;
     private static final int CLIENT_BYTES = 2 * Long.BYTES;
 
@@ -73,33 +79,21 @@ public final class StateMachineApplication<M extends StateMachine>
     /** The answer to another command under a number that the client has used, and to a split that has returned no new object. */
     public static final byte MISUSED = 2;
 
-    private static final long MAGIC = 0x4b45454c_484f5354L; // "KEELHOST"
-    private static final int VERSION = 1;
-    private static final int MAX_MEMBERS_BYTES = 1 << 20;
-
-    private final Supplier<M> machines;
+    private final Replicas<M> replicas;
     private final long member;
     private final MemberInfo self;
-
-    /** The last state machine that the supplier has made. */
-    private volatile @Nullable Object lastMade;
 
     /**
      * Describes the application of one member.
      *
-     * @param machines makes a new state machine
      * @param member the id of this member
      * @param self what this member tells the group about itself when it opens a session
      */
-    public StateMachineApplication(Supplier<M> machines, long member, MemberInfo self) {
-        this.machines = machines;
+    public StateMachineApplication(Replicas<M> replicas, long member, MemberInfo self) {
+        this.replicas = replicas;
         this.member = member;
         this.self = self;
     }
-
-    /** A state machine, the sessions of members and of their clients, and what the group knows about its members. */
-    public record Replica<M>(
-            M machine, SessionTable sessions, SessionTable clients, TreeMap<Long, MemberInfo> members) {}
 
     /**
      * What a member proposes: a command, with or without the session of a client, or a new session, or a split.
@@ -128,29 +122,24 @@ public final class StateMachineApplication<M extends StateMachine>
         }
     }
 
-    /** Notes a state machine of an earlier run of the group. */
-    public void hasUsed(Object machine) {
-        lastMade = machine;
-    }
-
-    /* An object that has executed commands would execute them again, or be restored while it executes others. */
-    private M newMachine() {
-        M machine = requireNonNull(machines.get(), "the supplier of state machines has returned null");
-        if (machine == lastMade) {
-            throw new IllegalStateException(
-                    "the supplier of state machines has returned the same object again: it must make a new one at each call");
-        }
-        lastMade = machine;
-        return machine;
-    }
-
     @Override
     public Replica<M> initialState() {
-        return new Replica<>(
-                newMachine(),
-                new SessionTable(SessionTable.MAX_PROCESSES),
-                new SessionTable(SessionTable.MAX_CLIENTS),
-                new TreeMap<>());
+        return replicas.empty();
+    }
+
+    /**
+     * Encodes the entry that raises the version of the state machine. It has no effect if a member was added meanwhile.
+     *
+     * @param asked the members, which all know the version
+     * @param known the ids that the state knows now; some may be of former members
+     */
+    public static byte[] encodeRise(int version, List<GroupMember> asked, Set<Long> known) {
+        Set<Long> ids = new TreeSet<>(known);
+        asked.forEach(each -> ids.add(each.id()));
+        byte[] data = new byte[NAME_BYTES + Integer.BYTES + ids.size() * Long.BYTES];
+        ByteBuffer out = begin(data, RISE, new CommandName(0, 0, 0)).putInt(version);
+        ids.forEach(out::putLong);
+        return data;
     }
 
     @Override
@@ -204,6 +193,7 @@ public final class StateMachineApplication<M extends StateMachine>
                     case NEW_CLIENT -> data.length == NAME_BYTES;
                     case SPLIT -> data.length >= NAME_BYTES + Long.BYTES;
                     case REGISTRATION -> data.length >= NAME_BYTES + REGISTRATION_BYTES;
+                    case RISE -> data.length >= NAME_BYTES + Integer.BYTES;
                     default -> false;
                 };
     }
@@ -216,8 +206,15 @@ public final class StateMachineApplication<M extends StateMachine>
         ByteBuffer in = ByteBuffer.wrap(data);
         byte kind = in.get();
         CommandName name = new CommandName(in.getLong(), in.getLong(), in.getLong());
+        if (kind == RISE) {
+            rise(state, in);
+            return outcome(state, name, Outcome.Kind.NOT_EXECUTED, new byte[0]);
+        }
+        if (name.session() == 0 && RollCall.wantsDigests(data)) {
+            return outcome(state, name, Outcome.Kind.NOT_EXECUTED, digestOf(state));
+        }
         if (kind == REGISTRATION) {
-            Outcome.Kind outcome = state.sessions.register(name, in.getLong(), index);
+            Outcome.Kind outcome = state.sessions().register(name, in.getLong(), index);
             if (outcome == Outcome.Kind.REGISTERED) {
                 introduce(
                         state,
@@ -227,19 +224,20 @@ public final class StateMachineApplication<M extends StateMachine>
             }
             return outcome(state, name, outcome, new byte[0]);
         }
-        SessionTable.Verdict verdict = state.sessions.verdict(name);
+        SessionTable.Verdict verdict = state.sessions().verdict(name);
         byte[] result = verdict.result();
         Optional<SplitOff<Replica<M>>> splitOff = Optional.empty();
         if (verdict.mustExecute()) {
-            if (kind == SPLIT && state.machine instanceof SplittableStateMachine<?> splittable) {
+            if (kind == SPLIT && state.machine() instanceof SplittableStateMachine<?> splittable) {
                 splitOff = split(state, splittable, in);
-                boolean isItself = splitOff.isPresent() && splitOff.get().state().machine == state.machine;
+                boolean isItself =
+                        splitOff.isPresent() && splitOff.get().state().machine() == state.machine();
                 result = new byte[] {isItself ? MISUSED : splitOff.isPresent() ? EXECUTED : 0};
                 splitOff = isItself ? Optional.empty() : splitOff;
             } else {
                 result = execute(state, index, kind, in);
             }
-            state.sessions.executed(name, index, result);
+            state.sessions().executed(name, index, result);
         }
         return new Outcome<>(
                 state,
@@ -248,6 +246,31 @@ public final class StateMachineApplication<M extends StateMachine>
                 verdict.kind(),
                 result == null ? new byte[0] : result,
                 splitOff);
+    }
+
+    private void rise(Replica<M> state, ByteBuffer in) {
+        int version = in.getInt();
+        Set<Long> asked = new HashSet<>();
+        while (in.remaining() >= Long.BYTES) {
+            asked.add(in.getLong());
+        }
+        if (asked.containsAll(state.members().keySet())) {
+            state.raiseVersion(version);
+        }
+    }
+
+    /* A failure costs only this comparison: the state has not changed. */
+    private byte[] digestOf(Replica<M> state) {
+        try {
+            if (state.machine() instanceof DigestingStateMachine digesting) {
+                return ByteBuffer.allocate(Long.BYTES)
+                        .putLong(digesting.digest())
+                        .array();
+            }
+        } catch (Throwable thrown) {
+            LOG.log(Level.ERROR, "DigestingStateMachine.digest has failed; this member is not compared", thrown);
+        }
+        return new byte[0];
     }
 
     /*
@@ -261,16 +284,22 @@ public final class StateMachineApplication<M extends StateMachine>
         @SuppressWarnings("unchecked")
         Optional<M> part = (Optional<M>) Objects.requireNonNullElse(splittable.split(rest(in)), Optional.empty());
         TreeMap<Long, MemberInfo> members = new TreeMap<>();
-        state.members.forEach((id, known) -> members.put(id, new MemberInfo(known.address(), 0)));
+        state.members().forEach((id, known) -> members.put(id, new MemberInfo(known.address(), 0)));
         return part.map(machine -> new SplitOff<>(
                 group,
-                new Replica<>(machine, new SessionTable(SessionTable.MAX_PROCESSES), state.clients.copy(), members)));
+                new Replica<>(
+                        machine,
+                        new HostData(
+                                new SessionTable(SessionTable.MAX_PROCESSES),
+                                state.clients().copy(),
+                                members,
+                                state.version()))));
     }
 
     private byte[] execute(Replica<M> state, long index, byte kind, ByteBuffer in) {
         return switch (kind) {
             case NEW_CLIENT -> {
-                state.clients.open(index);
+                state.clients().open(index);
                 yield ByteBuffer.allocate(Long.BYTES).putLong(index).array();
             }
             case CLIENT_COMMAND -> executeOnce(state, index, in);
@@ -284,11 +313,11 @@ public final class StateMachineApplication<M extends StateMachine>
         long client = in.getLong();
         long number = in.getLong();
         CommandName name = new CommandName(client, number, number);
-        SessionTable.Verdict verdict = state.clients.verdict(name);
+        SessionTable.Verdict verdict = state.clients().verdict(name);
         byte[] result = verdict.result();
         CRC32C fingerprint = new CRC32C();
         fingerprint.update(in.duplicate());
-        if (result != null && state.clients.isOtherCommand(name, (int) fingerprint.getValue())) {
+        if (result != null && state.clients().isOtherCommand(name, (int) fingerprint.getValue())) {
             return new byte[] {MISUSED};
         }
         if (verdict.mustExecute()) {
@@ -297,14 +326,14 @@ public final class StateMachineApplication<M extends StateMachine>
                     .put(EXECUTED)
                     .put(answer)
                     .array();
-            state.clients.executed(name, index, result);
-            state.clients.keepFingerprint(name, (int) fingerprint.getValue());
+            state.clients().executed(name, index, result);
+            state.clients().keepFingerprint(name, (int) fingerprint.getValue());
         }
         return result == null ? new byte[0] : result;
     }
 
     private byte[] answerOf(Replica<M> state, long index, ByteBuffer command) {
-        byte[] answer = state.machine.apply(index, rest(command));
+        byte[] answer = state.machine().apply(index, rest(command));
         return answer == null ? new byte[0] : answer;
     }
 
@@ -316,25 +345,25 @@ public final class StateMachineApplication<M extends StateMachine>
 
     /* An address that a change of the members has named is newer than the one that the member was started with. */
     private void introduce(Replica<M> state, long id, long incarnation, String address) {
-        MemberInfo known = state.members.get(id);
+        MemberInfo known = state.members().get(id);
         String newest = known == null || known.address().isEmpty() ? address : known.address();
-        state.members.put(id, new MemberInfo(newest, incarnation));
+        state.members().put(id, new MemberInfo(newest, incarnation));
     }
 
     @Override
     public Replica<M> withMember(Replica<M> state, long id, Optional<String> address) {
         if (address.isEmpty()) {
-            state.members.remove(id);
+            state.members().remove(id);
         } else {
-            MemberInfo known = state.members.get(id);
-            state.members.put(id, new MemberInfo(address.get(), known == null ? 0 : known.incarnation()));
+            MemberInfo known = state.members().get(id);
+            state.members().put(id, new MemberInfo(address.get(), known == null ? 0 : known.incarnation()));
         }
         return state;
     }
 
     @Override
     public Map<Long, MemberInfo> members(Replica<M> state) {
-        return state.members;
+        return state.members();
     }
 
     private Outcome<Replica<M>, byte[]> outcome(Replica<M> state, CommandName name, Outcome.Kind kind, byte[] result) {
@@ -343,79 +372,17 @@ public final class StateMachineApplication<M extends StateMachine>
 
     @Override
     public SnapshotWriter snapshot(Replica<M> state, SnapshotPoint point) {
-        SnapshotWriter machine = requireNonNull(state.machine.snapshot(), "StateMachine.snapshot has returned null");
-        SnapshotWriter sessions = state.sessions.snapshot();
-        SnapshotWriter clients = state.clients.snapshot();
-        Map<Long, MemberInfo> known = new TreeMap<>(state.members);
-        return stream -> {
-            DataOutputStream out = new DataOutputStream(stream);
-            out.writeLong(MAGIC);
-            out.writeInt(VERSION);
-            out.writeLong(point.cluster());
-            out.writeLong(point.group());
-            out.writeLong(point.index());
-            out.writeLong(point.term());
-            byte[] members = ConfStateCodec.encode(point.confState());
-            out.writeInt(members.length);
-            out.write(members);
-            out.writeInt(known.size());
-            for (Map.Entry<Long, MemberInfo> each : known.entrySet()) {
-                out.writeLong(each.getKey());
-                out.writeLong(each.getValue().incarnation());
-                out.writeUTF(each.getValue().address());
-            }
-            out.flush();
-            sessions.writeTo(stream);
-            clients.writeTo(stream);
-            machine.writeTo(stream);
-        };
+        SnapshotWriter writer = SnapshotFormat.writerOf(state, point);
+        DiskStore store = state.store();
+        return store == null ? writer : store.guard(writer);
     }
 
     @Override
     public Replica<M> read(InputStream stream, SnapshotPoint point) throws IOException {
         try {
-            return read(new DataInputStream(stream), point);
+            return replicas.read(stream, point);
         } catch (EOFException e) {
             throw new IOException("the snapshot ends too early", e);
-        }
-    }
-
-    private Replica<M> read(DataInputStream in, SnapshotPoint point) throws IOException {
-        if (in.readLong() != MAGIC) {
-            throw new IOException("the file is no snapshot of a Keel host");
-        }
-        int version = in.readInt();
-        if (version != VERSION) {
-            throw new IOException(
-                    "the snapshot has the format " + version + ", and this version of Keel knows " + VERSION);
-        }
-        SnapshotPoint found =
-                new SnapshotPoint(in.readLong(), in.readLong(), in.readLong(), in.readLong(), readMembers(in));
-        if (!found.equals(point)) {
-            throw new IOException("the file holds the snapshot at " + found + ", expected is the one at " + point);
-        }
-        TreeMap<Long, MemberInfo> known = new TreeMap<>();
-        for (int left = in.readInt(); left > 0; left--) {
-            long id = in.readLong();
-            long incarnation = in.readLong();
-            known.put(id, new MemberInfo(in.readUTF(), incarnation));
-        }
-        SessionTable sessions = SessionTable.read(in, SessionTable.MAX_PROCESSES);
-        SessionTable clients = SessionTable.read(in, SessionTable.MAX_CLIENTS);
-        M machine = newMachine();
-        machine.restore(in);
-        return new Replica<>(machine, sessions, clients, known);
-    }
-
-    private static ConfState readMembers(DataInputStream in) throws IOException {
-        int length = in.readInt();
-        if (length < 0 || length > MAX_MEMBERS_BYTES) {
-            throw new IOException("the list of members has " + length + " bytes");
-        }
-        try {
-            return ConfStateCodec.decode(in.readNBytes(length), DecodeLimits.DEFAULT);
-        } catch (MalformedMessageException e) {
-            throw new IOException("the list of members cannot be read", e);
         }
     }
 }

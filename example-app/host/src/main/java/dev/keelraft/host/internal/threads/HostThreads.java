@@ -30,6 +30,7 @@ public final class HostThreads {
         SLOW_COMMANDS("commands", false),
         SEGMENTS("segments", true),
         SNAPSHOTS("snapshots", true),
+        STORES("stores", true),
         OLD_ENTRIES("old-entries", true),
         NEW_GROUPS("new-groups", true),
         WATCHDOG("watchdog", false),

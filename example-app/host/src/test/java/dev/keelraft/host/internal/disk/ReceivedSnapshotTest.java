@@ -14,7 +14,7 @@ import dev.keelraft.host.internal.disk.ReceivedSnapshot.Destination;
 import dev.keelraft.host.internal.disk.SnapshotFiles.Preparation;
 import dev.keelraft.host.internal.disk.SnapshotFiles.Stored;
 import dev.keelraft.host.internal.state.AppliedState;
-import dev.keelraft.host.internal.state.StateMachineApplication.Replica;
+import dev.keelraft.host.internal.state.Replica;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Message;

@@ -9,7 +9,7 @@ import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.host.Store;
 import dev.keelraft.host.internal.disk.SnapshotFiles.Stored;
 import dev.keelraft.host.internal.state.AppliedState;
-import dev.keelraft.host.internal.state.StateMachineApplication.Replica;
+import dev.keelraft.host.internal.state.Replica;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.wal.SnapshotFile;

@@ -12,9 +12,10 @@ import dev.keelraft.host.Store;
 import dev.keelraft.host.internal.group.Writes.Answer;
 import dev.keelraft.host.internal.group.Writes.Attempt;
 import dev.keelraft.host.internal.group.Writes.Obstacle;
+import dev.keelraft.host.internal.state.HeapReplicas;
+import dev.keelraft.host.internal.state.Replica;
 import dev.keelraft.host.internal.state.StateMachineApplication;
 import dev.keelraft.host.internal.state.StateMachineApplication.Proposal;
-import dev.keelraft.host.internal.state.StateMachineApplication.Replica;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -33,7 +34,7 @@ class WritesTest {
     private static final int VALUE_BYTES = 10;
 
     private final StateMachineApplication<Store> application =
-            new StateMachineApplication<>(Store::new, 1, new MemberInfo("", 0));
+            new StateMachineApplication<>(new HeapReplicas<>(Store::new, null), 1, new MemberInfo("", 0));
     private final FakeLeader leader = new FakeLeader(application);
     private final Writes<StateMachineApplication.Proposal, byte[]> writes =
             new Writes<>(application, leader, new Random(1), ANSWER_TICKS);

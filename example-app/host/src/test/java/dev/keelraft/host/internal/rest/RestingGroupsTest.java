@@ -12,9 +12,10 @@ import dev.keelraft.host.Store;
 import dev.keelraft.host.internal.member.Campaigns;
 import dev.keelraft.host.internal.member.Timing;
 import dev.keelraft.host.internal.rest.RestingGroups.Limits;
+import dev.keelraft.host.internal.state.HeapReplicas;
+import dev.keelraft.host.internal.state.Replica;
 import dev.keelraft.host.internal.state.StateMachineApplication;
 import dev.keelraft.host.internal.state.StateMachineApplication.Proposal;
-import dev.keelraft.host.internal.state.StateMachineApplication.Replica;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.testsupport.LongRun;
@@ -518,7 +519,7 @@ class RestingGroupsTest {
         members.remove(1L);
         tick(ELECTION_TICKS / 2 + 2);
         assertThat(leaderOf(group, 2)).isEqualTo(1);
-        byte[] command = new StateMachineApplication<>(Store::new, 3, new MemberInfo("", 0))
+        byte[] command = new StateMachineApplication<>(new HeapReplicas<>(Store::new, null), 3, new MemberInfo("", 0))
                 .encode(Proposal.of(Store.put("k", 1)), new CommandName(7, 2, 2));
         SingleMember member = Objects.requireNonNull(members.get(2L));
         var unused = member.entrance().propose(SingleMember.GROUP + group, command, Duration.ofHours(1));

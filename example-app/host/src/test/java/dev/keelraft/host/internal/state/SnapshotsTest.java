@@ -18,7 +18,6 @@ import dev.keelraft.host.internal.disk.Observer;
 import dev.keelraft.host.internal.disk.SnapshotFiles;
 import dev.keelraft.host.internal.disk.SnapshotFiles.Stored;
 import dev.keelraft.host.internal.disk.SnapshotFilesTest;
-import dev.keelraft.host.internal.state.StateMachineApplication.Replica;
 import dev.keelraft.host.internal.threads.Clock;
 import dev.keelraft.host.internal.threads.Inbox;
 import dev.keelraft.model.ConfState;

@@ -13,7 +13,6 @@ import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.host.StateMachine;
 import dev.keelraft.host.Store;
 import dev.keelraft.host.internal.state.StateMachineApplication.Proposal;
-import dev.keelraft.host.internal.state.StateMachineApplication.Replica;
 import dev.keelraft.model.ConfState;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -29,7 +28,7 @@ import org.junit.jupiter.api.Test;
 
 class StateMachineApplicationTest {
     private static final StateMachineApplication<Store> APPLICATION =
-            new StateMachineApplication<>(Store::new, 9, new MemberInfo("host:1", 0x77));
+            new StateMachineApplication<>(new HeapReplicas<>(Store::new, null), 9, new MemberInfo("host:1", 0x77));
     private static final ConfState MEMBERS = ConfState.of(List.of(1L, 2L, 3L));
     private static final SnapshotPoint POINT = new SnapshotPoint(0xc1, 4, 5, 2, MEMBERS);
 
@@ -101,21 +100,23 @@ class StateMachineApplicationTest {
     void a_copy_of_a_command_gets_the_first_answer_although_the_state_machine_uses_its_array_again() {
         byte[] reused = new byte[1];
         var application = new StateMachineApplication<StateMachine>(
-                () -> new StateMachine() {
-                    @Override
-                    public byte[] apply(long index, byte[] command) {
-                        reused[0] = command[0];
-                        return reused;
-                    }
+                new HeapReplicas<>(
+                        () -> new StateMachine() {
+                            @Override
+                            public byte[] apply(long index, byte[] command) {
+                                reused[0] = command[0];
+                                return reused;
+                            }
 
-                    @Override
-                    public SnapshotWriter snapshot() {
-                        return out -> {};
-                    }
+                            @Override
+                            public SnapshotWriter snapshot() {
+                                return out -> {};
+                            }
 
-                    @Override
-                    public void restore(InputStream in) {}
-                },
+                            @Override
+                            public void restore(InputStream in) {}
+                        },
+                        null),
                 9,
                 new MemberInfo("", 0));
         Replica<StateMachine> replica = application.initialState();
@@ -261,8 +262,8 @@ class StateMachineApplicationTest {
         otherProgram[0]++;
         assertThatThrownBy(() -> read(otherProgram, POINT)).hasMessageContaining("no snapshot of a Keel host");
         byte[] nextVersion = bytes.clone();
-        nextVersion[11]++;
-        assertThatThrownBy(() -> read(nextVersion, POINT)).hasMessageContaining("format 2");
+        nextVersion[11] = 3;
+        assertThatThrownBy(() -> read(nextVersion, POINT)).hasMessageContaining("format 3");
     }
 
     @Test

@@ -1,4 +1,4 @@
-package dev.keelraft.host.careless;
+package dev.keelraft.simulator.internal;
 
 import static java.util.Objects.requireNonNull;
 
@@ -27,18 +27,24 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Virtual time, and a network in it that loses, delays and cuts. As over TCP, two members are connected if one of them knows the present
  * address of the other, and an address needs a port.
  */
-final class VirtualNetwork {
-    static final int MAX_MESSAGE_BYTES = 32 << 10;
+public final class VirtualNetwork {
+    /** Hears of each message that is on its way. */
+    public interface Listener {
+        void sent(Message message, long arrivalMillis);
+    }
 
     private record Event(long at, long number, Runnable action) {}
 
     private final Dice dice;
+    private final int maxMessageBytes;
+    private final Listener listener;
     private final PriorityQueue<Event> events =
             new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::number));
     private final Map<Long, Port> ports = new TreeMap<>();
@@ -47,20 +53,22 @@ final class VirtualNetwork {
     private long eventCount;
     private int lossPermille;
 
-    VirtualNetwork(Dice dice) {
+    public VirtualNetwork(Dice dice, int maxMessageBytes, Listener listener) {
+        this.maxMessageBytes = maxMessageBytes;
+        this.listener = listener;
         this.dice = dice;
     }
 
-    long millis() {
+    public long millis() {
         return millis;
     }
 
-    void in(long delayMillis, Runnable action) {
+    public void in(long delayMillis, Runnable action) {
         events.add(new Event(millis + delayMillis, eventCount++, action));
     }
 
     /** Lets time pass until a condition holds, and returns whether it does. */
-    boolean runUntil(long mostMillis, BooleanSupplier condition) {
+    public boolean runUntil(long mostMillis, BooleanSupplier condition) {
         long end = millis + mostMillis;
         while (!condition.getAsBoolean()) {
             if (events.isEmpty() || events.element().at > end) {
@@ -74,25 +82,29 @@ final class VirtualNetwork {
         return true;
     }
 
-    void run(long forMillis) {
+    public void run(long forMillis) {
         runUntil(forMillis, () -> false);
     }
 
-    void isolate(long member) {
+    public void isolate(long member) {
         isolated.add(member);
     }
 
-    void lose(int permille) {
+    public boolean isIsolated(long member) {
+        return isolated.contains(member);
+    }
+
+    public void lose(int permille) {
         lossPermille = permille;
     }
 
-    void heal() {
+    public void heal() {
         isolated.clear();
         lossPermille = 0;
     }
 
     /** The transport of one start of a member. */
-    final class Port implements Transport {
+    public final class Port implements Transport {
         private final long self;
         private final String address;
         private final Consumer<Runnable> whileTurning;
@@ -107,7 +119,7 @@ final class VirtualNetwork {
          * @param whileTurning runs something that waits for a turn of the host
          * @param beforeSend may throw
          */
-        Port(long self, String address, Consumer<Runnable> whileTurning, Runnable beforeSend) {
+        public Port(long self, String address, Consumer<Runnable> whileTurning, Runnable beforeSend) {
             this.self = self;
             this.address = address;
             this.whileTurning = whileTurning;
@@ -129,7 +141,7 @@ final class VirtualNetwork {
 
         @Override
         public int maxMessageBytes() {
-            return MAX_MESSAGE_BYTES;
+            return maxMessageBytes;
         }
 
         @Override
@@ -164,10 +176,19 @@ final class VirtualNetwork {
             return answers;
         }
 
-        /** Keeps the order of what it does not lose. */
+        private void carry(Message message, Consumer<Port> arrival) {
+            carry(message.to(), arrival, at -> listener.sent(message, at));
+        }
+
         private void carry(long member, Consumer<Port> arrival) {
+            carry(member, arrival, at -> {});
+        }
+
+        /** Keeps the order of what it does not lose. */
+        private void carry(long member, Consumer<Port> arrival, LongConsumer onItsWay) {
             connected(member).filter(other -> !dice.chance(lossPermille)).ifPresent(other -> {
                 long at = lastArrival.merge(member, millis + dice.between(1, lossPermille == 0 ? 10 : 200), Math::max);
+                onItsWay.accept(at);
                 in(at - millis, () -> {
                     if (ports.get(member) == other) {
                         arrival.accept(other);
@@ -183,8 +204,8 @@ final class VirtualNetwork {
         @Override
         public void send(long group, Message message) {
             beforeSend.run();
-            if (MessageCodec.encodedBytes(message) <= MAX_MESSAGE_BYTES) {
-                carry(message.to(), other -> other.handler().received(group, message));
+            if (MessageCodec.encodedBytes(message) <= maxMessageBytes) {
+                carry(message, other -> other.handler().received(group, message));
             }
         }
 
@@ -211,9 +232,7 @@ final class VirtualNetwork {
                 throw new UncheckedIOException(e);
             }
             boolean[] arrived = {false};
-            carry(
-                    message.to(),
-                    other -> other.whileTurning.accept(() -> arrived[0] = other.receive(group, message, bytes)));
+            carry(message, other -> other.whileTurning.accept(() -> arrived[0] = other.receive(group, message, bytes)));
             in(300, () -> handler().snapshotSent(group, message.to(), arrived[0]));
         }
 

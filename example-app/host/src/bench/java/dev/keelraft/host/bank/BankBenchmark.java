@@ -1,0 +1,143 @@
+package dev.keelraft.host.bank;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.keelraft.host.HostOptions;
+import dev.keelraft.host.bank.BankMember.Store;
+import dev.keelraft.host.internal.disk.StoreDirectories;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Measures the bank in three processes: {@code large STORE MEGABYTES}, or {@code speed ACCOUNTS TURNS}. */
+public final class BankBenchmark {
+    private static final List<String> OPTIONS = List.of("-XX:TieredStopAtLevel=4", "-Xmx256m");
+    private static final long LOG_BYTES = HostOptions.defaults().snapshotLogBytes();
+
+    private BankBenchmark() {}
+
+    public static void main(String[] arguments) throws IOException {
+        System.setProperty("keel.patience.seconds", "1800");
+        Path directory = Files.createTempDirectory("keel-bank-");
+        if (arguments[0].equals("large")) {
+            large(directory, Store.valueOf(arguments[1]), Long.parseLong(arguments[2]) * 1_000_000);
+        } else {
+            speed(directory, Integer.parseInt(arguments[1]), Integer.parseInt(arguments[2]));
+        }
+        StoreDirectories.delete(directory);
+    }
+
+    private static void large(Path directory, Store store, long bytes) throws IOException {
+        int accounts = BankLoad.accountsFor(bytes);
+        try (BankProcesses bank = new BankProcesses(directory, BankLoad.class, OPTIONS, store, LOG_BYTES)) {
+            long begin = System.nanoTime();
+            String filled = describe(bank.ask(bank.leader(), "fill " + accounts + " true"));
+            System.out.printf(
+                    "%d accounts after %.0f s: %s; a store has %d MB%n",
+                    accounts, secondsSince(begin), filled, megabytesOf(bank, 1));
+
+            int leader = bank.leader();
+            int follower = leader % 3 + 1;
+            for (int i = 0; i < 3; i++) {
+                bank.ask(follower, "balance cash");
+                bank.kill(follower);
+                begin = System.nanoTime();
+                bank.start(follower);
+                bank.ask(follower, "balance cash");
+                System.out.printf(
+                        "from the start after kill -9 to the first read: %.1f s, of which the store opens for %s ms%n",
+                        secondsSince(begin), bank.ask(follower, "opening"));
+            }
+
+            String transfers = "transfers " + accounts + " 16 ";
+            System.out.println("before: " + describe(bank.ask(leader, transfers + 10)));
+            bank.start(4);
+            bank.ask(4, "leader");
+            CompletableFuture<String> load = CompletableFuture.supplyAsync(() -> bank.ask(leader, transfers + 1_800));
+            begin = System.nanoTime();
+            bank.ask(leader, "add 4 " + bank.addressOf(4));
+            bank.ask(4, "balance cash");
+            double added = secondsSince(begin);
+            bank.ask(leader, "stop");
+            System.out.printf(
+                    "a new member votes after %.1f s, with %s snapshot; meanwhile %s%n",
+                    added, bank.ask(4, "snapshots"), describe(load.join()));
+            for (int member : List.of(leader, 4)) {
+                try (Stream<String> lines = Files.lines(directory.resolve("log" + member))) {
+                    lines.filter(line -> line.matches("(WARNING|SEVERE).*|.*(another member|installed|term \\d).*"))
+                            .limit(20)
+                            .forEach(System.out::println);
+                }
+                try (Stream<String> lines =
+                        Files.lines(Path.of("/proc", Long.toString(bank.pidOf(member)), "status"))) {
+                    lines.filter(line -> line.startsWith("VmHWM"))
+                            .forEach(line -> System.out.println((member == 4 ? "new member " : "leader ") + line));
+                }
+            }
+        }
+    }
+
+    /** All banks run side by side, and get their load in turn. */
+    private static void speed(Path directory, int accounts, int turns) throws IOException {
+        Map<Store, BankProcesses> banks = new EnumMap<>(Store.class);
+        Map<Store, List<Double>> rates = new EnumMap<>(Store.class);
+        try {
+            for (Store store : Store.values()) {
+                BankProcesses bank = new BankProcesses(
+                        Files.createDirectory(directory.resolve(store.name())),
+                        BankLoad.class,
+                        OPTIONS,
+                        store,
+                        LOG_BYTES);
+                banks.put(store, bank);
+                bank.ask(bank.leader(), "fill " + accounts + " false");
+                bank.ask(bank.leader(), "transfers " + accounts + " 1024 20");
+            }
+            for (int turn = 0; turn < turns; turn++) {
+                banks.forEach((store, bank) -> rates.computeIfAbsent(store, any -> new ArrayList<>())
+                        .add(Double.valueOf(bank.ask(bank.leader(), "transfers " + accounts + " 1024 2")
+                                .split(" ", -1)[0])));
+            }
+        } finally {
+            banks.values().forEach(BankProcesses::close);
+        }
+        List<Double> onHeap = requireNonNull(rates.get(Store.HEAP));
+        rates.forEach((store, own) -> System.out.println(store + ": " + quartiles("%.0f", own.stream())
+                + " transfers/s; beside the heap "
+                + quartiles("%.2f", IntStream.range(0, turns).mapToObj(turn -> own.get(turn) / onHeap.get(turn)))));
+    }
+
+    private static String quartiles(String format, Stream<Double> values) {
+        List<Double> sorted = values.sorted().toList();
+        int count = sorted.size();
+        return String.format(
+                Locale.ROOT,
+                format + " (" + format + " to " + format + ")",
+                sorted.get(count / 2),
+                sorted.get(count / 4),
+                sorted.get(count * 3 / 4));
+    }
+
+    private static String describe(String load) {
+        String[] words = load.split(" ", -1);
+        return words[0] + " commands/s, longest stall " + words[1] + " ms, " + words[2] + " failed";
+    }
+
+    private static double secondsSince(long begin) {
+        return (System.nanoTime() - begin) / 1e9;
+    }
+
+    private static long megabytesOf(BankProcesses bank, int member) throws IOException {
+        try (Stream<Path> files = Files.walk(bank.directoryOf(member).resolve("stores"))) {
+            return files.mapToLong(file -> file.toFile().length()).sum() / 1_000_000;
+        }
+    }
+}

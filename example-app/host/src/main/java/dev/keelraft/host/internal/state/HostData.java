@@ -1,0 +1,26 @@
+package dev.keelraft.host.internal.state;
+
+import dev.keelraft.host.MemberInfo;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * What the host replicates beside a state machine, as a snapshot or a store has it.
+ *
+ * @param sessions those of the members' processes
+ * @param clients those of their clients
+ * @param members what the group knows about its members
+ * @param version see {@link VersionedStateMachine}
+ */
+record HostData(SessionTable sessions, SessionTable clients, Map<Long, MemberInfo> members, int version) {
+    static final int FIRST_VERSION = 1;
+
+    /** Returns the data before the first entry. */
+    static HostData empty() {
+        return new HostData(
+                new SessionTable(SessionTable.MAX_PROCESSES),
+                new SessionTable(SessionTable.MAX_CLIENTS),
+                new TreeMap<>(),
+                FIRST_VERSION);
+    }
+}

@@ -1,0 +1,179 @@
+package dev.keelraft.host.internal.state;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.keelraft.host.MemberInfo;
+import dev.keelraft.host.SnapshotPoint;
+import dev.keelraft.host.SnapshotWriter;
+import dev.keelraft.host.StateMachine;
+import dev.keelraft.model.ConfState;
+import dev.keelraft.proto.ConfStateCodec;
+import dev.keelraft.proto.DecodeLimits;
+import dev.keelraft.proto.MalformedMessageException;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** The bytes of the snapshots and checkpoints of a {@link Replica}. */
+/*
+ * A snapshot:                                             A checkpoint:
+ *   "KEELHOST", format 1 or 2      12 bytes                 "KEELDISK", format 1           12 bytes
+ *   in format 2: the version       4                        the place
+ *   the place                                               what is known of members
+ *   what is known of members                                number of the directory        8
+ *   sessions of processes          see SessionTable
+ *   sessions of clients            see SessionTable
+ *   state of the application       the rest
+ *
+ * The place: cluster, group, index, term (8 each); the members: length (4), then as in messages.
+ * What is known of members: count (4), then id (8), incarnation (8), address.
+ * Format 2 is written only when the version of the state machine has risen.
+ */
+final class SnapshotFormat {
+    private static final long SNAPSHOT = 0x4b45454c_484f5354L; // "KEELHOST"
+    private static final long CHECKPOINT = 0x4b45454c_4449534bL; // "KEELDISK"
+    private static final int FIRST = 1;
+    private static final int WITH_VERSION = 2;
+    private static final int MAX_MEMBERS_BYTES = 1 << 20;
+
+    private SnapshotFormat() {}
+
+    /** Returns a writer of a replica as it is now. */
+    static SnapshotWriter writerOf(Replica<? extends StateMachine> state, SnapshotPoint point) {
+        SnapshotWriter sessions = state.sessions().snapshot();
+        SnapshotWriter clients = state.clients().snapshot();
+        Map<Long, MemberInfo> known = new TreeMap<>(state.members());
+        int version = state.version();
+        SnapshotWriter machine = requireNonNull(state.machine().snapshot(), "StateMachine.snapshot has returned null");
+        return new SnapshotWriter() {
+            @Override
+            public void writeTo(OutputStream stream) throws IOException {
+                DataOutputStream out = new DataOutputStream(stream);
+                out.writeLong(SNAPSHOT);
+                if (version == HostData.FIRST_VERSION) {
+                    out.writeInt(FIRST);
+                } else {
+                    out.writeInt(WITH_VERSION);
+                    out.writeInt(version);
+                }
+                write(point, out);
+                write(known, out);
+                out.flush();
+                sessions.writeTo(stream);
+                clients.writeTo(stream);
+                machine.writeTo(stream);
+            }
+
+            @Override
+            public void release() {
+                machine.release();
+            }
+        };
+    }
+
+    static SnapshotWriter writerOf(Checkpoint checkpoint, SnapshotPoint point) {
+        return stream -> {
+            DataOutputStream out = new DataOutputStream(stream);
+            out.writeLong(CHECKPOINT);
+            out.writeInt(FIRST);
+            write(point, out);
+            write(checkpoint.members(), out);
+            out.writeLong(checkpoint.directory());
+            out.flush();
+        };
+    }
+
+    /** Reads a snapshot up to the state of the application. */
+    static HostData readHostData(DataInputStream in, SnapshotPoint point) throws IOException {
+        long magic = in.readLong();
+        if (magic == CHECKPOINT) {
+            throw new IOException(
+                    "the state of this group is in a store on the disk: start it with groupOnDisk or joinOnDisk");
+        }
+        if (magic != SNAPSHOT) {
+            throw new IOException("the file is no snapshot of a Keel host");
+        }
+        int version = readFormat(in, "snapshot", WITH_VERSION) == FIRST ? HostData.FIRST_VERSION : in.readInt();
+        checkPoint(in, point);
+        Map<Long, MemberInfo> known = readKnown(in);
+        SessionTable sessions = SessionTable.read(in, SessionTable.MAX_PROCESSES);
+        SessionTable clients = SessionTable.read(in, SessionTable.MAX_CLIENTS);
+        return new HostData(sessions, clients, known, version);
+    }
+
+    /** Reads a checkpoint; empty if the file is something else. */
+    static Optional<Checkpoint> readCheckpoint(DataInputStream in, SnapshotPoint point) throws IOException {
+        if (in.readLong() != CHECKPOINT) {
+            return Optional.empty();
+        }
+        readFormat(in, "checkpoint", FIRST);
+        checkPoint(in, point);
+        Map<Long, MemberInfo> known = readKnown(in);
+        return Optional.of(new Checkpoint(in.readLong(), known));
+    }
+
+    static int readFormat(DataInputStream in, String what, int newest) throws IOException {
+        int format = in.readInt();
+        if (format < FIRST || format > newest) {
+            throw new IOException(
+                    "the " + what + " has the format " + format + ", and this version of Keel knows " + newest);
+        }
+        return format;
+    }
+
+    static void write(SnapshotPoint point, DataOutputStream out) throws IOException {
+        out.writeLong(point.cluster());
+        out.writeLong(point.group());
+        out.writeLong(point.index());
+        out.writeLong(point.term());
+        byte[] members = ConfStateCodec.encode(point.confState());
+        out.writeInt(members.length);
+        out.write(members);
+    }
+
+    private static void checkPoint(DataInputStream in, SnapshotPoint point) throws IOException {
+        SnapshotPoint found = readPoint(in);
+        if (!found.equals(point)) {
+            throw new IOException("the file holds the snapshot at " + found + ", expected is the one at " + point);
+        }
+    }
+
+    static SnapshotPoint readPoint(DataInputStream in) throws IOException {
+        return new SnapshotPoint(in.readLong(), in.readLong(), in.readLong(), in.readLong(), readMembers(in));
+    }
+
+    private static ConfState readMembers(DataInputStream in) throws IOException {
+        int length = in.readInt();
+        if (length < 0 || length > MAX_MEMBERS_BYTES) {
+            throw new IOException("the list of members has " + length + " bytes");
+        }
+        try {
+            return ConfStateCodec.decode(in.readNBytes(length), DecodeLimits.DEFAULT);
+        } catch (MalformedMessageException e) {
+            throw new IOException("the list of members cannot be read", e);
+        }
+    }
+
+    static void write(Map<Long, MemberInfo> known, DataOutputStream out) throws IOException {
+        out.writeInt(known.size());
+        for (Map.Entry<Long, MemberInfo> each : known.entrySet()) {
+            out.writeLong(each.getKey());
+            out.writeLong(each.getValue().incarnation());
+            out.writeUTF(each.getValue().address());
+        }
+    }
+
+    static Map<Long, MemberInfo> readKnown(DataInputStream in) throws IOException {
+        Map<Long, MemberInfo> known = new TreeMap<>();
+        for (int left = in.readInt(); left > 0; left--) {
+            long id = in.readLong();
+            long incarnation = in.readLong();
+            known.put(id, new MemberInfo(in.readUTF(), incarnation));
+        }
+        return known;
+    }
+}

@@ -1,0 +1,474 @@
+package dev.keelraft.host;
+
+import static dev.keelraft.host.TcpMembers.COMMAND;
+import static dev.keelraft.host.TcpMembers.GROUP;
+import static dev.keelraft.host.TcpMembers.done;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import bank.Bank;
+import dev.keelraft.host.ScriptedStore.Script;
+import dev.keelraft.host.bank.HeapBank;
+import dev.keelraft.host.internal.disk.StoreDirectories;
+import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
+import dev.keelraft.wal.Wal;
+import dev.keelraft.wal.WalIdentity;
+import dev.keelraft.wal.WalOptions;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** States on the disk, in whole hosts with their threads. */
+@ExtendWith(QuietHosts.class)
+class OnDiskTest {
+    /** About 25 commands. */
+    private static final int SHORT_LOG = 1_000;
+
+    @TempDir
+    Path directory;
+
+    private final Map<Long, Script> scripts = new ConcurrentHashMap<>();
+    private TcpMembers members;
+
+    @BeforeEach
+    void begin() {
+        members = new TcpMembers(directory);
+    }
+
+    @AfterEach
+    void end() {
+        members.close();
+        scripts.forEach((member, script) -> {
+            assertThat(script.count("close"))
+                    .as("closed stores of member %d", member)
+                    .isEqualTo(script.count("open"));
+            assertThat(script.count("release")).isGreaterThanOrEqualTo(script.count("write"));
+        });
+    }
+
+    private Script script(long member) {
+        return scripts.computeIfAbsent(member, any -> new Script());
+    }
+
+    private RaftHost open(long member, long logBytes) throws IOException {
+        return members.open(member, TcpMembers.options().snapshotLogBytes(logBytes));
+    }
+
+    private RaftGroup<ScriptedStore> start(long member, long founders, long logBytes) throws IOException {
+        return open(member, logBytes).groupOnDisk(GROUP, script(member)::open, members.upTo(founders));
+    }
+
+    private Path stores(long member) {
+        return members.directory(member).resolve("stores").resolve(Long.toString(GROUP));
+    }
+
+    private static List<String> namesIn(Path directory) {
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.map(file -> String.valueOf(file.getFileName())).toList();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Executes commands, each one once. */
+    private static void write(RaftGroup<?> group, int commands) {
+        long session = Await.value("a session", () -> answerOf(group.openSession()));
+        for (int i = 1; i <= commands; i++) {
+            long number = i;
+            Await.value("an answer", () -> answerOf(group.propose(session, number, COMMAND)));
+        }
+    }
+
+    private static <T> Optional<T> answerOf(CompletableFuture<T> future) {
+        return future.thenApply(Optional::of)
+                .exceptionally(failure -> Optional.empty())
+                .join();
+    }
+
+    private static int read(RaftGroup<ScriptedStore> group) {
+        return done(() -> group.read(ScriptedStore::count));
+    }
+
+    /** Executes commands until the log of a member is released, and returns how many. */
+    private int writeUntilReleased(RaftGroup<?> group, long member) {
+        long syncs = script(member).count("sync");
+        AtomicInteger commands = new AtomicInteger();
+        Await.that("four syncs", () -> {
+            write(group, 10);
+            commands.addAndGet(10);
+            return script(member).count("sync") >= syncs + 4;
+        });
+        return commands.get();
+    }
+
+    @Test
+    void a_restart_executes_no_command_again_and_a_client_that_repeats_one_gets_its_answer() throws IOException {
+        RaftGroup<ScriptedStore> before = start(1, 1, Long.MAX_VALUE);
+        long session = done(before::openSession);
+        write(before, 69);
+        byte[] answer = done(() -> before.propose(session, 1, COMMAND));
+        members.host(1).close();
+
+        RaftGroup<ScriptedStore> after = start(1, 1, Long.MAX_VALUE);
+
+        assertThat(done(() -> after.propose(session, 1, COMMAND))).isEqualTo(answer);
+        assertThat(read(after)).isEqualTo(70);
+        assertThat(script(1).count("apply")).isEqualTo(70);
+    }
+
+    @Test
+    void the_log_is_released_without_a_snapshot_but_not_before_the_sync_has_returned() throws IOException {
+        RaftGroup<ScriptedStore> group = start(1, 1, SHORT_LOG);
+        CompletableFuture<Boolean> mayReturn = new CompletableFuture<>();
+        script(1).before.put("sync", mayReturn::join);
+        Path checkpoints = members.directory(1).resolve("raft/snap");
+
+        write(group, 200);
+        assertThat(namesIn(checkpoints)).allMatch(name -> name.endsWith(".tmp"));
+        assertThat(script(1).count("sync"))
+                .as("one of the new store, and one that waits")
+                .isEqualTo(2);
+        mayReturn.complete(true);
+
+        Await.that("a checkpoint", () -> namesIn(checkpoints).stream().anyMatch(name -> name.endsWith(".snap")));
+        assertThat(script(1).calls).doesNotContain("write");
+    }
+
+    @Test
+    void commands_that_wait_together_share_a_commit_of_a_bounded_size() throws IOException {
+        RaftGroup<ScriptedStore> group = start(1, 1, Long.MAX_VALUE);
+        write(group, 1);
+        CompletableFuture<Boolean> allWait = new CompletableFuture<>();
+        script(1).before.put("apply", allWait::join);
+
+        List<CompletableFuture<byte[]>> answers =
+                Stream.generate(() -> group.propose(COMMAND)).limit(5_000).toList();
+        allWait.complete(true);
+        answers.forEach(CompletableFuture::join);
+
+        assertThat(script(1).count("commit")).isLessThan(2_500);
+        assertThat(String.join("", script(1).calls).split("commit", -1))
+                .allMatch(between -> between.length() <= 1_024 * "apply".length(), "at most 1,024 commands");
+    }
+
+    @Test
+    @LongRun
+    void a_member_gets_one_snapshot_however_long_that_takes_and_however_far_the_log_grows() throws IOException {
+        RaftGroup<ScriptedStore> first = start(1, 1, SHORT_LOG);
+        int commands = writeUntilReleased(first, 1);
+        RaftGroup<ScriptedStore> second = open(2, SHORT_LOG).joinOnDisk(GROUP, script(2)::open, members.upTo(2));
+        CompletableFuture<Boolean> mayWrite = new CompletableFuture<>();
+        script(1).before.put("write", mayWrite::join);
+
+        CompletableFuture<?> added = first.add(2, members.address(2));
+        Await.that("a snapshot", () -> script(1).calls.contains("write"));
+        commands += writeUntilReleased(first, 1);
+        mayWrite.complete(true);
+        Await.that("the new member", added::isDone);
+        added.join();
+
+        assertThat(read(second)).isEqualTo(commands);
+        assertThat(script(1).count("write")).isOne();
+        assertThat(script(2).calls).containsSequence("restore", "commit", "sync");
+        Await.that(
+                "only the new store",
+                () -> namesIn(stores(2)).size() == 1 && !namesIn(stores(2)).contains("0"));
+        Await.that(
+                "no file but checkpoints",
+                () -> namesIn(members.directory(1).resolve("raft/snap")).size() <= 2);
+        members.host(2).close();
+        assertThat(read(open(2, SHORT_LOG).joinOnDisk(GROUP, script(2)::open, members.upTo(2))))
+                .isEqualTo(commands);
+    }
+
+    @Test
+    @LongRun
+    void a_member_whose_store_is_deleted_gets_the_state_from_the_leader_and_keeps_it() throws IOException {
+        start(1, 3, SHORT_LOG);
+        start(2, 3, SHORT_LOG);
+        int commands = writeUntilReleased(start(3, 3, SHORT_LOG), 3);
+        members.host(3).close();
+        StoreDirectories.delete(stores(3));
+
+        assertThat(read(start(3, 3, SHORT_LOG))).isEqualTo(commands);
+        Await.that("only the new store", () -> namesIn(stores(3)).size() == 1);
+        members.host(3).close();
+        long restores = script(3).count("restore");
+
+        assertThat(read(start(3, 3, SHORT_LOG))).isEqualTo(commands);
+        assertThat(script(3).count("restore")).isPositive().isEqualTo(restores);
+    }
+
+    @Test
+    @LongRun
+    void two_members_without_a_state_elect_the_third_however_late_it_comes() throws IOException {
+        start(1, 3, SHORT_LOG);
+        RaftGroup<ScriptedStore> second = start(2, 3, SHORT_LOG);
+        int commands = writeUntilReleased(start(3, 3, SHORT_LOG), 3) + writeUntilReleased(second, 2);
+        List.of(1L, 2L, 3L)
+                .forEach(member ->
+                        Await.that("a checkpoint", () -> script(member).count("sync") > 4));
+        members.close();
+        StoreDirectories.delete(stores(2));
+        StoreDirectories.delete(stores(3));
+        start(2, 3, SHORT_LOG);
+        RaftGroup<ScriptedStore> third = start(3, 3, SHORT_LOG);
+
+        assertThatThrownBy(() -> third.read(ScriptedStore::count).join())
+                .hasCauseInstanceOf(RequestFailedException.class);
+        assertThat(third.status().leader()).isZero();
+        start(1, 3, SHORT_LOG);
+
+        assertThat(read(third)).isEqualTo(commands);
+    }
+
+    @Test
+    @LongRun
+    void a_member_gets_its_state_back_without_a_client_also_if_the_group_rests() throws IOException {
+        List<RaftGroup<ScriptedStore>> groups = new ArrayList<>();
+        for (long member = 1; member <= 3; member++) {
+            groups.add(startAmongOthers(member));
+        }
+        writeUntilReleased(groups.get(2), 3);
+        members.host(3).close();
+        StoreDirectories.delete(stores(3));
+        long restores = script(3).count("restore");
+
+        startAmongOthers(3);
+
+        Await.that("the state", () -> script(3).count("restore") > restores);
+    }
+
+    /* The commit index of the last command need not be in the log. Then the log refuses a checkpoint of it. */
+    @Test
+    @LongRun
+    void a_store_that_is_ahead_of_the_stored_commit_index_does_not_keep_the_log_of_all_groups() throws IOException {
+        RaftGroup<ScriptedStore> first = startAmongOthers(1);
+        startAmongOthers(2);
+        write(first, 1);
+        write(startAmongOthers(3), 2);
+        members.host(3).stop();
+        members.host(3).close();
+        Wal wal = Wal.open(
+                members.directory(3),
+                new WalIdentity(TcpMembers.CLUSTER, 3),
+                WalOptions.defaults().onItsOwnThread().withSegmentBytes(WalOptions.MIN_SEGMENT_BYTES));
+        List<String> old = namesIn(members.directory(3).resolve("raft/wal")).stream()
+                .filter(name -> name.endsWith(".wal"))
+                .toList();
+
+        try (RaftHost host = RaftHost.over(
+                wal,
+                TcpMembers.CLUSTER,
+                3,
+                members.transport(3),
+                TcpMembers.options().snapshotLogBytes(1 << 20).build())) {
+            RaftGroup<HeapBank> busy = host.group(20, HeapBank::new, members.upTo(3));
+            for (long other = GROUP + 1; other < 20; other++) {
+                host.group(other, HeapBank::new, members.upTo(3));
+            }
+            host.groupOnDisk(GROUP, script(3)::open, members.upTo(3));
+
+            Await.that("the end of the old segments", () -> {
+                answerOf(busy.propose(new byte[500_000]));
+                return Collections.disjoint(old, namesIn(members.directory(3).resolve("raft/wal")));
+            });
+        }
+    }
+
+    private RaftGroup<ScriptedStore> startAmongOthers(long member) throws IOException {
+        RaftHost host = open(member, SHORT_LOG);
+        for (long other = GROUP + 1; other <= 20; other++) {
+            host.group(other, HeapBank::new, members.upTo(3));
+        }
+        return host.groupOnDisk(GROUP, script(member)::open, members.upTo(3));
+    }
+
+    @Test
+    @LongRun
+    void the_last_member_with_a_state_cannot_be_removed() throws IOException {
+        RaftGroup<ScriptedStore> first = start(1, 2, SHORT_LOG);
+        writeUntilReleased(start(2, 2, SHORT_LOG), 2);
+        members.host(2).close();
+        StoreDirectories.delete(stores(2));
+        CompletableFuture<Boolean> mayWrite = new CompletableFuture<>();
+        script(1).before.put("write", mayWrite::join);
+        start(2, 2, SHORT_LOG);
+        Await.that("a snapshot", () -> script(1).calls.contains("write"));
+
+        Throwable refusal = catchThrowable(() -> first.remove(1).join());
+        mayWrite.complete(true);
+
+        assertThat(refusal)
+                .cause()
+                .isInstanceOfSatisfying(
+                        RequestFailedException.class,
+                        e -> assertThat(e.failure()).isEqualTo(RequestFailure.NOT_READY));
+    }
+
+    @Test
+    void a_new_log_does_not_delete_a_store_that_it_does_not_name() throws IOException {
+        write(start(1, 1, SHORT_LOG), 1);
+        members.close();
+        Path received = Files.move(stores(1).resolve("0"), stores(1).resolve("1"));
+        StoreDirectories.delete(members.directory(1).resolve("raft"));
+
+        assertThatThrownBy(() -> start(1, 1, SHORT_LOG))
+                .hasMessageContainingAll("is refused", "The log is new, or an old copy");
+        assertThat(received.resolve("count")).exists();
+    }
+
+    @Test
+    void the_only_member_does_not_start_without_its_store() throws IOException {
+        writeUntilReleased(start(1, 1, SHORT_LOG), 1);
+        members.host(1).close();
+        StoreDirectories.delete(stores(1));
+
+        assertThatThrownBy(() -> start(1, 1, SHORT_LOG)).hasMessageContainingAll("is at index 0", "put the store back");
+    }
+
+    @Test
+    void the_store_of_another_member_or_of_an_earlier_log_is_refused() throws IOException {
+        start(1, 2, SHORT_LOG);
+        write(start(2, 2, SHORT_LOG), 1);
+        members.close();
+        byte[] ofSecond = Files.readAllBytes(stores(2).resolve("0/count"));
+        Files.write(stores(1).resolve("0/count"), ofSecond);
+        StoreDirectories.delete(members.directory(2).resolve("raft"));
+
+        assertThatThrownBy(() -> start(1, 2, SHORT_LOG))
+                .hasMessageContainingAll("belongs to member 2 of group 1", "this is member 1");
+        assertThatThrownBy(() -> start(2, 2, SHORT_LOG)).hasMessageContainingAll("is refused", "with the log");
+        assertThat(stores(2).resolve("0/count")).hasBinaryContent(ofSecond);
+    }
+
+    @Test
+    void a_store_that_is_ahead_of_an_old_copy_of_the_log_is_refused() throws IOException {
+        write(start(1, 1, Long.MAX_VALUE), 1);
+        members.host(1).close();
+        Path log = members.directory(1).resolve("raft");
+        Path copy = directory.resolve("copy");
+        try (Stream<Path> files = Files.walk(log)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, copy.resolve(log.relativize(file)));
+            }
+        }
+        write(start(1, 1, Long.MAX_VALUE), 1);
+        members.host(1).close();
+        StoreDirectories.delete(log);
+        Files.move(copy, log);
+
+        assertThatThrownBy(() -> start(1, 1, Long.MAX_VALUE)).hasMessageContaining("which the log does not have");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"apply", "commit", "sync"})
+    void a_failure_of_the_store_ends_its_group_which_starts_again_with_each_command_once(String call)
+            throws IOException {
+        RaftGroup<ScriptedStore> group = start(1, 1, SHORT_LOG);
+        write(group, 3);
+        script(1).before.put(call, () -> {
+            throw new IOException("broken " + call);
+        });
+        long session = answerOf(group.openSession()).orElse(1L);
+        int answered = 0;
+        while (answerOf(group.propose(session, answered + 1, COMMAND)).isPresent()) {
+            assertThat(++answered).isLessThan(10_000);
+        }
+        assertThat(group.ended().join().orElseThrow()).hasMessageContaining("broken " + call);
+        script(1).before.clear();
+
+        RaftGroup<ScriptedStore> again = members.host(1).groupOnDisk(GROUP, script(1)::open, members.upTo(1));
+
+        assertThat(read(again)).isBetween(3 + answered, 3 + answered + 1);
+    }
+
+    @Test
+    void a_deleted_group_leaves_no_store() throws IOException {
+        write(start(1, 1, SHORT_LOG), 1);
+        Path left = Files.copy(stores(1).resolve("0/count"), directory.resolve("count"));
+
+        members.host(1).delete(GROUP).join();
+        assertThat(stores(1)).doesNotExist();
+        members.host(1).close();
+
+        // As after a crash between the two steps.
+        Files.move(left, Files.createDirectories(stores(1).resolve("0")).resolve("count"));
+        open(1, SHORT_LOG);
+        assertThat(stores(1)).doesNotExist();
+    }
+
+    @Test
+    void a_group_moves_from_the_heap_to_the_disk_and_the_way_back_is_named() throws IOException {
+        AtomicInteger snapshots = new AtomicInteger();
+        HostOptions.Builder options = TcpMembers.options()
+                .snapshotLogBytes(SHORT_LOG)
+                .listener(new HostListener() {
+                    @Override
+                    public void snapshotWritten(long group, long bytes, long nanos) {
+                        snapshots.incrementAndGet();
+                    }
+                });
+        RaftGroup<HeapBank> onHeap = members.open(1, options).group(GROUP, HeapBank::new, members.upTo(1));
+        done(() -> onHeap.propose("open ada 70 Ada".getBytes(StandardCharsets.UTF_8)));
+        Await.that("four snapshots", () -> {
+            write(onHeap, 10);
+            return snapshots.get() >= 4;
+        });
+        members.host(1).close();
+
+        RaftGroup<Bank> onDisk = members.open(1, options).groupOnDisk(GROUP, Bank::new, members.upTo(1));
+        long balance = done(() -> onDisk.read(bank -> bank.balance("ada")));
+        assertThat(balance).isEqualTo(70);
+        int before = snapshots.get();
+        Await.that("two checkpoints", () -> {
+            write(onDisk, 10);
+            return snapshots.get() >= before + 2;
+        });
+        members.host(1).close();
+
+        assertThatThrownBy(() -> members.open(1, options).group(GROUP, HeapBank::new, members.upTo(1)))
+                .hasMessageContaining("start it with groupOnDisk");
+    }
+
+    @Test
+    void the_obvious_wrong_uses_are_refused_at_the_first_start() throws IOException {
+        RaftHost host = open(1, SHORT_LOG);
+        Path elsewhere = Files.createDirectory(directory.resolve("elsewhere"));
+
+        assertThatThrownBy(() -> host.group(1, () -> new Bank(elsewhere), members.upTo(1)))
+                .hasMessageContaining("start it with groupOnDisk");
+        assertThatThrownBy(() -> host.groupOnDisk(
+                        2,
+                        given -> new Bank(given) {
+                            @Override
+                            public void commit(Map<Integer, byte[]> changed) {
+                                super.commit(Map.of());
+                            }
+                        },
+                        members.upTo(1)))
+                .hasMessageContaining("must return the rows that commit has got");
+        assertThatThrownBy(() -> host.groupOnDisk(3, given -> new Bank(elsewhere), members.upTo(1)))
+                .hasMessageContaining("must keep all of its data in the directory that it is given");
+    }
+}

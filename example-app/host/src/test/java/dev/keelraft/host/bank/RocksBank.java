@@ -1,0 +1,172 @@
+package dev.keelraft.host.bank;
+
+import bank.Teller;
+import dev.keelraft.host.DiskStateMachine;
+import dev.keelraft.host.SnapshotWriter;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.Options;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.WriteBatchWithIndex;
+import org.rocksdb.WriteOptions;
+
+/** The bank of the example on RocksDB, with the same snapshots. Its open transaction is a batch with an index, which can be read. */
+public final class RocksBank implements DiskStateMachine {
+    /** Sorts behind the rows of the bank. */
+    private static final String HOST = "~";
+
+    private static final int RESTORED_BYTES = 8 << 20;
+
+    private interface Call<T> {
+        T run() throws RocksDBException;
+    }
+
+    static {
+        RocksDB.loadLibrary();
+    }
+
+    private final Options options =
+            new Options().setCreateIfMissing(true).setAllowFAllocate(false).setMaxFileOpeningThreads(1);
+    private final ReadOptions reads = new ReadOptions();
+    private final WriteOptions writes = new WriteOptions();
+    private final WriteBatchWithIndex batch = new WriteBatchWithIndex(true);
+    private final Teller teller = new Teller(this::get, (key, value) -> put(bytes(key), bytes(value)));
+    private final RocksDB db;
+
+    public RocksBank(Path directory) {
+        db = call(() -> RocksDB.open(options, directory.toString()));
+    }
+
+    private static <T> T call(Call<T> call) {
+        try {
+            return call.run();
+        } catch (RocksDBException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private @Nullable String get(String key) {
+        byte[] value = call(() -> batch.getFromBatchAndDB(db, reads, bytes(key)));
+        return value == null ? null : new String(value, StandardCharsets.UTF_8);
+    }
+
+    private void put(byte[] key, byte[] value) {
+        call(() -> {
+            batch.put(key, value);
+            return true;
+        });
+    }
+
+    @Override
+    public byte[] apply(long index, byte[] command) {
+        return teller.execute(command);
+    }
+
+    public long balance(String account) {
+        return teller.balance(account);
+    }
+
+    @Override
+    public Map<Integer, byte[]> hostRows() {
+        Map<Integer, byte[]> rows = new HashMap<>();
+        try (RocksIterator row = db.newIterator()) {
+            for (row.seek(bytes(HOST)); row.isValid(); row.next()) {
+                rows.put(Integer.valueOf(new String(row.key(), StandardCharsets.UTF_8).substring(1)), row.value());
+            }
+            checkEnd(row);
+        }
+        return rows;
+    }
+
+    /* An iterator also ends at an error. */
+    private static void checkEnd(RocksIterator row) {
+        call(() -> {
+            row.status();
+            return true;
+        });
+    }
+
+    @Override
+    public void commit(Map<Integer, byte[]> hostRows) {
+        hostRows.forEach((number, row) -> put(bytes(HOST + number), row));
+        call(() -> {
+            db.write(writes, batch);
+            return true;
+        });
+        batch.clear();
+    }
+
+    @Override
+    public void sync() {
+        call(() -> {
+            db.syncWal();
+            return true;
+        });
+    }
+
+    @Override
+    public void close() {
+        db.close();
+        batch.close();
+        writes.close();
+        reads.close();
+        options.close();
+    }
+
+    /* An iterator sees the rows as they are now. */
+    @Override
+    public SnapshotWriter snapshot() {
+        RocksIterator row = db.newIterator();
+        return new SnapshotWriter() {
+            @Override
+            public void writeTo(OutputStream stream) throws IOException {
+                DataOutputStream out = new DataOutputStream(stream);
+                for (row.seekToFirst(); row.isValid() && row.key()[0] != HOST.charAt(0); row.next()) {
+                    for (byte[] part : List.of(row.key(), row.value())) {
+                        out.writeInt(part.length);
+                        out.write(part);
+                    }
+                }
+                checkEnd(row);
+                out.writeInt(-1);
+            }
+
+            @Override
+            public void release() {
+                row.close();
+            }
+        };
+    }
+
+    @Override
+    public void restore(InputStream stream) throws IOException {
+        DataInputStream in = new DataInputStream(stream);
+        long bytes = 0;
+        for (int length = in.readInt(); length >= 0; length = in.readInt()) {
+            byte[] key = in.readNBytes(length);
+            byte[] value = in.readNBytes(in.readInt());
+            put(key, value);
+            bytes += key.length + value.length;
+            if (bytes > RESTORED_BYTES) {
+                commit(Map.of());
+                bytes = 0;
+            }
+        }
+    }
+}

@@ -1,0 +1,135 @@
+package dev.keelraft.host.internal.state;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.keelraft.host.CommandName;
+import dev.keelraft.host.MemberInfo;
+import dev.keelraft.host.ScriptedStore;
+import dev.keelraft.host.ScriptedStore.Script;
+import dev.keelraft.host.SnapshotWriter;
+import dev.keelraft.host.internal.disk.Observer;
+import dev.keelraft.host.internal.disk.StoreDirectories;
+import dev.keelraft.model.ConfState;
+import dev.keelraft.model.Entry;
+import dev.keelraft.model.Snapshot;
+import dev.keelraft.wal.Wal;
+import dev.keelraft.wal.WalIdentity;
+import dev.keelraft.wal.WalOptions;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The order of the calls that one store gets. */
+class DiskStoreTest {
+    private static final ConfState MEMBERS = ConfState.of(List.of(1L));
+
+    private final Script script = new Script();
+    private StateMachineApplication<ScriptedStore> application;
+    private AppliedState<Replica<ScriptedStore>, byte[]> state;
+    private DiskStore store;
+
+    @BeforeEach
+    void open(@TempDir Path directory) {
+        try (Wal wal = Wal.create(
+                directory,
+                new WalIdentity(1, 1),
+                WalOptions.defaults().withSegmentBytes(WalOptions.MIN_SEGMENT_BYTES))) {
+            DiskReplicas<ScriptedStore> replicas = new DiskReplicas<>(
+                    script::open, new DiskReplicas.Owner(1, 1, 1, 1), new StoreDirectories(wal, 1), Runnable::run);
+            application = new StateMachineApplication<>(replicas, 1, new MemberInfo("", 1));
+        }
+        state = new AppliedState<>(application, 1, 1, Observer.NONE, application.initialState(), Snapshot.NONE);
+        store = requireNonNull(state.store());
+        execute(application.encodeRegistration(new CommandName(7, 0, 0), 0));
+        state.commit();
+        script.calls.clear();
+    }
+
+    private void execute(byte[] data) {
+        Entry entry = Entry.normal(1, state.index() + 1, data);
+        state.moveTo(entry, state.execute(state.state(), entry).state());
+    }
+
+    private void command(int bytes) {
+        execute(application.encode(
+                StateMachineApplication.Proposal.of(new byte[bytes]),
+                new CommandName(7, state.index(), state.index())));
+    }
+
+    private Snapshot point() {
+        return new Snapshot(state.index(), 1, MEMBERS, new byte[0]);
+    }
+
+    @Test
+    void a_checkpoint_commits_at_once_and_syncs_before_it_writes_anything() throws IOException {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        script.before.put("sync", () -> assertThat(out.size()).isZero());
+        command(1);
+
+        SnapshotWriter checkpoint = state.saver(point());
+        assertThat(script.calls).containsExactly("apply", "commit");
+        checkpoint.writeTo(out);
+
+        assertThat(script.calls).containsExactly("apply", "commit", "sync");
+    }
+
+    @Test
+    void an_entry_without_a_command_gets_into_the_store_too() {
+        state.commit();
+        assertThat(script.calls).isEmpty();
+
+        state.moveTo(Entry.empty(2, state.index() + 1));
+        state.commit();
+
+        assertThat(script.calls).containsExactly("commit");
+    }
+
+    @Test
+    void a_transaction_has_at_most_1024_commands_or_a_megabyte() {
+        IntStream.range(0, 1_025).forEach(any -> command(1));
+        assertThat(script.calls.indexOf("commit")).isEqualTo(1_024);
+        script.calls.clear();
+
+        command(600_000);
+        command(600_000);
+
+        assertThat(script.calls).containsExactly("apply", "apply", "commit");
+    }
+
+    @Test
+    void after_a_sync_has_failed_the_store_takes_nothing_more() {
+        script.before.put("sync", () -> {
+            throw new IOException("lost");
+        });
+        assertThatThrownBy(() -> state.saver(point()).writeTo(OutputStream.nullOutputStream()))
+                .hasMessage("lost");
+        script.before.clear();
+
+        assertThatThrownBy(state::commit).hasMessageContaining("cannot sync");
+        assertThatThrownBy(() -> command(1)).hasMessageContaining("cannot sync");
+    }
+
+    @Test
+    void the_end_stops_a_writer_that_runs_and_waits_for_it_and_releases_one_that_has_not_begun() {
+        SnapshotWriter running = state.snapshot(point());
+        SnapshotWriter waiting = state.snapshot(point());
+        script.before.put("write", () -> assertThat(store.end()).isNotDone());
+
+        assertThatThrownBy(() -> running.writeTo(OutputStream.nullOutputStream()))
+                .hasMessageContaining("is being closed");
+        running.release();
+        assertThatThrownBy(() -> waiting.writeTo(OutputStream.nullOutputStream()))
+                .hasMessageContaining("is closed");
+        waiting.release();
+
+        assertThat(script.calls).containsExactly("write", "release", "release", "close");
+    }
+}
