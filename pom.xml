@@ -44,6 +44,7 @@
     <module>proto</module>
     <module>wal</module>
     <module>example-app/host</module>
+    <module>example-app/simulator</module>
     <module>example-app</module>
   </modules>
 
@@ -718,7 +719,7 @@
               <failOnWarnings>true</failOnWarnings>
               <quiet>true</quiet>
               <notimestamp>true</notimestamp>
-              <excludePackageNames>dev.keelraft.host.internal.*</excludePackageNames>
+              <excludePackageNames>dev.keelraft.host.internal.*:dev.keelraft.simulator.internal</excludePackageNames>
               <!-- Tags that only repeat the sentence before them are left out. -->
               <doclint>all,-missing</doclint>
             </configuration>

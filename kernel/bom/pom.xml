@@ -43,6 +43,11 @@
         <artifactId>keel-host</artifactId>
         <version>${project.version}</version>
       </dependency>
+      <dependency>
+        <groupId>dev.keelraft</groupId>
+        <artifactId>keel-simulator</artifactId>
+        <version>${project.version}</version>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 

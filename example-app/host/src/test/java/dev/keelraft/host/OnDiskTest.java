@@ -18,6 +18,7 @@ import dev.keelraft.wal.WalIdentity;
 import dev.keelraft.wal.WalOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,6 +49,10 @@ class OnDiskTest {
     Path directory;
 
     private final Map<Long, Script> scripts = new ConcurrentHashMap<>();
+
+    /** How many messages the members have sent since the last one of the group on the disk. */
+    private final AtomicInteger otherMessages = new AtomicInteger();
+
     private TcpMembers members;
 
     @BeforeEach
@@ -249,14 +254,17 @@ class OnDiskTest {
         for (long member = 1; member <= 3; member++) {
             groups.add(startAmongOthers(member));
         }
-        writeUntilReleased(groups.get(2), 3);
-        members.host(3).close();
-        StoreDirectories.delete(stores(3));
-        long restores = script(3).count("restore");
+        write(groups.get(0), 1);
+        long follower = groups.get(0).status().leader() % 3 + 1;
+        writeUntilReleased(groups.get(0), follower);
+        Await.that("the rest of the group", () -> otherMessages.get() > 300);
+        members.host(follower).close();
+        StoreDirectories.delete(stores(follower));
+        long restores = script(follower).count("restore");
 
-        startAmongOthers(3);
+        startAmongOthers(follower);
 
-        Await.that("the state", () -> script(3).count("restore") > restores);
+        Await.that("the state", () -> script(follower).count("restore") > restores);
     }
 
     /* The commit index of the last command need not be in the log. Then the log refuses a checkpoint of it. */
@@ -297,7 +305,15 @@ class OnDiskTest {
     }
 
     private RaftGroup<ScriptedStore> startAmongOthers(long member) throws IOException {
-        RaftHost host = open(member, SHORT_LOG);
+        Transport tcp = members.transport(member);
+        Transport counting = (Transport) Proxy.newProxyInstance(
+                Transport.class.getClassLoader(), new Class<?>[] {Transport.class}, (proxy, method, arguments) -> {
+                    if (method.getName().equals("send")) {
+                        otherMessages.updateAndGet(count -> arguments[0].equals(GROUP) ? 0 : count + 1);
+                    }
+                    return method.invoke(tcp, arguments);
+                });
+        RaftHost host = members.open(member, counting, TcpMembers.options().snapshotLogBytes(SHORT_LOG));
         for (long other = GROUP + 1; other <= 20; other++) {
             host.group(other, HeapBank::new, members.upTo(3));
         }

@@ -1,0 +1,57 @@
+package dev.keelraft.simulator;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
+
+/** A broken rule. */
+final class Problem extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    /** Code of the user, or of a host. */
+    interface Code<T> {
+        T run() throws IOException;
+    }
+
+    private final String rule;
+
+    /**
+     * Describes what has happened.
+     *
+     * @param rule the same text for all problems of one kind
+     */
+    Problem(String rule, String details, @Nullable Throwable cause) {
+        super(rule + ": " + details, cause);
+        this.rule = rule;
+    }
+
+    Problem(String rule, String details) {
+        this(rule, details, null);
+    }
+
+    /** Runs something that must not fail. */
+    static <T> T unless(String what, Code<T> code) {
+        try {
+            return code.run();
+        } catch (Problem problem) {
+            throw problem;
+        } catch (Throwable thrown) {
+            throw new Problem(what + " has failed", thrown.toString(), thrown);
+        }
+    }
+
+    boolean isLike(Problem other) {
+        return rule.equals(other.rule);
+    }
+
+    /** Returns a command or an answer as text if it is one, and otherwise in hexadecimal. */
+    static String textOf(byte[] bytes) {
+        int most = 80;
+        String text = new String(bytes, StandardCharsets.UTF_8);
+        if (text.chars().anyMatch(c -> Character.isISOControl(c) || c == 0xfffd)) {
+            text = "0x" + HexFormat.of().formatHex(bytes, 0, Math.min(bytes.length, most));
+        }
+        return text.length() > most ? '"' + text.substring(0, most) + "\"..." : '"' + text + '"';
+    }
+}

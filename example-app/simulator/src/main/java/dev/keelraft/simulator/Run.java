@@ -1,0 +1,240 @@
+package dev.keelraft.simulator;
+
+import dev.keelraft.host.RaftGroup;
+import dev.keelraft.host.StateMachine;
+import dev.keelraft.model.Message;
+import dev.keelraft.simulator.internal.VirtualNetwork;
+import dev.keelraft.testkit.Dice;
+import dev.keelraft.testkit.RunPage;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One run of a {@link Story} on three members.
+ *
+ * @param <M> the state machine
+ */
+final class Run<M extends StateMachine> {
+    static final int MEMBERS = 3;
+
+    /** How long a group without faults may need for anything, in virtual time. */
+    private static final int PATIENCE_MILLIS = 120_000;
+
+    /** Syncs cost nothing there. Containers often have only 64 MB of it. */
+    private static final Path MEMORY = Path.of("/dev/shm");
+
+    private static final long MEMORY_BYTES = 1L << 30;
+
+    /** How a run has ended, and what it has done. */
+    record Result(Optional<Problem> problem, int commands, int restarts, int snapshots) {}
+
+    final Service<M> service;
+    final Dice dice;
+    final VirtualNetwork network;
+    final Reference<M> reference;
+    final Clients clients = new Clients(this);
+    final int maxCommandBytes;
+    int restarts;
+    int snapshots;
+
+    private final Path root;
+    private final Optional<Recorder> recorder;
+
+    /** By their places. */
+    private final List<Member<M>> members = new ArrayList<>();
+
+    /** The members that are being replaced. */
+    private final List<Member<M>> leaving = new ArrayList<>();
+
+    private long lastId;
+    private @Nullable Problem problem;
+
+    private Run(Service<M> service, Story story, Path root, Optional<RunPage> page) {
+        this.service = service;
+        this.root = root;
+        this.dice = new Dice(~story.seed());
+        this.recorder = page.map(Recorder::new);
+        this.network = new VirtualNetwork(new Dice(dice.nextLong()), Integer.MAX_VALUE, this::sent);
+        this.maxCommandBytes = story.commands().stream()
+                .mapToInt(command -> command.length)
+                .max()
+                .orElse(0);
+        this.reference = new Reference<>(service, root);
+    }
+
+    /** Runs a story, and records it if there is a page. */
+    static <M extends StateMachine> Result of(Service<M> service, Story story, Optional<RunPage> page) {
+        try {
+            boolean hasMemory =
+                    Files.isWritable(MEMORY) && Files.getFileStore(MEMORY).getUsableSpace() >= MEMORY_BYTES;
+            Path root =
+                    hasMemory ? Files.createTempDirectory(MEMORY, "keel-run-") : Files.createTempDirectory("keel-run-");
+            try {
+                return new Run<>(service, story, root, page).run(story);
+            } catch (Problem problem) {
+                return new Result(Optional.of(problem), 0, 0, 0);
+            } finally {
+                Image.delete(root);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException("the simulator cannot use its temporary files", e);
+        }
+    }
+
+    private Result run(Story story) {
+        try {
+            Service.run("a start of a member", () -> steps(story));
+        } catch (Problem thrown) {
+            found(thrown, 0);
+        } finally {
+            all().forEach(Member::stop);
+        }
+        try {
+            reference.close();
+        } catch (Problem thrown) {
+            found(thrown, 0);
+        }
+        return new Result(Optional.ofNullable(problem), reference.size(), restarts, snapshots);
+    }
+
+    private void steps(Story story) throws IOException {
+        reference.begin();
+        boolean hasNewCode = dice.nextBoolean();
+        while (members.size() < MEMBERS) {
+            members.add(newMember(hasNewCode));
+        }
+        settle();
+        for (Story.Step step : story.steps()) {
+            take(step);
+            runUntil(step.pauseMillis(), () -> false);
+        }
+        settle();
+        for (Member<M> member : members) {
+            member.crash(false);
+            settle();
+        }
+        reference.end();
+    }
+
+    private Member<M> newMember(boolean hasNewCode) {
+        lastId++;
+        return new Member<>(this, lastId, root.resolve("member-" + lastId), hasNewCode);
+    }
+
+    private void take(Story.Step step) throws IOException {
+        Member<M> member = members.get(step.place());
+        recorder.ifPresent(page -> page.step(network.millis(), member.id, member + " " + step.text()));
+        switch (step.kind()) {
+            case COMMAND -> clients.send(step.command(), step.place());
+            case KILL -> member.crash(false);
+            case POWER_LOSS -> member.crash(true);
+            case FAILED_COMMAND -> member.failsNext(true);
+            case ISOLATE -> network.isolate(member.id);
+            case LOSE_MESSAGES -> network.lose(dice.between(10, 300));
+            case HEAL -> heal();
+            case REPLACE -> replace(step.place());
+        }
+    }
+
+    private void heal() throws IOException {
+        network.heal();
+        Map<Long, String> addresses = new TreeMap<>();
+        all().forEach(member -> addresses.put(member.id, Member.addressOf(member.id)));
+        for (Member<M> member : all()) {
+            member.start(addresses);
+            member.forgetCrash();
+        }
+    }
+
+    private List<Member<M>> all() {
+        return Stream.concat(members.stream(), leaving.stream()).toList();
+    }
+
+    private void replace(int place) throws IOException {
+        Member<M> old = members.get(place);
+        Member<M> next = newMember(true);
+        members.forEach(member -> member.failsNext(false));
+        runUntil(0, () -> false);
+        heal();
+        members.set(place, next);
+        leaving.add(old);
+        heal();
+        Member<M> operator = members.get((place + 1) % MEMBERS);
+        await(
+                "the replacement of " + old,
+                () -> operator.group().orElseThrow().replace(old.id, next.id, Member.addressOf(next.id)));
+        old.stop();
+        leaving.clear();
+        recorder.ifPresent(page -> page.gone(network.millis(), old.id));
+    }
+
+    /** Ends all faults, and waits until all clients have their answers, and all members have executed all commands. */
+    private void settle() throws IOException {
+        members.forEach(member -> member.failsNext(false));
+        runUntil(0, () -> false);
+        heal();
+        if (!runUntil(PATIENCE_MILLIS, clients::allHaveAnswers)) {
+            throw new Problem("the group does not go on after its faults", "a client has no answer");
+        }
+        for (Member<M> member : members) {
+            int executed = reference.size();
+            int count = await(
+                    "a read at " + member, () -> member.group().orElseThrow().read(watched -> watched.count));
+            if (count < executed) {
+                throw new Problem("a read misses commands", member + " has " + count + " of " + executed);
+            }
+        }
+    }
+
+    private <T> T await(String what, Supplier<CompletableFuture<T>> request) {
+        long end = network.millis() + PATIENCE_MILLIS;
+        while (network.millis() < end) {
+            CompletableFuture<T> answer = request.get();
+            if (runUntil(end - network.millis(), answer::isDone) && !answer.isCompletedExceptionally()) {
+                return answer.join();
+            }
+            runUntil(200, () -> false);
+        }
+        throw new Problem("the group does not go on after its faults", what + " does not succeed");
+    }
+
+    /** Lets time pass until a condition holds, and returns whether it does. Throws the first problem. */
+    private boolean runUntil(long mostMillis, BooleanSupplier condition) {
+        boolean holds = network.runUntil(mostMillis, () -> {
+            recorder.ifPresent(page -> page.look(network, all()));
+            return problem != null || condition.getAsBoolean();
+        });
+        if (problem != null) {
+            throw problem;
+        }
+        return holds;
+    }
+
+    Optional<RaftGroup<?>> groupAt(int place) {
+        return members.get(place).group().map(group -> group);
+    }
+
+    private void sent(Message message, long arrival) {
+        recorder.ifPresent(page -> page.sent(network.millis(), arrival, message));
+    }
+
+    /** Notes a problem, unless there was one before. */
+    void found(Problem next, long member) {
+        if (problem == null) {
+            problem = next;
+            recorder.ifPresent(page -> page.violation(network.millis(), member, String.valueOf(next.getMessage())));
+        }
+    }
+}

@@ -1,0 +1,146 @@
+package dev.keelraft.simulator;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+
+import dev.keelraft.host.DigestingStateMachine;
+import dev.keelraft.host.DiskStateMachine;
+import dev.keelraft.host.SnapshotWriter;
+import dev.keelraft.host.StateMachine;
+import dev.keelraft.host.VersionedStateMachine;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.zip.CRC32C;
+
+/**
+ * The code of the user. Whatever that throws here becomes a {@link Problem}.
+ *
+ * @param <M> the state machine
+ */
+record Service<M extends StateMachine>(
+        Maker<M> maker, boolean isOnDisk, Map<String, Predicate<M>> invariants, Optional<Function<M, ?>> view) {
+    /** Makes a state machine. One on the heap ignores the directory. */
+    interface Maker<M> {
+        M make(Path directory) throws IOException;
+    }
+
+    Service<M> with(String name, Predicate<M> holds) {
+        Map<String, Predicate<M>> more = new LinkedHashMap<>(invariants);
+        more.merge(name, holds, Predicate::and);
+        return new Service<>(maker, isOnDisk, more, view);
+    }
+
+    Service<M> comparing(Function<M, ?> next) {
+        return new Service<>(maker, isOnDisk, invariants, Optional.of(next));
+    }
+
+    M open(Path directory) {
+        M machine = Problem.unless(
+                isOnDisk ? "opening a store" : "making a state machine",
+                () -> requireNonNull(
+                        maker.make(isOnDisk ? Files.createDirectories(directory) : directory), "it is null"));
+        if (!isOnDisk && machine instanceof DiskStateMachine) {
+            close(machine);
+            throw new Problem("the state machine is on the disk", "use GroupSimulation.onDisk");
+        }
+        return machine;
+    }
+
+    /** Opens a state machine that no host runs, and tells it a version. */
+    M open(Path directory, int version) {
+        M machine = open(directory);
+        if (machine instanceof VersionedStateMachine versioned) {
+            run("useVersion", () -> versioned.useVersion(version));
+        }
+        return machine;
+    }
+
+    byte[] apply(M machine, long index, byte[] command) {
+        try {
+            byte[] answer = machine.apply(index, command.clone());
+            return answer == null ? new byte[0] : answer.clone();
+        } catch (Throwable thrown) {
+            throw new Problem(
+                    "apply has failed, which would end the group", Problem.textOf(command) + ": " + thrown, thrown);
+        }
+    }
+
+    /** Commits a state machine that no host runs, with a number as its only row. */
+    void commit(M machine, int number) {
+        if (machine instanceof DiskStateMachine store) {
+            run("commit", () -> store.commit(Rows.withCount(number)));
+        }
+    }
+
+    void close(M machine) {
+        if (machine instanceof DiskStateMachine store) {
+            run("close", store::close);
+        }
+    }
+
+    SnapshotWriter snapshot(M machine) {
+        return Problem.unless("snapshot", () -> requireNonNull(machine.snapshot(), "it has returned null"));
+    }
+
+    /** Runs a writer, and releases it. */
+    byte[] bytesOf(SnapshotWriter writer) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        run("writing a snapshot", () -> {
+            try {
+                writer.writeTo(out);
+            } finally {
+                writer.release();
+            }
+        });
+        return out.toByteArray();
+    }
+
+    /** Returns a value that is equal for equal states. A store must be committed. */
+    Object stateOf(M machine) {
+        if (view.isPresent()) {
+            Object seen = Problem.unless(
+                    "the function of GroupSimulation.comparing",
+                    () -> view.get().apply(machine));
+            return seen instanceof byte[] bytes ? HexFormat.of().formatHex(bytes) : requireNonNullElse(seen, "null");
+        }
+        if (machine instanceof DigestingStateMachine digesting) {
+            return "digest " + Long.toHexString(Problem.unless("digest", digesting::digest));
+        }
+        // A hash table may write equal contents in another order.
+        byte[] bytes = bytesOf(snapshot(machine));
+        Arrays.sort(bytes);
+        CRC32C crc = new CRC32C();
+        crc.update(bytes);
+        return "a snapshot of " + bytes.length + " bytes, with the checksum " + Long.toHexString(crc.getValue());
+    }
+
+    void checkInvariants(M machine, String where) {
+        invariants.forEach((name, holds) -> {
+            String rule = "the invariant \"" + name + "\"";
+            if (!Problem.unless(rule, () -> holds.test(machine))) {
+                throw new Problem(rule + " is broken", where);
+            }
+        });
+    }
+
+    /** Something without a result. */
+    interface Action {
+        void run() throws IOException;
+    }
+
+    static void run(String what, Action action) {
+        Problem.unless(what, () -> {
+            action.run();
+            return true;
+        });
+    }
+}

@@ -1,0 +1,131 @@
+package dev.keelraft.simulator;
+
+import dev.keelraft.host.SnapshotWriter;
+import dev.keelraft.host.StateMachine;
+import dev.keelraft.host.VersionedStateMachine;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.Optional;
+
+/**
+ * The state machine of the user, as a simulated member runs it: each answer and each state is compared with the {@link Reference}. For that it
+ * counts the commands, and keeps the count in its snapshots.
+ *
+ * @param <M> the state machine
+ */
+class Watched<M extends StateMachine> implements VersionedStateMachine {
+    /** What a member throws on purpose. */
+    static final class PlannedFailure extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+    }
+
+    final Run<M> run;
+    final Member<M> member;
+    final M machine;
+    int count;
+    private int version;
+
+    Watched(Run<M> run, Member<M> member, M machine) {
+        this.run = run;
+        this.member = member;
+        this.machine = machine;
+    }
+
+    /** Runs something for the host, which would only log what it throws. */
+    final <T> T watch(String what, Problem.Code<T> code) {
+        try {
+            return Problem.unless(what, code);
+        } catch (Problem problem) {
+            run.found(problem, member.id);
+            throw problem;
+        }
+    }
+
+    final void watchAction(String what, Service.Action action) {
+        watch(what, () -> {
+            action.run();
+            return true;
+        });
+    }
+
+    @Override
+    public byte[] apply(long index, byte[] numbered) {
+        byte[] answer = watch("apply", () -> {
+            byte[] command = Clients.commandOf(numbered);
+            run.reference.execute(++count, index, Optional.of(command), version, member.toString());
+            byte[] own = run.service.apply(machine, index, command);
+            run.reference.checkAnswer(count, own, member.toString());
+            run.clients.executed(numbered, count, own);
+            changed();
+            return own;
+        });
+        if (member.failsNow()) {
+            throw new PlannedFailure();
+        }
+        return answer;
+    }
+
+    /** The state has changed. */
+    void changed() {
+        run.reference.checkState(count, machine, "states differ", member.toString());
+    }
+
+    @Override
+    public SnapshotWriter snapshot() {
+        int taken = count;
+        SnapshotWriter writer = watch("snapshot", () -> run.service.snapshot(machine));
+        return new SnapshotWriter() {
+            @Override
+            public void writeTo(OutputStream out) throws IOException {
+                ByteArrayOutputStream state = new ByteArrayOutputStream();
+                watchAction("writing a snapshot", () -> writer.writeTo(state));
+                new DataOutputStream(out).writeInt(taken);
+                state.writeTo(out);
+            }
+
+            @Override
+            public void release() {
+                watchAction("release", writer::release);
+            }
+        };
+    }
+
+    @Override
+    public void restore(InputStream in) throws IOException {
+        count = new DataInputStream(in).readInt();
+        InputStream state = new ByteArrayInputStream(in.readAllBytes());
+        run.snapshots++;
+        watchAction("restore", () -> {
+            machine.restore(state);
+            changed();
+        });
+    }
+
+    @Override
+    public int highestVersion() {
+        return machine instanceof VersionedStateMachine versioned && member.hasNewCode()
+                ? watch("highestVersion", versioned::highestVersion)
+                : 1;
+    }
+
+    @Override
+    public void useVersion(int next) {
+        version = next;
+        if (machine instanceof VersionedStateMachine versioned) {
+            watchAction("useVersion", () -> versioned.useVersion(next));
+        }
+    }
+
+    @Override
+    public void migrateTo(int next) {
+        watchAction("migrateTo", () -> {
+            run.reference.execute(++count, 0, Optional.empty(), next, member.toString());
+            ((VersionedStateMachine) machine).migrateTo(next);
+        });
+    }
+}

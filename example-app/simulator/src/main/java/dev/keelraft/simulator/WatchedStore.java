@@ -1,0 +1,120 @@
+package dev.keelraft.simulator;
+
+import dev.keelraft.host.DiskStateMachine;
+import dev.keelraft.host.StateMachine;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * A {@link Watched} state machine on the disk. It keeps its count in a row of its own, and remembers what a loss of power could leave of its files:
+ * those of any moment since the last sync.
+ *
+ * @param <M> the state machine, which is a {@link DiskStateMachine}
+ */
+final class WatchedStore<M extends StateMachine> extends Watched<M> implements DiskStateMachine {
+    /** What a crash leaves in a directory, and how many commands it must have at least. */
+    record Remains(Path directory, Image files, int synced) {}
+
+    private final DiskStateMachine store;
+    private final Path directory;
+    private int committed;
+    private int synced;
+
+    /** One of the moments since the last sync, each with the same chance. */
+    private Image earlier;
+
+    private int moments = 1;
+    private boolean isChecked = true;
+    private boolean hasCrashed;
+
+    WatchedStore(Run<M> run, Member<M> member, M machine, Path directory) {
+        super(run, member, machine);
+        this.store = (DiskStateMachine) machine;
+        this.directory = directory;
+        this.earlier = Image.of(directory);
+    }
+
+    private void moment() {
+        if (run.dice.nextInt(++moments) == 0) {
+            earlier = Image.of(directory);
+        }
+    }
+
+    /** Returns what the directory has after a crash. The host's last calls no longer reach the store. */
+    Remains crash(boolean losesPower) {
+        hasCrashed = true;
+        return new Remains(directory, losesPower ? earlier : Image.of(directory), synced);
+    }
+
+    @Override
+    void changed() {
+        moment();
+    }
+
+    @Override
+    public Map<Integer, byte[]> hostRows() {
+        return watch("hostRows", () -> {
+            Map<Integer, byte[]> rows = new TreeMap<>();
+            store.hostRows().forEach((number, row) -> rows.put(number - 1, row));
+            byte[] own = rows.remove(Rows.COUNT - 1);
+            count = own == null ? 0 : ByteBuffer.wrap(own).getInt();
+            if (count < member.syncedIn(directory)) {
+                throw new Problem(
+                        "a store has lost commits that it had synced",
+                        member + " had synced " + member.syncedIn(directory) + " commands, and has " + count
+                                + " after a crash");
+            }
+            committed = count;
+            synced = count;
+            isChecked = own == null;
+            return rows;
+        });
+    }
+
+    /* Only now can the state be looked at. */
+    @Override
+    public void useVersion(int version) {
+        super.useVersion(version);
+        if (!isChecked) {
+            isChecked = true;
+            watchAction(
+                    "opening a store",
+                    () -> run.reference.checkState(
+                            count,
+                            machine,
+                            "the data in a store does not belong to the host's rows; only commit may store anything, and both at once",
+                            member + " has opened its store again"));
+        }
+    }
+
+    @Override
+    public void commit(Map<Integer, byte[]> hostRows) {
+        if (hasCrashed) {
+            return;
+        }
+        Map<Integer, byte[]> rows = Rows.withCount(count);
+        hostRows.forEach((number, row) -> rows.put(number + 1, row));
+        watchAction("commit", () -> {
+            store.commit(new Rows(rows, this::moment));
+            committed = count;
+            moment();
+            run.reference.checkState(count, machine, "states differ", member.toString());
+        });
+    }
+
+    @Override
+    public void sync() {
+        watchAction("sync", store::sync);
+        synced = committed;
+        earlier = Image.of(directory);
+        moments = 1;
+    }
+
+    @Override
+    public void close() {
+        member.closed(this);
+        watchAction("close", store::close);
+    }
+}

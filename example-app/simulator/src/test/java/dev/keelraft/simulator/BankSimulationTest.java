@@ -1,0 +1,97 @@
+package dev.keelraft.simulator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import bank.Bank;
+import dev.keelraft.host.SnapshotWriter;
+import dev.keelraft.host.bank.HeapBank;
+import dev.keelraft.host.bank.RocksBank;
+import dev.keelraft.testsupport.LongRun;
+import dev.keelraft.testsupport.Runs;
+import dev.keelraft.testsupport.Sampled;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.random.RandomGenerator;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.ShrinkingMode;
+import org.junit.jupiter.api.Test;
+
+/** The banks that are right, tested as the page of the simulator shows it. */
+@Sampled
+class BankSimulationTest {
+    static byte[] command(RandomGenerator random) {
+        String account = "a" + random.nextInt(20);
+        String text = random.nextInt(3) == 0
+                ? "open " + account + " 100 Ada"
+                : "transfer " + account + " a" + random.nextInt(20) + " " + random.nextInt(80);
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static void assertHasDoneSomething(GroupSimulation.Summary summary) {
+        System.out.println(summary);
+        assertThat(summary.commands()).isGreaterThan(80L * summary.runs());
+        assertThat(summary.restarts()).isGreaterThanOrEqualTo(3L * summary.runs());
+        assertThat(summary.snapshots()).isPositive();
+    }
+
+    @Test
+    void the_bank_on_mvstore_keeps_its_money() {
+        assertHasDoneSomething(GroupSimulation.onDisk(Bank::new)
+                .commands(BankSimulationTest::command)
+                .invariant("no money is made or lost", bank -> bank.total() == 0)
+                .run(Runs.ofSimulation(2, 30)));
+    }
+
+    @Test
+    @LongRun
+    void the_bank_on_rocksdb_passes_too() {
+        assertHasDoneSomething(GroupSimulation.onDisk(RocksBank::new)
+                .commands(BankSimulationTest::command)
+                .run(Runs.ofSimulation(1, 5)));
+    }
+
+    /** Writes another file in a sync, as the checkpoint of SQLite does. That file is never newer than the last commit. */
+    private static final class WithCheckpoints extends Bank {
+        private final Path checkpoint;
+
+        WithCheckpoints(Path directory) {
+            super(directory);
+            checkpoint = directory.resolve("a-checkpoint");
+        }
+
+        private int count() {
+            return ByteBuffer.wrap(hostRows().getOrDefault(Rows.COUNT, new byte[Integer.BYTES]))
+                    .getInt();
+        }
+
+        @Override
+        public void sync() {
+            super.sync();
+            Service.run("the checkpoint", () -> Files.write(checkpoint, new byte[count()]));
+        }
+
+        @Override
+        public SnapshotWriter snapshot() {
+            assertThat(checkpoint.toFile().length()).isLessThanOrEqualTo(count());
+            return super.snapshot();
+        }
+    }
+
+    @Test
+    void files_that_no_crash_leaves_together_give_no_alarm() {
+        assertHasDoneSomething(GroupSimulation.onDisk(WithCheckpoints::new)
+                .commands(BankSimulationTest::command)
+                .runSeed(1));
+    }
+
+    /* The simulator shortens a story itself; a smaller seed is no simpler. */
+    @Property(tries = 3, shrinking = ShrinkingMode.OFF)
+    void the_bank_on_the_heap_passes_with_any_seed(@ForAll long seed) {
+        assertHasDoneSomething(GroupSimulation.of(HeapBank::new)
+                .commands(BankSimulationTest::command)
+                .runSeed(seed));
+    }
+}
