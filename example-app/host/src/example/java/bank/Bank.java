@@ -13,6 +13,7 @@ import java.util.Map;
 import org.h2.mvstore.Cursor;
 import org.h2.mvstore.MVMap;
 import org.h2.mvstore.MVStore;
+import org.h2.mvstore.type.StringDataType;
 
 /** Accounts in H2's MVStore: {@code host.groupOnDisk(GROUP, Bank::new, members)}. */
 public class Bank implements DiskStateMachine {
@@ -30,7 +31,11 @@ public class Bank implements DiskStateMachine {
                 .autoCommitDisabled()
                 .autoCommitBufferSize(0)
                 .open();
-        rows = store.openMap("rows");
+        rows = store.openMap(
+                "rows",
+                new MVMap.Builder<String, String>()
+                        .keyType(StringDataType.INSTANCE)
+                        .valueType(StringDataType.INSTANCE));
         hostRows = store.openMap("host");
         teller = new Teller(rows::get, rows::put);
     }

@@ -45,19 +45,22 @@ public final class Teller {
             return "exists";
         }
         put.accept(OWNER + account, owner);
-        return move(CASH, account, amount);
+        put.accept(BALANCE + CASH, Long.toString(balance(CASH) - amount));
+        put.accept(BALANCE + account, Long.toString(amount));
+        return "ok " + amount;
     }
 
     private String transfer(String from, String to, long amount) {
-        if (get.apply(BALANCE + from) == null || get.apply(BALANCE + to) == null) {
-            return "no such account";
+        String source = get.apply(BALANCE + from);
+        String target = get.apply(BALANCE + to);
+        if (source == null || target == null || from.equals(to)) {
+            return "no two such accounts";
         }
-        return balance(from) < amount ? "not enough money" : move(from, to, amount);
-    }
-
-    private String move(String from, String to, long amount) {
-        put.accept(BALANCE + from, Long.toString(balance(from) - amount));
-        long balance = balance(to) + amount;
+        if (Long.parseLong(source) < amount) {
+            return "not enough money";
+        }
+        long balance = Long.parseLong(target) + amount;
+        put.accept(BALANCE + from, Long.toString(Long.parseLong(source) - amount));
         put.accept(BALANCE + to, Long.toString(balance));
         return "ok " + balance;
     }

@@ -12,7 +12,7 @@ import java.util.Map;
  * their answers and the members. So {@link #apply} only adds to the open transaction, and sees what earlier commands have added. Nothing of it
  * may get into the files before {@link #commit}: turn automatic commits off.
  *
- * <p>The host commits before it runs a query or asks for a {@link #snapshot} or a digest, and after 1,024 commands, a megabyte of them, or a tick.
+ * <p>The host commits before it runs a query or asks for a {@link #snapshot} or a digest, and after a tick, 8,192 commands, or a megabyte of them.
  * It calls {@code snapshot} only for a member that needs the whole state. {@link #restore} gets a new store, and may commit on its own as often as
  * it likes.
  *

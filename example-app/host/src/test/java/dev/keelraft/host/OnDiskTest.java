@@ -160,7 +160,7 @@ class OnDiskTest {
     }
 
     @Test
-    void commands_that_wait_together_share_a_commit_of_a_bounded_size() throws IOException {
+    void commands_that_wait_together_share_a_commit() throws IOException {
         RaftGroup<ScriptedStore> group = start(1, 1, Long.MAX_VALUE);
         write(group, 1);
         CompletableFuture<Boolean> allWait = new CompletableFuture<>();
@@ -172,8 +172,6 @@ class OnDiskTest {
         answers.forEach(CompletableFuture::join);
 
         assertThat(script(1).count("commit")).isLessThan(2_500);
-        assertThat(String.join("", script(1).calls).split("commit", -1))
-                .allMatch(between -> between.length() <= 1_024 * "apply".length(), "at most 1,024 commands");
     }
 
     @Test

@@ -38,7 +38,7 @@ public final class DiskStore {
     private static final Logger LOG = System.getLogger(DiskStore.class.getName());
 
     /** How much a transaction gets at most. It has to fit into the heap, and commands wait while it is written. */
-    static final int MAX_COMMANDS = 1024;
+    static final int MAX_COMMANDS = 8192;
 
     static final int MAX_BYTES = 1 << 20;
 

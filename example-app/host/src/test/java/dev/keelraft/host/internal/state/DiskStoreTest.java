@@ -93,9 +93,9 @@ class DiskStoreTest {
     }
 
     @Test
-    void a_transaction_has_at_most_1024_commands_or_a_megabyte() {
-        IntStream.range(0, 1_025).forEach(any -> command(1));
-        assertThat(script.calls.indexOf("commit")).isEqualTo(1_024);
+    void a_transaction_has_at_most_8192_commands_or_a_megabyte() {
+        IntStream.range(0, 8_193).forEach(any -> command(1));
+        assertThat(script.calls.indexOf("commit")).isEqualTo(8_192);
         script.calls.clear();
 
         command(600_000);
