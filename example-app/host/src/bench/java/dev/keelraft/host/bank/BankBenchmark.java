@@ -71,11 +71,6 @@ public final class BankBenchmark {
                     "a new member votes after %.1f s, with %s snapshot; meanwhile %s%n",
                     added, bank.ask(4, "snapshots"), describe(load.join()));
             for (int member : List.of(leader, 4)) {
-                try (Stream<String> lines = Files.lines(directory.resolve("log" + member))) {
-                    lines.filter(line -> line.matches("(WARNING|SEVERE).*|.*(another member|installed|term \\d).*"))
-                            .limit(20)
-                            .forEach(System.out::println);
-                }
                 try (Stream<String> lines =
                         Files.lines(Path.of("/proc", Long.toString(bank.pidOf(member)), "status"))) {
                     lines.filter(line -> line.startsWith("VmHWM"))
