@@ -16,7 +16,7 @@
 
   <properties>
     <!-- More JVMs than processors: many of these tests wait for time-outs. -->
-    <keel.test.forks>3</keel.test.forks>
+    <keel.test.forks>4</keel.test.forks>
     <keel.mutants.skip>false</keel.mutants.skip>
   </properties>
 

@@ -353,6 +353,7 @@ class OnDiskTest {
     }
 
     @Test
+    @LongRun
     void the_only_member_does_not_start_without_its_store() throws IOException {
         writeUntilReleased(start(1, 1, SHORT_LOG), 1);
         members.host(1).close();
@@ -377,6 +378,7 @@ class OnDiskTest {
     }
 
     @Test
+    @LongRun
     void a_store_that_is_ahead_of_an_old_copy_of_the_log_is_refused() throws IOException {
         write(start(1, 1, Long.MAX_VALUE), 1);
         members.host(1).close();
@@ -397,6 +399,7 @@ class OnDiskTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"apply", "commit", "sync"})
+    @LongRun
     void a_failure_of_the_store_ends_its_group_which_starts_again_with_each_command_once(String call)
             throws IOException {
         RaftGroup<ScriptedStore> group = start(1, 1, SHORT_LOG);
@@ -433,6 +436,7 @@ class OnDiskTest {
     }
 
     @Test
+    @LongRun
     void a_group_moves_from_the_heap_to_the_disk_and_the_way_back_is_named() throws IOException {
         AtomicInteger snapshots = new AtomicInteger();
         HostOptions.Builder options = TcpMembers.options()

@@ -11,6 +11,7 @@ import dev.keelraft.host.internal.state.Replica;
 import dev.keelraft.host.internal.state.RollCall;
 import dev.keelraft.host.internal.state.StateMachineApplication;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -142,6 +143,7 @@ class RollCallsTest {
     }
 
     @Test
+    @LongRun
     void a_member_that_differs_is_named_by_all_others_and_names_them() throws IOException {
         RaftGroup<Counter> first = start(1, 1);
         start(2, 1);
@@ -156,6 +158,7 @@ class RollCallsTest {
     }
 
     @Test
+    @LongRun
     void the_version_rises_step_by_step_when_the_last_member_has_the_code_and_old_code_is_refused_then()
             throws IOException {
         RaftGroup<Counter> first = start(1, 4);
