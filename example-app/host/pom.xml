@@ -110,6 +110,7 @@
             <configuration>
               <excludes>
                 <exclude>dev/keelraft/simulator/**</exclude>
+                <exclude>junit-platform.properties</exclude>
               </excludes>
             </configuration>
           </execution>

@@ -263,6 +263,7 @@ class WrongArgumentsTest {
     }
 
     /** Returns the values to try beside null. Types that are only handed on get null alone. */
+    @SuppressWarnings("NullAway") // An opener that returns null is one of the mistakes.
     private static List<?> valuesOf(Class<?> type, Random random) {
         long number = NUMBERS[random.nextInt(NUMBERS.length)];
         Map<Long, String> withNull = new HashMap<>(Map.of(1L, "a"));
@@ -291,6 +292,7 @@ class WrongArgumentsTest {
                         List.of(Map.of(), withNull, Map.of(0L, "a", 1L, "b"), Map.of(1L, "x".repeat(70_000)))),
                 Map.entry(Set.class, List.of(Set.of(), Set.of(0L))),
                 Map.entry(Supplier.class, List.<Supplier<?>>of(() -> null, new Scripted.Script()::machine)),
+                Map.entry(DiskStateMachine.Opener.class, List.<DiskStateMachine.Opener<?>>of(directory -> null)),
                 Map.entry(Application.class, List.of(new Sum())),
                 Map.entry(HostOptions.class, List.of(HostOptions.defaults())),
                 Map.entry(Function.class, List.<Function<?, ?>>of(any -> null)));
