@@ -273,7 +273,7 @@ public final class RaftHost implements AutoCloseable {
         NewGroups newGroups = parts.newGroups();
         loops = new HostLoops(firstLoop(parts), options.loopThreads(), threads, this::fail, this::end);
         entrance = new Entrance(
-                loops, files, wal::prepare, Entrance.PATIENCE, options.clock(), threads, (group, message) -> {
+                running, loops, files, wal::prepare, Entrance.PATIENCE, options.clock(), threads, (group, message) -> {
                     if (!Founding.isOurs(message)) {
                         newGroups.heard(group, message);
                     } else if (Founding.isQuestion(message)) {
@@ -283,7 +283,7 @@ public final class RaftHost implements AutoCloseable {
                 });
         groups = new Groups(
                 parts,
-                new Groups.Shared(settings, wal, loops, entrance, reception, background.inTurn(Job.OLD_ENTRIES)),
+                new Groups.Shared(settings, wal, loops, reception, background.inTurn(Job.OLD_ENTRIES)),
                 running,
                 future -> await(future, PATIENCE.toNanos()));
     }

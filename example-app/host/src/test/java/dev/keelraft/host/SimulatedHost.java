@@ -59,6 +59,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -96,6 +97,7 @@ public final class SimulatedHost<S, C, R> implements Host {
     private final LogThread log;
     private final HostLoop host;
     private final SimulatedTransport transport;
+    private final Map<Long, ScheduledGroup<?, ?, ?>> running = new ConcurrentHashMap<>();
     private final Entrance entrance;
     private final NewGroups newGroups;
     private final Timing timing;
@@ -223,6 +225,7 @@ public final class SimulatedHost<S, C, R> implements Host {
         RestingGroups resting = resting();
         List<HostLoop> loops = new ArrayList<>();
         entrance = new Entrance(
+                running,
                 loops,
                 files,
                 wal::prepare,
@@ -285,7 +288,7 @@ public final class SimulatedHost<S, C, R> implements Host {
         Member<S, C, R> group =
                 start(id, id == SimulatedTransport.FIRST_GROUP ? new SiteObserver() : clients.agreement(id));
         groups.put(id, group);
-        entrance.add(group.scheduled);
+        running.put(id, group.scheduled);
         group.scheduled.begin();
     }
 

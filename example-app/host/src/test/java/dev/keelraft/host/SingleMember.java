@@ -50,6 +50,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -99,6 +100,7 @@ public final class SingleMember implements AutoCloseable {
     private final Inbox inbox = new Inbox();
     private final HostThreads threads = new HostThreads(Optional.empty());
     private final SnapshotFiles files;
+    private final Map<Long, ScheduledGroup<?, ?, ?>> running = new ConcurrentHashMap<>();
     private final Entrance entrance;
     private final Wal wal;
     private final LogThread log;
@@ -192,6 +194,7 @@ public final class SingleMember implements AutoCloseable {
         this.random = random;
         group = groupOf(GROUP);
         client = clientOf(group);
+        running.put(group.loop().id(), group);
         entrance = newEntrance(Entrance.PATIENCE);
         group.begin();
         host.begin(now);
@@ -251,10 +254,15 @@ public final class SingleMember implements AutoCloseable {
 
     /** Returns another entrance, at which a received snapshot waits for some time. */
     public final Entrance newEntrance(Duration patience) {
-        Entrance another = new Entrance(
-                loops, files, MemoryLogDisk::unprepared, patience, () -> clock.nanos(), threads, (any, message) -> {});
-        another.add(group);
-        return another;
+        return new Entrance(
+                running,
+                loops,
+                files,
+                MemoryLogDisk::unprepared,
+                patience,
+                () -> clock.nanos(),
+                threads,
+                (any, message) -> {});
     }
 
     /** Lets the groups that are added from now on belong to another thread of the host. Only for a member whose threads do not start. */
@@ -268,7 +276,7 @@ public final class SingleMember implements AutoCloseable {
     public GroupClient<Replica<Store>, Proposal, byte[]> addGroup(long id) {
         ScheduledGroup<Replica<Store>, Proposal, byte[]> added = groupOf(id);
         added.begin();
-        entrance.add(added);
+        running.put(id, added);
         return clientOf(added);
     }
 

@@ -37,7 +37,7 @@ public final class GroupLog {
     /* The rest belongs to the thread of the log. */
 
     /** The Readys that were appended since the last sync, in their order. */
-    private final List<Ready> appended = new ArrayList<>();
+    private final List<Ready> appended = new ArrayList<>(1);
 
     private Stored newestSnapshot;
 

@@ -62,7 +62,7 @@ public final class Entrance implements TransportHandler {
     private final Clock clock;
     private final Absent absent;
     private final HostThreads threads;
-    private final Map<Long, ScheduledGroup<?, ?, ?>> groups = new ConcurrentHashMap<>();
+    private final Map<Long, ScheduledGroup<?, ?, ?>> groups;
 
     /** The group whose snapshot is arriving. One arrives at a time, as each takes as much disk and memory as the state itself. */
     private final AtomicReference<@Nullable ScheduledGroup<?, ?, ?>> receiving = new AtomicReference<>();
@@ -71,12 +71,14 @@ public final class Entrance implements TransportHandler {
     private final Set<Long> stuck = ConcurrentHashMap.newKeySet();
 
     /**
-     * Receives for no group yet.
+     * Receives for the groups of a host.
      *
+     * @param groups by their ids; others add and remove them, on any thread
      * @param loops the threads of the host, which may become more
      * @param patience how long a received snapshot waits for the host's thread
      */
     public Entrance(
+            Map<Long, ScheduledGroup<?, ?, ?>> groups,
             Iterable<HostLoop> loops,
             SnapshotFiles files,
             Preparation preparation,
@@ -84,6 +86,7 @@ public final class Entrance implements TransportHandler {
             Clock clock,
             HostThreads threads,
             Absent absent) {
+        this.groups = groups;
         this.loops = loops;
         this.files = files;
         this.preparation = preparation;
@@ -91,16 +94,6 @@ public final class Entrance implements TransportHandler {
         this.clock = clock;
         this.threads = threads;
         this.absent = absent;
-    }
-
-    /** Receives for a group from now on. */
-    public void add(ScheduledGroup<?, ?, ?> group) {
-        groups.put(group.loop().id(), group);
-    }
-
-    /** Receives for a group no longer. */
-    void remove(long group) {
-        groups.remove(group);
     }
 
     /*

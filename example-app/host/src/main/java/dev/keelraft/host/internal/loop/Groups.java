@@ -87,8 +87,7 @@ public final class Groups {
     }
 
     /** What a start needs beside the parts that groups share. */
-    public record Shared(
-            Settings settings, Wal wal, HostLoops loops, Entrance entrance, Reception reception, Executor logReader) {}
+    public record Shared(Settings settings, Wal wal, HostLoops loops, Reception reception, Executor logReader) {}
 
     /** A group that has started, and how many bytes its entries may have. */
     public record Started<S, C, R>(
@@ -244,7 +243,6 @@ public final class Groups {
         }
         host.moved().given(members);
         groups.put(id, group);
-        shared.entrance.add(group);
         thread.addLater(group);
         return new Started<>(group, application, config.maxEntryBytes());
     }
@@ -372,7 +370,6 @@ public final class Groups {
     }
 
     private void delete(long id, @Nullable ScheduledGroup<?, ?, ?> group, CompletableFuture<Void> done) {
-        shared.entrance.remove(id);
         if (group == null) {
             deleteData(id, done);
             return;
