@@ -2,7 +2,9 @@ package dev.keelraft.simulator;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.keelraft.host.DigestingStateMachine;
 import dev.keelraft.host.DiskStateMachine;
+import dev.keelraft.host.RaftHost;
 import dev.keelraft.host.StateMachine;
 import dev.keelraft.testkit.RunPage;
 import java.io.IOException;
