@@ -38,7 +38,7 @@ public record ForcedConfiguration(List<Entry> entries, HardState hardState, Conf
 
     static ForcedConfiguration of(
             long id, CheckedStorage storage, HardState hardState, Applied applied, Collection<Long> lost) {
-        Membership newest = newest(storage, applied);
+        Membership newest = membersAt(Long.MAX_VALUE, storage, applied);
         check(id, newest, lost);
         Plan plan = new Plan(newest);
         if (newest.voters().isJoint()) {
@@ -64,10 +64,10 @@ public record ForcedConfiguration(List<Entry> entries, HardState hardState, Conf
                 List.copyOf(entries), new HardState(term, 0, lastIndex + entries.size()), plan.membership.confState());
     }
 
-    /** Returns the members after all configuration changes in the log. */
-    private static Membership newest(CheckedStorage storage, Applied applied) {
+    /** Returns the members after the configuration changes in the log up to an index. */
+    static Membership membersAt(long index, CheckedStorage storage, Applied applied) {
         Plan inLog = new Plan(Membership.of(applied.confState()));
-        storage.forEach(applied.index() + 1, PAGE_BYTES, inLog::follow);
+        storage.forEach(applied.index() + 1, PAGE_BYTES, entries -> inLog.follow(entries, index));
         return inLog.membership;
     }
 
@@ -100,9 +100,11 @@ public record ForcedConfiguration(List<Entry> entries, HardState hardState, Conf
         }
 
         /** Applies the changes in entries that are already in the log, and skips the impossible ones. */
-        void follow(List<Entry> entries) {
+        void follow(List<Entry> entries, long lastIndex) {
             for (Entry entry : entries) {
-                Optional<ConfChange> change = entry.type().isConfChange() ? ConfChange.decode(entry) : Optional.empty();
+                Optional<ConfChange> change = entry.type().isConfChange() && entry.index() <= lastIndex
+                        ? ConfChange.decode(entry)
+                        : Optional.empty();
                 if (change.isPresent() && Changer.change(membership, change.get()) instanceof Changer.Changed changed) {
                     membership = changed.membership();
                 }

@@ -205,6 +205,21 @@ public final class RawNode {
     }
 
     /**
+     * Returns the members after the configuration changes in a log, committed or not. {@link #forceConfiguration} begins
+     * with those at the last index.
+     *
+     * @param index the last entry that counts
+     * @param storage the durable state of a member that is not running
+     * @param applied see {@link #forceConfiguration}
+     * @throws RaftFailedException if the storage contradicts itself, has lost entries, or cannot be read
+     */
+    public static ConfState membersAt(long index, Storage storage, Applied applied) {
+        CheckedStorage checked = new CheckedStorage(storage);
+        checkWhole(checked, applied);
+        return ForcedConfiguration.membersAt(index, checked, applied).confState();
+    }
+
+    /**
      * Checks that the storage of a member that has run before is complete. Returns its hard state, which is read only
      * here.
      */

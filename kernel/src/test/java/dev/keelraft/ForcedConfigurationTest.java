@@ -47,6 +47,14 @@ class ForcedConfigurationTest {
     }
 
     @Test
+    void the_members_at_an_index_have_the_changes_up_to_it_also_uncommitted_ones() {
+        ConfChange change = ConfChange.of(new Change(ChangeType.REMOVE, 3));
+        List<Entry> log = List.of(new Entry(1, 1, change.entryType(), change.encode()));
+        assertThat(RawNode.membersAt(0, disk(0, log), new Applied(0, THREE))).isEqualTo(THREE);
+        assertThat(RawNode.membersAt(1, disk(0, log), new Applied(0, THREE))).isEqualTo(ConfState.of(List.of(1L, 2L)));
+    }
+
+    @Test
     void what_is_forced_stands_in_a_term_that_nobody_has_held() {
         ForcedConfiguration forced =
                 RawNode.forceConfiguration(1, disk(1, entries(1, 1, 5)), new Applied(0, THREE), List.of(3L, 2L));
