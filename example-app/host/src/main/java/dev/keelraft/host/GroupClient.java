@@ -3,6 +3,7 @@ package dev.keelraft.host;
 import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.Status;
+import dev.keelraft.host.internal.group.Checkup;
 import dev.keelraft.host.internal.group.GroupLoop;
 import dev.keelraft.host.internal.group.MemberChanges;
 import dev.keelraft.host.internal.group.MemberChanges.Wish;
@@ -16,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -54,6 +56,11 @@ public final class GroupClient<S, C, R> {
      * @param command counts as it is now, if {@link Application#copyOf} copies it
      */
     public CompletableFuture<R> propose(C command, Duration timeout) {
+        return proposeIn(0, command, timeout);
+    }
+
+    /** Proposes a command that only the leader of a term may put into the log; any leader with 0. */
+    CompletableFuture<R> proposeIn(long term, C command, Duration timeout) {
         requireNonNull(command, "command");
         long deadline = reception.deadline(timeout);
         long bytes = application.sizeOf(command);
@@ -63,7 +70,8 @@ public final class GroupClient<S, C, R> {
         }
         C copy = application.copyOf(command);
         CompletableFuture<R> answer = reception.future(deadline);
-        group.submit(answer, Math.min(bytes, maxEntryBytes), () -> loop.writes().add(copy, bytes, deadline, answer));
+        group.submit(
+                answer, Math.min(bytes, maxEntryBytes), () -> loop.writes().add(copy, bytes, term, deadline, answer));
         return answer;
     }
 
@@ -76,6 +84,30 @@ public final class GroupClient<S, C, R> {
     public <T> CompletableFuture<T> read(Function<S, T> query, Duration timeout) {
         requireNonNull(query, "query");
         long deadline = reception.deadline(timeout);
+        return query(query, deadline, state -> loop.reads().add(deadline, state));
+    }
+
+    /**
+     * Reads the state of this member, which may be old. This needs no leader and no majority.
+     *
+     * @param minIndex the read waits until this member has applied so much; 0 for any state. If the time is over before, it fails with {@link
+     *     RequestFailure#NOT_READY}
+     * @param query see {@link #read}
+     */
+    public <T> CompletableFuture<LocalRead<T>> readLocal(long minIndex, Function<S, T> query, Duration timeout) {
+        requireNonNull(query, "query");
+        if (minIndex < 0) {
+            throw new IllegalArgumentException("minIndex must not be negative: " + minIndex);
+        }
+        long deadline = reception.deadline(timeout);
+        return query(
+                state -> new LocalRead<>(
+                        query.apply(state), loop.context().applied().index()),
+                deadline,
+                state -> loop.readLocal(minIndex, deadline, state));
+    }
+
+    private <T> CompletableFuture<T> query(Function<S, T> query, long deadline, Consumer<CompletableFuture<S>> read) {
         CompletableFuture<S> state = new CompletableFuture<>();
         CompletableFuture<T> answer = reception.future(deadline);
         // Before the request is sent: otherwise the query could run on the caller's thread.
@@ -91,7 +123,7 @@ public final class GroupClient<S, C, R> {
                 answer.completeExceptionally(thrown);
             }
         });
-        group.submit(state, 0, () -> loop.reads().add(deadline, state));
+        group.submit(state, 0, () -> read.accept(state));
         return answer;
     }
 
@@ -192,7 +224,7 @@ public final class GroupClient<S, C, R> {
         return done;
     }
 
-    private CompletableFuture<List<GroupMember>> change(
+    CompletableFuture<List<GroupMember>> change(
             long member, MemberChanges.Goal goal, String address, boolean isPatient, Duration timeout) {
         return change(new Wish(member, goal, address), isPatient, timeout);
     }
@@ -206,6 +238,10 @@ public final class GroupClient<S, C, R> {
         return done;
     }
 
+    ScheduledGroup<S, C, R> scheduled() {
+        return group;
+    }
+
     /** Returns the id of the group. */
     long group() {
         return loop.id();
@@ -214,6 +250,17 @@ public final class GroupClient<S, C, R> {
     /** Returns the status of the group on this member. */
     public GroupStatus status() {
         return loop.view().status();
+    }
+
+    /**
+     * Finds out whether this member can serve clients, or why not. The future never fails. It takes a question to the leader, and two election
+     * time-outs at most. It wakes a group that rests.
+     */
+    public CompletableFuture<Health> health() {
+        long deadline = reception.deadline(loop.context().timing().election());
+        CompletableFuture<Health> answer = reception.future(deadline);
+        group.checkUp(deadline, answer);
+        return answer.exceptionally(Checkup::withoutAnswer);
     }
 
     /**

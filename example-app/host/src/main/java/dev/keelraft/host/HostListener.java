@@ -37,6 +37,16 @@ public interface HostListener {
     default void applied(long group, int entries) {}
 
     /**
+     * A request to a {@link RaftGroup} has its answer, or its query has thrown. The call can come on any thread, and several at a time.
+     *
+     * @param nanos the time since the caller made the request
+     */
+    default void requestAnswered(long group, RequestKind kind, long nanos) {}
+
+    /** A request to a {@link RaftGroup} has failed. The call can come on any thread, and several at a time. */
+    default void requestFailed(long group, RequestKind kind, RequestFailure failure) {}
+
+    /**
      * The commands of a group have become slow on this member, or are no longer slow. While they are, they run on a thread of their own, and
      * only this group waits for them.
      */

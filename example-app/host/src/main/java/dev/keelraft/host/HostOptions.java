@@ -30,6 +30,7 @@ public final class HostOptions {
     private final RandomGenerator random;
     private final Clock clock;
     private final boolean requiresAllFounders;
+    private final int maxSessions;
 
     private HostOptions(Builder builder) {
         this.tick = builder.tick;
@@ -48,6 +49,7 @@ public final class HostOptions {
         this.random = builder.random;
         this.clock = builder.clock;
         this.requiresAllFounders = builder.requiresAllFounders;
+        this.maxSessions = builder.maxSessions;
     }
 
     /** Returns the settings that suit most hosts. */
@@ -79,6 +81,7 @@ public final class HostOptions {
         builder.random = random;
         builder.clock = clock;
         builder.requiresAllFounders = requiresAllFounders;
+        builder.maxSessions = maxSessions;
         return builder;
     }
 
@@ -105,6 +108,11 @@ public final class HostOptions {
     /** Returns how long a request waits if the caller names no time. */
     public Duration requestTimeout() {
         return requestTimeout;
+    }
+
+    /** Returns how many sessions of clients a group keeps. */
+    public int maxSessions() {
+        return maxSessions;
     }
 
     /** Returns on how many threads the groups run, at most. */
@@ -180,6 +188,7 @@ public final class HostOptions {
         private RandomGenerator random = new SecureRandom();
         private Clock clock = Clock.SYSTEM;
         private boolean requiresAllFounders;
+        private int maxSessions = 16_384;
 
         private Builder() {}
 
@@ -219,6 +228,17 @@ public final class HostOptions {
         /** Sets how long a request waits if the caller names no time: 5 s if this is not called. */
         public Builder requestTimeout(Duration duration) {
             requestTimeout = positive("requestTimeout", duration);
+            return this;
+        }
+
+        /**
+         * Sets how many sessions of clients a group keeps, up to a million: 16,384 if this is not called. For one more, the session that was
+         * unused for longest expires. The setting of the member that opens the new session counts. A lower value removes no more than
+         * that one, so a group that has more keeps them until they are closed. Another value needs release 0.3.0 on all
+         * members.
+         */
+        public Builder maxSessions(int sessions) {
+            maxSessions = (int) within("maxSessions", sessions, 1, 1_000_000);
             return this;
         }
 

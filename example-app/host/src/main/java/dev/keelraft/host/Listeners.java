@@ -41,6 +41,16 @@ final class Listeners implements HostListener {
     }
 
     @Override
+    public void requestAnswered(long group, RequestKind kind, long nanos) {
+        tell("HostListener.requestAnswered", listener -> listener.requestAnswered(group, kind, nanos));
+    }
+
+    @Override
+    public void requestFailed(long group, RequestKind kind, RequestFailure failure) {
+        tell("HostListener.requestFailed", listener -> listener.requestFailed(group, kind, failure));
+    }
+
+    @Override
     public void commandsSlow(long group, boolean slow) {
         tell("HostListener.commandsSlow", listener -> listener.commandsSlow(group, slow));
     }

@@ -55,7 +55,8 @@ public final class Placement {
      * later: with steps that were taken, refused or forgotten, it comes to an end.
      *
      * @param groups the groups by their ids, each as its leader sees it. Groups without a leader count, but do not move
-     * @param processes the ids of the processes that are to have members. Leave out one that is broken, or that you want to empty
+     * @param processes the ids of the processes that are to have members. Leave out one that is broken, that you want to empty, or that
+     *     has {@linkplain RaftGroup#addReplica replicas}
      * @param replicas how many members a group is to have. A learner counts as a member on its way
      * @param tolerance by how much the numbers of two processes may differ; at least 1
      * @return for each group one step at most

@@ -2,18 +2,30 @@ package dev.keelraft.host;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.keelraft.Status;
+import dev.keelraft.host.internal.group.LeaderWork;
+import dev.keelraft.host.internal.group.MemberChanges;
 import dev.keelraft.host.internal.guard.Reception;
+import dev.keelraft.host.internal.loop.Backups;
 import dev.keelraft.host.internal.loop.Groups;
+import dev.keelraft.host.internal.loop.ScheduledGroup;
+import dev.keelraft.host.internal.state.ClientCommands;
+import dev.keelraft.host.internal.state.Epochs;
 import dev.keelraft.host.internal.state.Replica;
+import dev.keelraft.host.internal.state.SessionTable;
 import dev.keelraft.host.internal.state.StateMachineApplication;
 import dev.keelraft.host.internal.state.StateMachineApplication.Proposal;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A replicated {@link StateMachine}, as one member sees it. Any thread may call any method; all return at once.
@@ -27,34 +39,118 @@ import java.util.function.Function;
  * @param <M> the state machine
  */
 public final class RaftGroup<M extends StateMachine> {
-    /** A new member may have to receive a large state. */
+    /** A new member may have to receive a large state, and a backup has to write it. */
     private static final Duration MEMBER_TIMEOUT = Duration.ofMinutes(10);
 
-    private final GroupClient<Replica<M>, Proposal, byte[]> client;
-    private final Groups groups;
-    private final Duration timeout;
+    private static final Duration BACKUP_TIMEOUT = Duration.ofHours(1);
 
-    RaftGroup(GroupClient<Replica<M>, Proposal, byte[]> client, Groups groups, Duration timeout) {
+    /** What all groups of a host need. */
+    record Shared(
+            HostOptions options,
+            Groups groups,
+            Reception reception,
+            Backups backups,
+            Executor leaderJobs,
+            HostListener listener) {}
+
+    private final GroupClient<Replica<M>, Proposal, byte[]> client;
+    private final Shared shared;
+
+    /** Null if each request has its usual time-out. */
+    private final @Nullable Duration ownTimeout;
+
+    RaftGroup(GroupClient<Replica<M>, Proposal, byte[]> client, Shared shared, @Nullable Duration ownTimeout) {
         this.client = client;
-        this.groups = groups;
-        this.timeout = timeout;
+        this.shared = shared;
+        this.ownTimeout = ownTimeout;
     }
+
+    /** Returns the id of the group. */
+    public long id() {
+        return client.group();
+    }
+
+    /**
+     * Returns the same group with another time-out for each request, as in {@code group.withTimeout(oneSecond).propose(command)}. Without this,
+     * a new member has ten minutes, a backup an hour, and all else {@link HostOptions#requestTimeout}.
+     */
+    public RaftGroup<M> withTimeout(Duration timeout) {
+        return new RaftGroup<>(client, shared, requireNonNull(timeout, "timeout"));
+    }
+
+    private Duration timeout() {
+        return timeoutOr(shared.options.requestTimeout());
+    }
+
+    private Duration timeoutOr(Duration usual) {
+        return ownTimeout == null ? usual : ownTimeout;
+    }
+
+    /** Makes a request, and tells the listener how it ends. */
+    private <T> CompletableFuture<T> measured(RequestKind kind, Supplier<CompletableFuture<T>> request) {
+        if (shared.listener == HostListener.NONE) {
+            return request.get();
+        }
+        long begin = shared.options.clock().nanos();
+        CompletableFuture<T> answer = request.get();
+        var unused = answer.whenComplete((value, thrown) -> {
+            if ((thrown instanceof CompletionException ? thrown.getCause() : thrown)
+                    instanceof RequestFailedException failed) {
+                shared.listener.requestFailed(id(), kind, failed.failure());
+            } else if (!answer.isCancelled()) {
+                shared.listener.requestAnswered(
+                        id(), kind, shared.options.clock().nanos() - begin);
+            }
+        });
+        return answer;
+    }
+
+    // Commands
 
     /**
      * Executes a command on all members. The future completes with the answer of {@link StateMachine#apply}, when this member has executed
      * the command. It does not matter which member leads.
      */
     public CompletableFuture<byte[]> propose(byte[] command) {
-        return client.propose(Proposal.of(requireNonNull(command, "command")), timeout);
+        return proposeIn(0, command);
+    }
+
+    private CompletableFuture<byte[]> proposeIn(long term, byte[] command) {
+        requireNonNull(command, "command");
+        return measured(RequestKind.COMMAND, () -> client.proposeIn(term, Proposal.of(command), timeout()));
     }
 
     /**
-     * Opens a session for a client that repeats its commands until it has an answer, at any member. The future completes with the number of
-     * the session.
+     * Opens a session for a client that repeats its commands until it has an answer, at any member. The future completes with the number of the
+     * session. A group keeps {@link HostOptions#maxSessions} sessions.
      */
     public CompletableFuture<Long> openSession() {
-        return client.propose(Proposal.newClient(), timeout)
+        if (needsDrawnSessions()) {
+            return open(Proposal.drawnClient(shared.options.maxSessions()));
+        }
+        // This member may hear of a rescue only with the answer.
+        return open(Proposal.newClient())
+                .thenCompose(
+                        session -> needsDrawnSessions() ? openSession() : CompletableFuture.completedFuture(session));
+    }
+
+    /* After a rescue, a client may have an index as its session that the lost members have given out. */
+    private boolean needsDrawnSessions() {
+        return status().term() >= Epochs.FIRST || shared.options.maxSessions() != SessionTable.MAX_CLIENTS;
+    }
+
+    private CompletableFuture<Long> open(Proposal proposal) {
+        return client.propose(proposal, timeout())
                 .thenApply(answer -> ByteBuffer.wrap(answer).getLong());
+    }
+
+    /**
+     * Closes a session, which frees its place and its answers. Its commands fail with {@link RequestFailure#SESSION_EXPIRED} from then on. All
+     * members must run release 0.3.0 or later.
+     */
+    public CompletableFuture<Void> closeSession(long session) {
+        checkNumbers(session, 1);
+        return client.propose(Proposal.endOfClient(session), timeout()).thenAccept(answer -> {});
     }
 
     /**
@@ -67,22 +163,60 @@ public final class RaftGroup<M extends StateMachine> {
      */
     public CompletableFuture<byte[]> propose(long session, long number, byte[] command) {
         requireNonNull(command, "command");
+        checkNumbers(session, number);
+        return proposeOnce(Proposal.of(session, number, command), session, number);
+    }
+
+    /**
+     * Executes a command exactly once, for a client that has many commands on their way. They can be executed in any order. All members must run
+     * release 0.3.0 or later.
+     *
+     * @param name the session; a number of the command's own; and the lowest number whose answer the client still waits for. A session keeps
+     *     16,384 answers, or 64 MiB. Beyond that, all but the lowest number fail with {@link RequestFailure#TOO_MANY_REQUESTS}
+     */
+    public CompletableFuture<byte[]> propose(CommandName name, byte[] command) {
+        requireNonNull(command, "command");
+        checkNumbers(requireNonNull(name, "name").session(), name.sequence());
+        if (name.acknowledgedBelow() > name.sequence()) {
+            throw new IllegalArgumentException("a command cannot acknowledge its own answer: " + name);
+        }
+        return proposeOnce(Proposal.oneOfMany(name, command), name.session(), name.sequence());
+    }
+
+    private static void checkNumbers(long session, long number) {
         if (session < 1 || number < 0) {
             throw new IllegalArgumentException("invalid session " + session + " or number " + number
                     + ": a session comes from openSession, and the numbers of its commands count from 1");
         }
-        return client.propose(Proposal.of(session, number, command), timeout).thenCompose(answer -> {
-            if (answer.length == 0) {
-                return CompletableFuture.failedFuture(new RequestFailedException(RequestFailure.SESSION_EXPIRED));
-            }
-            return answer[0] == StateMachineApplication.EXECUTED
-                    ? CompletableFuture.completedFuture(Arrays.copyOfRange(answer, 1, answer.length))
-                    : CompletableFuture.failedFuture(
-                            new IllegalArgumentException(
-                                    "session " + session + " has used the number " + number
-                                            + " for another command, so this one is not executed: give each command a higher number"));
-        });
     }
+
+    private CompletableFuture<byte[]> proposeOnce(Proposal proposal, long session, long number) {
+        return measured(
+                RequestKind.COMMAND,
+                () -> client.propose(proposal, timeout())
+                        .thenCompose(result -> ClientCommands.answerIn(result, session, number)));
+    }
+
+    /**
+     * Runs a job in each term that this member leads, on a thread of its own. The job begins when the state has all commands of earlier terms,
+     * and its run before has returned. When the term ends, the host interrupts the thread. In a host that is {@linkplain
+     * HostOptions.Builder#turnedByHand turned by hand}, the job runs within a turn: there it must only start its work, and return.
+     *
+     * @return ends the job for good, and does not wait for it. The end of the group does the same
+     */
+    public AutoCloseable whileLeading(LeaderJob job) {
+        ScheduledGroup<?, ?, ?> group = client.scheduled();
+        LeaderWork work = new LeaderWork(
+                group.loop().context(),
+                requireNonNull(job, "job"),
+                this::proposeIn,
+                shared.leaderJobs,
+                shared.reception);
+        group.add(work);
+        return work;
+    }
+
+    // Reads
 
     /**
      * Reads linearizably: the query sees the effects of every command whose answer any client had when this method was called.
@@ -92,8 +226,39 @@ public final class RaftGroup<M extends StateMachine> {
      */
     public <T> CompletableFuture<T> read(Function<M, T> query) {
         requireNonNull(query, "query");
-        return client.read(replica -> query.apply(replica.machine()), timeout);
+        return measured(RequestKind.READ, () -> client.read(replica -> query.apply(replica.machine()), timeout()));
     }
+
+    /**
+     * Reads the state of this member, which may be old. This needs no leader and no majority.
+     *
+     * @param minIndex the read waits until this member has applied so much: the index of a command, as {@link StateMachine#apply} has got it,
+     *     or that of an earlier read; 0 for any state. If the time is over before, the read fails with {@link RequestFailure#NOT_READY}
+     * @param query see {@link #read}
+     */
+    public <T> CompletableFuture<LocalRead<T>> readLocal(long minIndex, Function<M, T> query) {
+        requireNonNull(query, "query");
+        return measured(
+                RequestKind.LOCAL_READ,
+                () -> client.readLocal(minIndex, replica -> query.apply(replica.machine()), timeout()));
+    }
+
+    /**
+     * Writes the state and the sessions into a file with a checksum, while commands go on: see {@link Restore}. Any member can do this. Without
+     * a leader it writes the state that it has, after a few seconds: see {@link Backup#isCurrent}. Cancel the future to stop.
+     *
+     * @param file replaced in one step when the backup is durable. The future fails with an {@link java.io.IOException} if the file cannot be
+     *     written, or exists and is no earlier backup of this group
+     */
+    public CompletableFuture<Backup> backup(Path file) {
+        return shared.backups.take(
+                client.scheduled(),
+                requireNonNull(file, "file"),
+                shared.options.requestTimeout(),
+                timeoutOr(BACKUP_TIMEOUT));
+    }
+
+    // Members
 
     /**
      * Adds a member. The future completes with all members when the new one has caught up and votes: start it before, or at the same
@@ -103,7 +268,43 @@ public final class RaftGroup<M extends StateMachine> {
      * @param address where the others reach the member, in the form of the transport
      */
     public CompletableFuture<List<GroupMember>> add(long member, String address) {
-        return client.add(member, address, MEMBER_TIMEOUT);
+        return client.add(member, address, timeoutOr(MEMBER_TIMEOUT));
+    }
+
+    /** Adds a member that receives the log and does not vote yet, or takes the vote of a member. See {@link #add}. */
+    public CompletableFuture<List<GroupMember>> addLearner(long member, String address) {
+        return client.addLearner(member, address, timeout());
+    }
+
+    /** Gives a learner a vote. Fails with {@link RequestFailure#NOT_READY} if it has not caught up. */
+    public CompletableFuture<List<GroupMember>> promote(long member) {
+        return client.promote(member, timeout());
+    }
+
+    /**
+     * Adds a read replica: a member that receives the log, and is never promoted. It serves all requests, and commands do not wait for it. The
+     * future completes with all replicas. See {@link #add}.
+     */
+    public CompletableFuture<List<GroupMember>> addReplica(long member, String address) {
+        return client.change(member, MemberChanges.Goal.REPLICA, address, true, timeout());
+    }
+
+    /** Returns the replicas, in ascending order of their ids. No other list of members has them. */
+    public List<GroupMember> replicas() {
+        return client.scheduled().loop().view().replicas();
+    }
+
+    /** Gives a member or a replica another address. */
+    public CompletableFuture<List<GroupMember>> move(long member, String address) {
+        return client.move(member, address, timeout());
+    }
+
+    /**
+     * Lets another member lead. Only the leader can do this. The future completes when that member leads; it fails with {@link
+     * RequestFailure#CHANGE_REFUSED} if the member has no vote, or if this member does not lead.
+     */
+    public CompletableFuture<?> transferLeadership(long member) {
+        return client.transferLeadership(member, timeout());
     }
 
     /**
@@ -111,7 +312,7 @@ public final class RaftGroup<M extends StateMachine> {
      * not have a majority that is running.
      */
     public CompletableFuture<List<GroupMember>> remove(long member) {
-        return client.remove(member, timeout);
+        return client.remove(member, timeout());
     }
 
     /**
@@ -124,7 +325,7 @@ public final class RaftGroup<M extends StateMachine> {
      * @param address see {@link #add}
      */
     public CompletableFuture<List<GroupMember>> replace(long old, long next, String address) {
-        return client.replace(old, next, address, MEMBER_TIMEOUT);
+        return client.replace(old, next, address, timeoutOr(MEMBER_TIMEOUT));
     }
 
     /**
@@ -135,7 +336,7 @@ public final class RaftGroup<M extends StateMachine> {
      * @param address where the others reach a member that is to be added; otherwise empty
      */
     public CompletableFuture<?> take(Move move, String address) {
-        return client.take(move, address, timeout);
+        return client.take(move, address, timeout());
     }
 
     /**
@@ -158,15 +359,15 @@ public final class RaftGroup<M extends StateMachine> {
         if (Reception.checkGroup(newGroup) == 0 || newGroup == client.group()) {
             throw new IllegalArgumentException("the new group needs an id of its own: " + newGroup);
         }
-        if (!groups.reserveSplit(newGroup)) {
+        if (!shared.groups.reserveSplit(newGroup)) {
             return CompletableFuture.failedFuture(new IllegalArgumentException("group " + newGroup
                     + " exists, has existed, or is being split off: the new group needs an id of its own"));
         }
-        CompletableFuture<byte[]> split = client.propose(Proposal.split(newGroup, part), timeout);
+        CompletableFuture<byte[]> split = client.propose(Proposal.split(newGroup, part), timeout());
         return split.whenComplete((answer, failure) -> {
                     // An id that is used now stays reserved: the new group may not be stored yet.
                     if (failure != null || answer.length == 0 || answer[0] != StateMachineApplication.EXECUTED) {
-                        groups.releaseSplit(newGroup);
+                        shared.groups.releaseSplit(newGroup);
                     }
                 })
                 .thenCompose(RaftGroup::isSplit);
@@ -181,6 +382,21 @@ public final class RaftGroup<M extends StateMachine> {
                 ? CompletableFuture.failedFuture(new IllegalStateException(
                         "SplittableStateMachine.split has returned the state machine itself, so no group has begun"))
                 : CompletableFuture.completedFuture(answer[0] == StateMachineApplication.EXECUTED);
+    }
+
+    // How the group is
+
+    /**
+     * Finds out whether this member can serve clients, or why not. The future never fails. It takes a question to the leader, and two election
+     * time-outs at most. It wakes a group that rests.
+     */
+    public CompletableFuture<Health> health() {
+        return client.health();
+    }
+
+    /** Returns what the kernel knows about the group. Unlike {@link #status} it takes a turn of the host's thread. */
+    public CompletableFuture<Status> kernelStatus() {
+        return client.kernelStatus();
     }
 
     /** Returns how many snapshots of leaders this member has installed since it started. */

@@ -3,6 +3,7 @@ package dev.keelraft.host;
 import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.host.internal.disk.LogThread;
+import dev.keelraft.host.internal.disk.LostMembers;
 import dev.keelraft.host.internal.disk.NewGroups;
 import dev.keelraft.host.internal.disk.SnapshotFiles;
 import dev.keelraft.host.internal.disk.StoreDirectories;
@@ -11,11 +12,13 @@ import dev.keelraft.host.internal.guard.Deadlines;
 import dev.keelraft.host.internal.guard.GuardedTransport;
 import dev.keelraft.host.internal.guard.Reception;
 import dev.keelraft.host.internal.guard.Watchdog;
+import dev.keelraft.host.internal.loop.Backups;
 import dev.keelraft.host.internal.loop.Entrance;
 import dev.keelraft.host.internal.loop.Groups;
 import dev.keelraft.host.internal.loop.HostLoop;
 import dev.keelraft.host.internal.loop.HostLoops;
 import dev.keelraft.host.internal.loop.ScheduledGroup;
+import dev.keelraft.host.internal.loop.WithoutLostMembers;
 import dev.keelraft.host.internal.member.AddressBook;
 import dev.keelraft.host.internal.member.HostParts;
 import dev.keelraft.host.internal.member.MovedMembers;
@@ -80,6 +83,7 @@ import org.jspecify.annotations.Nullable;
  *   <tr><td>{@link StateMachine#snapshot}<td>the group's thread<td>is logged; the host tries again later<td>the same
  *   <tr><td>{@link SnapshotWriter}<td>a thread for snapshots<td>is logged; the host tries again later
  *       <td>the log of this group grows; other groups get another thread
+ *   <tr><td>the same two for a {@linkplain RaftGroup#backup backup}<td>the group's thread, and one for backups<td>fails that backup<td>as above
  *   <tr><td>{@link DiskStateMachine#commit}, the methods of a {@link VersionedStateMachine}<td>the group's thread<td>as for {@code apply}
  *       <td>as for {@code apply}
  *   <tr><td>{@link DiskStateMachine#sync}<td>a thread for snapshots<td>ends the group on this member<td>as for a {@code SnapshotWriter}
@@ -94,6 +98,7 @@ import org.jspecify.annotations.Nullable;
  *       <td>the groups of that thread stand still on this member
  *   <tr><td>{@link HostListener}, {@code onFailure}, the action of {@code turnedByHand}<td>any thread of the host<td>is logged
  *       <td>the groups that need that thread stand still on this member
+ *   <tr><td>{@link LeaderJob}<td>a thread of its own<td>is logged; the job runs again<td>its run in the next term waits
  *   <tr><td>{@code onNewGroup}<td>a thread for new groups<td>is logged<td>other new groups get another thread
  *   <tr><td>the thread factory<td>any thread<td>is logged; the host makes its own threads<td>the thread that needs a new one waits
  *   <tr><td>{@link Transport}<td>any thread<td>fails {@link #open} or the check of an argument; otherwise it is logged, and counts as a
@@ -143,6 +148,8 @@ public final class RaftHost implements AutoCloseable {
     private final Entrance entrance;
     private final Map<Long, ScheduledGroup<?, ?, ?>> running = new ConcurrentHashMap<>();
     private final Groups groups;
+    private final RaftGroup.Shared ofGroups;
+    private final long cluster;
 
     /** Held during a turn of a host that is turned by hand. */
     private final ReentrantLock turning = new ReentrantLock();
@@ -246,6 +253,7 @@ public final class RaftHost implements AutoCloseable {
             HostThreads threads,
             Background background) {
         this.wal = wal;
+        this.cluster = cluster;
         this.options = options;
         this.threads = threads;
         this.background = background;
@@ -286,6 +294,13 @@ public final class RaftHost implements AutoCloseable {
                 new Groups.Shared(settings, wal, loops, reception, background.inTurn(Job.OLD_ENTRIES)),
                 running,
                 future -> await(future, PATIENCE.toNanos()));
+        ofGroups = new RaftGroup.Shared(
+                options,
+                groups,
+                reception,
+                new Backups(background.inTurn(Job.BACKUPS), reception),
+                background.sideBySide(Job.LEADER_JOBS),
+                listener);
     }
 
     private HostParts partsOf(long cluster, long member) {
@@ -333,7 +348,7 @@ public final class RaftHost implements AutoCloseable {
     private RaftHost start() throws IOException {
         try {
             StoreDirectories.deleteRemoved(wal);
-            transport.start(entrance);
+            transport.start(WithoutLostMembers.of(entrance, LostMembers.of(wal)));
         } catch (Throwable thrown) {
             transport.close();
             throw thrown;
@@ -425,7 +440,7 @@ public final class RaftHost implements AutoCloseable {
     }
 
     private <M extends StateMachine> RaftGroup<M> groupOf(Groups.Started<Replica<M>, Proposal, byte[]> started) {
-        return new RaftGroup<>(new GroupClient<>(started, reception), groups, options.requestTimeout());
+        return new RaftGroup<>(new GroupClient<>(started, reception), ofGroups, null);
     }
 
     /** Starts an application with its own formats, as {@link #group(long, Supplier, Map)} does for a state machine. */
@@ -438,6 +453,21 @@ public final class RaftHost implements AutoCloseable {
     public <S, C, R> GroupClient<S, C, R> join(long id, Application<S, C, R> application, Map<Long, String> members)
             throws IOException {
         return new GroupClient<>(groups.start(id, application, members, true), reception);
+    }
+
+    /** Returns the id of the cluster. */
+    public long cluster() {
+        return cluster;
+    }
+
+    /** Returns the id of this member. */
+    public long member() {
+        return wal.identity().memberId();
+    }
+
+    /** Returns how many bytes the log and the snapshots of all groups take on the disk, without the stores. This lists their files. */
+    public long logBytes() throws IOException {
+        return StoreDirectories.bytesOf(StoreDirectories.logOf(wal));
     }
 
     /**
@@ -687,7 +717,7 @@ public final class RaftHost implements AutoCloseable {
         transport.close();
         watchdog.stop();
         background.close();
-        threads.interrupt(EnumSet.of(Job.SNAPSHOTS, Job.NEW_GROUPS));
+        threads.interrupt(EnumSet.of(Job.SNAPSHOTS, Job.BACKUPS, Job.NEW_GROUPS));
         awaitThreads(EnumSet.complementOf(EnumSet.of(Job.LOOP, Job.LOG)));
     }
 

@@ -14,11 +14,11 @@ public enum RequestFailure {
     LEADER_CHANGED(false, "the leader has changed; try again"),
     /** The group cannot make this change of its members, for example remove its last voter. */
     CHANGE_REFUSED(false, "the group cannot change its members in this way"),
-    /** A member that the change depends on is not running, or has not caught up. */
-    NOT_READY(false, "a member that the change depends on is not running, or has not caught up"),
+    /** A member that the request depends on is not running, cannot be reached, or has not caught up. */
+    NOT_READY(false, "a member that the request depends on is not ready"),
     /**
-     * The group does not know the session of the client any more, because too many other sessions were opened since its last command, or
-     * the client has used a higher number already.
+     * The group does not know the session of the client any more, because it was closed, or too many other sessions were opened since its last
+     * command. Or the client has used a higher number already.
      */
     SESSION_EXPIRED(true, "the session of the client has expired"),
     /** The time for the request is over. */

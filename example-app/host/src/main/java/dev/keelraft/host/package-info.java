@@ -9,7 +9,9 @@
  * change with any release. Each has a {@code package-info} that names its classes.
  *
  * <pre>{@code
- * RaftHost, RaftGroup, GroupClient
+ * tcp.ClientPort, tcp.RaftClient
+ * internal.client    clients in other processes: why their commands run once (Calls)
+ * RaftHost, RaftGroup, GroupClient, Restore, Rescue
  * internal.loop      the threads on which groups run
  * internal.group     one group: the loop around the kernel, requests, changes of the members
  * internal.guard     against mistakes in the code of users

@@ -19,7 +19,11 @@ class ArchitectureTest {
             .importUrl(RaftHost.class.getProtectionDomain().getCodeSource().getLocation());
 
     /** The classes of the root package that put the layers together. Its other types are the contracts that the layers fulfil. */
-    private static final Set<String> ENTRANCES = Set.of("RaftHost", "RaftGroup", "GroupClient");
+    private static final Set<String> ENTRANCES = Set.of("RaftHost", "RaftGroup", "GroupClient", "Restore", "Rescue");
+
+    /** The classes of the package {@code tcp} that serve clients, and are no part of the transport. */
+    private static final Set<String> CLIENTS =
+            Set.of("tcp.ClientPort", "tcp.ServedClient", "tcp.RaftClient", "tcp.RemoteGroup", "tcp.ClientLink");
 
     /** From the bottom. */
     private static final List<String> LAYERS = List.of(
@@ -33,11 +37,16 @@ class ArchitectureTest {
             "internal.group",
             "internal.loop",
             "entrances",
+            "internal.client",
             "transport",
-            "tcp");
+            "tcp",
+            "clients");
 
     private static String layerOf(JavaClass type) {
         String name = type.getName().substring(ROOT.length() + 1).split("\\$", -1)[0];
+        if (CLIENTS.contains(name)) {
+            return "clients";
+        }
         if (name.contains(".")) {
             return name.substring(0, name.lastIndexOf('.'));
         }

@@ -16,6 +16,13 @@ public final class JavaProcess {
     /** Starts a process, whose output is appended to a file. */
     public static Process start(Class<?> main, List<String> options, List<String> arguments, Path log)
             throws IOException {
+        return of(main, options, arguments)
+                .redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
+                .start();
+    }
+
+    static ProcessBuilder of(Class<?> main, List<String> options, List<String> arguments) {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
@@ -25,9 +32,6 @@ public final class JavaProcess {
         command.addAll(options);
         command.add(main.getName());
         command.addAll(arguments);
-        return new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
-                .start();
+        return new ProcessBuilder(command);
     }
 }

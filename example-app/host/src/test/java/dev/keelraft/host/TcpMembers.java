@@ -27,6 +27,9 @@ final class TcpMembers implements AutoCloseable {
     static final long GROUP = 1;
     static final byte[] COMMAND = {1};
 
+    /** The id of the cluster, for later starts. */
+    long id = CLUSTER;
+
     private final Path directory;
     private final Map<Long, String> addresses = new TreeMap<>();
     private final Map<Long, RaftHost> hosts = new TreeMap<>();
@@ -56,7 +59,7 @@ final class TcpMembers implements AutoCloseable {
 
     /** Returns the present addresses of the members from 1 to this one. */
     Map<Long, String> upTo(long last) {
-        return LongStream.rangeClosed(1, last).boxed().collect(Collectors.toMap(id -> id, this::address));
+        return LongStream.rangeClosed(1, last).boxed().collect(Collectors.toMap(member -> member, this::address));
     }
 
     Path directory(long member) {
@@ -64,7 +67,7 @@ final class TcpMembers implements AutoCloseable {
     }
 
     TcpTransport transport(long member) {
-        return new TcpTransport(CLUSTER, member, address(member), TcpOptions.defaults());
+        return new TcpTransport(id, member, address(member), TcpOptions.defaults());
     }
 
     RaftHost open(long member, HostOptions.Builder options) throws IOException {
@@ -72,7 +75,7 @@ final class TcpMembers implements AutoCloseable {
     }
 
     RaftHost open(long member, Transport transport, HostOptions.Builder options) throws IOException {
-        RaftHost host = RaftHost.open(directory(member), CLUSTER, member, transport, options.build());
+        RaftHost host = RaftHost.open(directory(member), id, member, transport, options.build());
         hosts.put(member, host);
         return host;
     }

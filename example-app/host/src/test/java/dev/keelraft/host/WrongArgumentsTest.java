@@ -3,7 +3,9 @@ package dev.keelraft.host;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.internal.rest.Neighbours;
+import dev.keelraft.host.tcp.ClientPort;
 import dev.keelraft.host.tcp.FreePorts;
+import dev.keelraft.host.tcp.RaftClient;
 import dev.keelraft.host.tcp.TcpOptions;
 import dev.keelraft.host.tcp.TcpTransport;
 import dev.keelraft.testkit.Dice;
@@ -59,6 +61,10 @@ class WrongArgumentsTest {
     private static final Set<String> ENDING = Set.of("close", "stop", "ended");
 
     private static final long[] NUMBERS = {0, -1, -2, 3, 4, Long.MIN_VALUE, Long.MAX_VALUE, Neighbours.GROUP};
+
+    private static final byte[] LARGE = new byte[2 << 20];
+    private static final byte[] HUGE = new byte[5 << 20];
+    private static final String LONG = "x".repeat(70_000);
 
     private final LocalNetwork network = new LocalNetwork();
     private long nanos;
@@ -172,6 +178,10 @@ class WrongArgumentsTest {
                 Placement.class,
                 HostListener.class,
                 RaftHost.class,
+                Restore.class,
+                Rescue.class,
+                RaftClient.class,
+                ClientPort.class,
                 FreePorts.class,
                 new TcpTransport(1, 1, "127.0.0.1:0", TcpOptions.defaults()))) {
             for (Method method : methodsOf(target)) {
@@ -222,6 +232,8 @@ class WrongArgumentsTest {
                 // A hand-over waits in real time, and has no argument.
                 .filter(method ->
                         !ENDING.contains(method.getName()) && !method.getName().equals("handOver"))
+                // The disk in memory knows no lengths of files.
+                .filter(method -> !method.getName().equals("logBytes"))
                 .sorted(Comparator.comparing(Method::toString))
                 .toList();
     }
@@ -272,11 +284,9 @@ class WrongArgumentsTest {
                 Map.entry(long.class, List.of(number)),
                 Map.entry(int.class, List.of(0, -1, 1, Integer.MIN_VALUE)),
                 Map.entry(boolean.class, List.of(true, false)),
-                Map.entry(String.class, List.of("", " ", "no port", "x".repeat(70_000), "\0")),
-                Map.entry(byte[].class, List.of(new byte[0], new byte[] {-1}, new byte[2 << 20])),
-                Map.entry(
-                        Object.class,
-                        List.of(new byte[0], new byte[] {-1}, new byte[] {9}, new byte[] {1}, new byte[5 << 20])),
+                Map.entry(String.class, List.of("", " ", "no port", LONG, "\0")),
+                Map.entry(byte[].class, List.of(new byte[0], new byte[] {-1}, LARGE)),
+                Map.entry(Object.class, List.of(new byte[0], new byte[] {-1}, new byte[] {9}, new byte[] {1}, HUGE)),
                 Map.entry(
                         Duration.class,
                         List.of(Duration.ZERO, Duration.ofSeconds(Long.MIN_VALUE), ChronoUnit.FOREVER.getDuration())),
@@ -287,9 +297,13 @@ class WrongArgumentsTest {
                                 List.of(Move.Kind.values()).get(random.nextInt(4)),
                                 number,
                                 List.of()))),
+                Map.entry(Map.class, List.of(Map.of(), withNull, Map.of(0L, "a", 1L, "b"), Map.of(1L, LONG))),
+                Map.entry(List.class, List.of(List.of(), Collections.singletonList(null))),
                 Map.entry(
-                        Map.class,
-                        List.of(Map.of(), withNull, Map.of(0L, "a", 1L, "b"), Map.of(1L, "x".repeat(70_000)))),
+                        CommandName.class, List.of(new CommandName(number, number, 0), new CommandName(3, 1, number))),
+                Map.entry(
+                        LeaderJob.class,
+                        List.<LeaderJob>of(lead -> lead.propose(LARGE).join())),
                 Map.entry(Set.class, List.of(Set.of(), Set.of(0L))),
                 Map.entry(Supplier.class, List.<Supplier<?>>of(() -> null, new Scripted.Script()::machine)),
                 Map.entry(DiskStateMachine.Opener.class, List.<DiskStateMachine.Opener<?>>of(directory -> null)),

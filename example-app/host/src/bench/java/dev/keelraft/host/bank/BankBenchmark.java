@@ -1,10 +1,13 @@
 package dev.keelraft.host.bank;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.bank.BankMember.Store;
 import dev.keelraft.host.internal.disk.StoreDirectories;
+import dev.keelraft.host.tcp.RaftClient;
+import dev.keelraft.host.tcp.TcpOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,11 +16,12 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Measures the bank in three processes: {@code large STORE MEGABYTES}, or {@code speed ACCOUNTS TURNS}. */
+/** Measures the bank in three processes: {@code large STORE MEGABYTES}, {@code speed ACCOUNTS TURNS}, or {@code clients TURNS}. */
 public final class BankBenchmark {
     private static final List<String> OPTIONS = List.of("-XX:TieredStopAtLevel=4", "-Xmx256m");
     private static final long LOG_BYTES = HostOptions.defaults().snapshotLogBytes();
@@ -29,6 +33,8 @@ public final class BankBenchmark {
         Path directory = Files.createTempDirectory("keel-bank-");
         if (arguments[0].equals("large")) {
             large(directory, Store.valueOf(arguments[1]), Long.parseLong(arguments[2]) * 1_000_000);
+        } else if (arguments[0].equals("clients")) {
+            clients(directory, Integer.parseInt(arguments[1]));
         } else {
             speed(directory, Integer.parseInt(arguments[1]), Integer.parseInt(arguments[2]));
         }
@@ -37,7 +43,8 @@ public final class BankBenchmark {
 
     private static void large(Path directory, Store store, long bytes) throws IOException {
         int accounts = BankLoad.accountsFor(bytes);
-        try (BankProcesses bank = new BankProcesses(directory, BankLoad.class, OPTIONS, store, LOG_BYTES)) {
+        try (BankProcesses bank =
+                new BankProcesses(directory, BankLoad.class, OPTIONS, store, LOG_BYTES).startThree()) {
             long begin = System.nanoTime();
             String filled = describe(bank.ask(bank.leader(), "fill " + accounts + " true"));
             System.out.printf(
@@ -60,19 +67,19 @@ public final class BankBenchmark {
             String transfers = "transfers " + accounts + " 16 ";
             System.out.println("before: " + describe(bank.ask(leader, transfers + 10)));
             bank.start(4);
-            bank.ask(4, "leader");
-            CompletableFuture<String> load = CompletableFuture.supplyAsync(() -> bank.ask(leader, transfers + 1_800));
+            bank.ask(4, "status");
+            bank.ask(leader, "begin " + transfers + 1_800);
             begin = System.nanoTime();
             bank.ask(leader, "add 4 " + bank.addressOf(4));
             bank.ask(4, "balance cash");
             double added = secondsSince(begin);
-            bank.ask(leader, "stop");
+            String load = bank.ask(leader, "stop");
             System.out.printf(
                     "a new member votes after %.1f s, with %s snapshot; meanwhile %s%n",
-                    added, bank.ask(4, "snapshots"), describe(load.join()));
+                    added, bank.ask(4, "snapshots"), describe(load));
             for (int member : List.of(leader, 4)) {
-                try (Stream<String> lines =
-                        Files.lines(Path.of("/proc", Long.toString(bank.pidOf(member)), "status"))) {
+                try (Stream<String> lines = Files.lines(
+                        Path.of("/proc", Long.toString(bank.member(member).pid()), "status"))) {
                     lines.filter(line -> line.startsWith("VmHWM"))
                             .forEach(line -> System.out.println((member == 4 ? "new member " : "leader ") + line));
                 }
@@ -92,14 +99,13 @@ public final class BankBenchmark {
                         OPTIONS,
                         store,
                         LOG_BYTES);
-                banks.put(store, bank);
+                banks.put(store, bank.startThree());
                 bank.ask(bank.leader(), "fill " + accounts + " false");
                 bank.ask(bank.leader(), "transfers " + accounts + " 1024 20");
             }
             for (int turn = 0; turn < turns; turn++) {
                 banks.forEach((store, bank) -> rates.computeIfAbsent(store, any -> new ArrayList<>())
-                        .add(Double.valueOf(bank.ask(bank.leader(), "transfers " + accounts + " 1024 2")
-                                .split(" ", -1)[0])));
+                        .add(rateIn(bank.ask(bank.leader(), "transfers " + accounts + " 1024 2"))));
             }
         } finally {
             banks.values().forEach(BankProcesses::close);
@@ -108,6 +114,54 @@ public final class BankBenchmark {
         rates.forEach((store, own) -> System.out.println(store + ": " + quartiles("%.0f", own.stream())
                 + " transfers/s; beside the heap "
                 + quartiles("%.2f", IntStream.range(0, turns).mapToObj(turn -> own.get(turn) / onHeap.get(turn)))));
+    }
+
+    /** Compares clients in this process with a caller in the leader's, in turns. */
+    private static void clients(Path directory, int turns) throws IOException {
+        int accounts = 10_000;
+        try (BankProcesses bank =
+                new BankProcesses(directory, BankLoad.class, OPTIONS, Store.HEAP, LOG_BYTES).startThree()) {
+            bank.ask(bank.leader(), "fill " + accounts + " false");
+            for (int[] row : new int[][] {{1, 1024}, {1, 1}, {100, 1024}, {1000, 1024}}) {
+                List<String> address = List.of(bank.clientAddressOf(bank.leader()));
+                List<RaftClient> clients = IntStream.range(0, row[0])
+                        .mapToObj(any -> RaftClient.connect(bank.cluster(), address, TcpOptions.defaults()))
+                        .toList();
+                List<Double> local = new ArrayList<>();
+                List<Double> remote = new ArrayList<>();
+                SplittableRandom random = new SplittableRandom(1);
+                // The first turns warm the JVMs up.
+                for (int turn = -4; turn < turns; turn++) {
+                    double there = rateIn(bank.ask(bank.leader(), "transfers " + accounts + " " + row[1] + " 1"));
+                    double here = rateIn(BankLoad.run(
+                            row[1],
+                            TimeUnit.SECONDS.toNanos(1),
+                            sent -> true,
+                            sent -> clients.get((int) (sent % row[0]))
+                                    .group(BankMember.GROUP)
+                                    .propose(BankLoad.transfer(random, accounts).getBytes(UTF_8))));
+                    if (turn >= 0) {
+                        local.add(there);
+                        remote.add(here);
+                    }
+                }
+                System.out.println(row[0] + " connections, " + row[1] + " in flight: "
+                        + quartiles("%.0f", remote.stream())
+                        + " transfers/s; in the leader's process " + quartiles("%.0f", local.stream()) + "; ratio "
+                        + quartiles(
+                                "%.2f",
+                                IntStream.range(0, turns).mapToObj(turn -> remote.get(turn) / local.get(turn))));
+                clients.parallelStream().forEach(RaftClient::close);
+            }
+        }
+    }
+
+    private static double rateIn(String load) {
+        String[] words = load.split(" ", -1);
+        if (!words[2].equals("0")) {
+            System.out.println(words[2] + " commands have failed");
+        }
+        return Double.parseDouble(words[0]);
     }
 
     private static String quartiles(String format, Stream<Double> values) {

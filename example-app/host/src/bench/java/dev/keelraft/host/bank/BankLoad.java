@@ -1,13 +1,18 @@
 package dev.keelraft.host.bank;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
+import java.util.function.LongPredicate;
+import operator.Console;
 
 /** A {@link BankMember} that can also put load on its own group. */
 public final class BankLoad {
@@ -15,13 +20,14 @@ public final class BankLoad {
 
     private final BankMember member;
     private volatile boolean mustStop;
+    private CompletableFuture<Object> background = new CompletableFuture<>();
 
     private BankLoad(BankMember member) {
         this.member = member;
     }
 
     public static void main(String[] arguments) throws IOException {
-        BankMember.serve(arguments, new BankLoad(new BankMember(arguments))::answer);
+        Console.run(new BankLoad(new BankMember(arguments))::answer);
     }
 
     /** Returns how many accounts with long owners make a state of so many bytes. */
@@ -33,8 +39,7 @@ public final class BankLoad {
         return Long.toString(1_000_000_000 + number);
     }
 
-    private String answer(String line) {
-        String[] words = line.split(" ", -1);
+    private Object answer(String[] words) {
         SplittableRandom random = new SplittableRandom(1);
         switch (words[0]) {
             case "fill" -> {
@@ -52,41 +57,55 @@ public final class BankLoad {
                         Integer.parseInt(words[2]),
                         Long.MAX_VALUE,
                         TimeUnit.SECONDS.toNanos(Long.parseLong(words[3])),
-                        number -> "transfer " + account(random.nextInt(accounts)) + " "
-                                + account(random.nextInt(accounts)) + " 1");
+                        number -> transfer(random, accounts));
+            }
+            case "begin" -> {
+                background = CompletableFuture.supplyAsync(() -> answer(Arrays.copyOfRange(words, 1, words.length)));
+                return "";
             }
             case "stop" -> {
                 mustStop = true;
-                return "";
+                return background.join();
             }
             default -> {
-                return member.answer(line);
+                return member.answer(words);
             }
         }
     }
 
-    /** Returns the commands a second, the longest time between two answers in milliseconds, and how many commands have failed. */
     private String run(int inFlight, long commands, long nanos, LongFunction<String> command) {
         mustStop = false;
+        return run(
+                inFlight,
+                nanos,
+                sent -> sent < commands && !mustStop,
+                sent -> member.group().propose(command.apply(sent).getBytes(UTF_8)));
+    }
+
+    /** Returns a transfer between two of so many accounts. */
+    static String transfer(SplittableRandom random, int accounts) {
+        return "transfer " + account(random.nextInt(accounts)) + " " + account(random.nextInt(accounts)) + " 1";
+    }
+
+    /** Returns the commands a second, the longest time between two answers in milliseconds, and how many commands have failed. */
+    static String run(int inFlight, long nanos, LongPredicate goesOn, LongFunction<CompletableFuture<?>> proposal) {
         Semaphore room = new Semaphore(inFlight);
         long begin = System.nanoTime();
         AtomicLong lastAnswer = new AtomicLong(begin);
         AtomicLong longestGap = new AtomicLong();
         AtomicLong failed = new AtomicLong();
         long sent = 0;
-        while (sent < commands && System.nanoTime() - begin < nanos && !mustStop) {
+        while (goesOn.test(sent) && System.nanoTime() - begin < nanos) {
             room.acquireUninterruptibly();
-            var unused = member.group()
-                    .propose(command.apply(sent++).getBytes(StandardCharsets.UTF_8))
-                    .whenComplete((answer, failure) -> {
-                        long now = System.nanoTime();
-                        if (failure == null) {
-                            longestGap.accumulateAndGet(now - lastAnswer.getAndSet(now), Math::max);
-                        } else {
-                            failed.incrementAndGet();
-                        }
-                        room.release();
-                    });
+            var unused = proposal.apply(sent++).whenComplete((answer, failure) -> {
+                long now = System.nanoTime();
+                if (failure == null) {
+                    longestGap.accumulateAndGet(now - lastAnswer.getAndSet(now), Math::max);
+                } else {
+                    failed.incrementAndGet();
+                }
+                room.release();
+            });
         }
         room.acquireUninterruptibly(inFlight);
         return (sent - failed.get()) * 1_000_000_000 / (System.nanoTime() - begin) + " "

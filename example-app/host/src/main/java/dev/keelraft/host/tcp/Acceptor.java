@@ -7,6 +7,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
@@ -28,7 +29,7 @@ final class Acceptor {
     private final Context context;
     private final LongFunction<@Nullable Link> links;
     private final SnapshotReceivers snapshots;
-    private final ServerSocket server = new ServerSocket();
+    private final ServerSocket server;
     private final Semaphore unknown = new Semaphore(UNKNOWN_MAX);
 
     /**
@@ -42,9 +43,16 @@ final class Acceptor {
         this.context = context;
         this.links = links;
         this.snapshots = snapshots;
+        this.server = listen(address, BACKLOG);
+    }
+
+    /** Returns a socket that listens. */
+    static ServerSocket listen(Address address, int backlog) throws IOException {
+        ServerSocket server = new ServerSocket();
         try {
             server.setReuseAddress(true);
-            server.bind(new InetSocketAddress(InetAddress.getByName(address.host()), address.port()), BACKLOG);
+            server.bind(new InetSocketAddress(InetAddress.getByName(address.host()), address.port()), backlog);
+            return server;
         } catch (IOException e) {
             server.close();
             throw new IOException("cannot listen at " + address + ": " + e.getMessage(), e);
@@ -56,6 +64,10 @@ final class Acceptor {
     }
 
     void close() {
+        close(server, context);
+    }
+
+    static void close(ServerSocket server, Context context) {
         try {
             server.close();
         } catch (IOException e) {
@@ -71,7 +83,8 @@ final class Acceptor {
             } catch (IOException | OutOfMemoryError e) { // the latter also if there are too many threads
                 if (!server.isClosed()) {
                     context.log.warn("Cannot accept connections: " + e);
-                    awaitBetterTimes();
+                    // The process may have too many open files.
+                    context.pause(FAILURE_PAUSE_MILLIS);
                 }
             }
         }
@@ -91,19 +104,14 @@ final class Acceptor {
         }
     }
 
-    /** Waits a moment: the process may have too many open files. */
-    private void awaitBetterTimes() {
-        try {
-            var unused = context.awaitClose(FAILURE_PAUSE_MILLIS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
     private void serve(Socket socket) {
         Introduced introduced;
         try {
-            introduced = introduce(socket);
+            introduced = introduce(
+                            context,
+                            socket,
+                            (connection, hello) -> new Introduced(connection, hello, check(connection, hello)))
+                    .orElse(null);
         } finally {
             unknown.release();
         }
@@ -140,8 +148,13 @@ final class Acceptor {
         }
     }
 
-    /** Reads who it is. Returns null if the connection is not wanted, or has failed. */
-    private @Nullable Introduced introduce(Socket socket) {
+    /** Decides about a process that has said who it is. */
+    interface Admission<T> {
+        T admit(Connection connection, Hello hello) throws RefusedException;
+    }
+
+    /** Reads who it is. Returns empty if the connection is not wanted, or has failed. */
+    static <T> Optional<T> introduce(Context context, Socket socket, Admission<T> admission) {
         Future<?> watchdog;
         try {
             // The time-out of the socket alone would allow a stranger to keep the connection by sending a byte now and
@@ -151,14 +164,13 @@ final class Acceptor {
                     2 * context.options.connectTimeout.toMillis(),
                     TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
-            return null; // the transport is closed
+            return Optional.empty(); // the transport is closed
         }
         String problem;
         try {
             Connection connection = context.sockets.accept(socket);
             try {
-                Hello hello = connection.hello();
-                return new Introduced(connection, hello, check(connection, hello));
+                return Optional.of(admission.admit(connection, connection.hello()));
             } catch (RefusedException e) {
                 connection.refuse(e);
                 throw e;
@@ -171,15 +183,18 @@ final class Acceptor {
             problem = String.valueOf(e.getMessage());
         } catch (IOException e) {
             // Port scanners and health checks connect and leave.
-            return null;
+            return Optional.empty();
         } finally {
             watchdog.cancel(false);
         }
         context.log.warn("Refused a connection from " + socket.getInetAddress().getHostAddress() + ": " + problem);
-        return null;
+        return Optional.empty();
     }
 
     private List<Address> check(Connection connection, Hello hello) throws RefusedException {
+        if (hello.purpose() == Hello.CLIENT) {
+            throw new RefusedException("this is the port of the members; a client needs the address of a ClientPort");
+        }
         hello.check(context.identity);
         if (hello.purpose() == Hello.PROBE) {
             // The other member may have moved too, and it learns nothing but who answers here.

@@ -44,8 +44,8 @@ final class Connection implements Closeable {
         this.socket = socket;
         input = socket.getInputStream();
         output = socket.getOutputStream();
-        in = new FrameInput(input);
-        out = new FrameOutput(output);
+        in = new FrameInput(input, sockets.buffers);
+        out = new FrameOutput(output, sockets.buffers);
     }
 
     /** Sends the first frame. */

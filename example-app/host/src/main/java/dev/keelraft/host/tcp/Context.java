@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** What the parts of one transport share. */
+/** What the parts of one transport, one port for clients or one client share. */
 final class Context {
     private static final System.Logger LOG = System.getLogger(TcpTransport.class.getName());
 
@@ -34,17 +34,26 @@ final class Context {
     private volatile @Nullable Thread timerThread;
 
     Context(long cluster, long self, TcpOptions options) {
+        this(cluster, self, options, Buffers.OF_MEMBERS);
+    }
+
+    private Context(long cluster, long self, TcpOptions options, Buffers buffers) {
         this.options = options;
         traffic = new Traffic(self);
         counters = new TcpCounters(traffic);
         identity = new Identity(
                 cluster, self, new SecureRandom().nextLong(), (int) options.silenceTimeout.toMillis(), (int)
                         options.snapshotTimeout.toMillis());
-        sockets = new Sockets(options);
+        sockets = new Sockets(options, buffers);
         threads = new Threads(options.threads);
         timer = new ScheduledThreadPoolExecutor(1, task -> timerThread = threads.create("timer", task));
         timer.setRemoveOnCancelPolicy(true);
         timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    }
+
+    /** Returns the context of a port for clients, or, with the id 0, of a client. */
+    static Context forClients(long cluster, long self, TcpOptions options) {
+        return new Context(cluster, self, options, Buffers.OF_CLIENTS);
     }
 
     void start(TransportHandler newHandler) {
@@ -92,6 +101,15 @@ final class Context {
     /** Waits for the end of the transport, but not longer than {@code millis}. Returns whether the transport is closed. */
     boolean awaitClose(long millis) throws InterruptedException {
         return closed.await(millis, TimeUnit.MILLISECONDS);
+    }
+
+    /** As {@link #awaitClose}, for a thread that only the close ends. An interrupt ends this pause alone. */
+    void pause(long millis) {
+        try {
+            var unused = awaitClose(millis);
+        } catch (InterruptedException e) {
+            // The caller asks whether the transport is closed.
+        }
     }
 
     boolean isClosed() {

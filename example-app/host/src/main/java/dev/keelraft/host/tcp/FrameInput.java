@@ -8,18 +8,20 @@ import java.util.zip.CRC32C;
 
 /** Reads the frames that {@link FrameOutput} writes: as many with one system call as have arrived. For one thread at a time. */
 final class FrameInput {
-    private static final int BUFFER_BYTES = FrameOutput.BUFFER_BYTES;
 
     private final InputStream in;
+    private final Buffers buffers;
     private final CRC32C checksum = new CRC32C();
     /** The bytes from {@code start} to {@code end} have arrived and are not read yet. */
-    private ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
+    private ByteBuffer buffer;
 
     private int start;
     private int end;
 
-    FrameInput(InputStream in) {
+    FrameInput(InputStream in, Buffers buffers) {
         this.in = in;
+        this.buffers = buffers;
+        this.buffer = ByteBuffer.allocate(buffers.usualBytes());
     }
 
     /**
@@ -31,9 +33,7 @@ final class FrameInput {
      * @throws MalformedFrameException if the bytes are not a valid frame
      */
     ByteBuffer next(int bodyBytesMax) throws IOException {
-        buffer.clear();
-        fill(FrameOutput.HEADER_BYTES);
-        int bodyBytes = buffer.getInt(start);
+        int bodyBytes = nextBytes();
         int expected = buffer.getInt(start + 4);
         if (bodyBytes < 1 || bodyBytes > bodyBytesMax) {
             throw new MalformedFrameException("a frame has an invalid length: " + Integer.toUnsignedString(bodyBytes)
@@ -43,11 +43,42 @@ final class FrameInput {
         int bodyStart = start + FrameOutput.HEADER_BYTES;
         checksum.reset();
         checksum.update(buffer.array(), bodyStart, bodyBytes);
+        check(expected, bodyBytes);
+        start = bodyStart + bodyBytes;
+        return buffer.limit(start).position(bodyStart);
+    }
+
+    /** Returns the length of the next body, as the other process states it, and leaves the frame unread. */
+    int nextBytes() throws IOException {
+        buffer.clear();
+        fill(FrameOutput.HEADER_BYTES);
+        return buffer.getInt(start);
+    }
+
+    /** Checks and drops the next frame, without memory for its length. Returns the first bytes of its body, which must have so many. */
+    ByteBuffer skip(int firstBytes) throws IOException {
+        int bodyBytes = nextBytes();
+        int expected = buffer.getInt(start + 4);
+        start += FrameOutput.HEADER_BYTES;
+        fill(firstBytes);
+        byte[] first = new byte[firstBytes];
+        buffer.get(start, first);
+        checksum.reset();
+        for (int left = bodyBytes; left > 0; ) {
+            fill(1);
+            int count = Math.min(left, end - start);
+            checksum.update(buffer.slice(start, count));
+            start += count;
+            left -= count;
+        }
+        check(expected, bodyBytes);
+        return ByteBuffer.wrap(first);
+    }
+
+    private void check(int expected, int bodyBytes) throws MalformedFrameException {
         if ((int) checksum.getValue() != expected) {
             throw new MalformedFrameException("a frame of " + bodyBytes + " bytes has an invalid checksum");
         }
-        start = bodyStart + bodyBytes;
-        return buffer.limit(start).position(bodyStart);
     }
 
     /** Returns the next frame, which must have no content beyond {@code type}; see {@link #next}. */
@@ -78,11 +109,10 @@ final class FrameInput {
     private void makeRoom(int bytes) {
         ByteBuffer next = buffer;
         if (bytes > buffer.capacity()
-                || (buffer.capacity() > FrameOutput.KEPT_BUFFER_BYTES
-                        && Math.max(bytes, end - start) <= BUFFER_BYTES)) {
-            next = ByteBuffer.allocate(FrameOutput.bufferBytes(bytes));
+                || (buffer.capacity() > buffers.keptBytes() && Math.max(bytes, end - start) <= buffers.usualBytes())) {
+            next = buffers.forFrame(bytes);
         }
-        System.arraycopy(buffer.array(), start, next.array(), 0, end - start);
+        System.arraycopy(buffer.array(), start, next.array(), next.arrayOffset(), end - start);
         buffer = next;
         end -= start;
         start = 0;

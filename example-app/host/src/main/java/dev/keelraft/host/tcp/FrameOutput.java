@@ -19,17 +19,16 @@ import java.util.zip.CRC32C;
 final class FrameOutput {
     static final int HEADER_BYTES = 8;
 
-    static final int BUFFER_BYTES = 64 << 10;
-    /** An append of the kernel's default size fits. A longer buffer is given back after its frame. */
-    static final int KEPT_BUFFER_BYTES = 2 << 20;
-
     private final OutputStream out;
     private final CRC32C checksum = new CRC32C();
-    private ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
+    private final Buffers buffers;
+    private ByteBuffer buffer;
     private int frameStart;
 
-    FrameOutput(OutputStream out) {
+    FrameOutput(OutputStream out, Buffers buffers) {
         this.out = out;
+        this.buffers = buffers;
+        this.buffer = ByteBuffer.allocate(buffers.usualBytes());
     }
 
     /**
@@ -43,7 +42,7 @@ final class FrameOutput {
         if (frameBytes > buffer.capacity() - frameStart) {
             flush();
             if (frameBytes > buffer.capacity()) {
-                buffer = ByteBuffer.allocate(bufferBytes(frameBytes));
+                buffer = buffers.forFrame(frameBytes);
             }
         }
         return buffer.limit(frameStart + frameBytes)
@@ -77,16 +76,8 @@ final class FrameOutput {
             out.write(buffer.array(), 0, frameStart);
             frameStart = 0;
         }
-        if (buffer.capacity() > KEPT_BUFFER_BYTES) {
-            buffer = ByteBuffer.allocate(BUFFER_BYTES);
+        if (buffer.capacity() > buffers.keptBytes()) {
+            buffer = ByteBuffer.allocate(buffers.usualBytes());
         }
-    }
-
-    /** Returns the length of a buffer for a frame. Buffers that are kept have few sizes, so that they are seldom replaced. */
-    static int bufferBytes(int frameBytes) {
-        if (frameBytes > KEPT_BUFFER_BYTES) {
-            return frameBytes;
-        }
-        return Math.max(BUFFER_BYTES, Integer.highestOneBit(frameBytes - 1) << 1);
     }
 }

@@ -37,5 +37,11 @@ final class FrameType {
     /** Sender of a snapshot: the result has arrived, and the receiver may forget the transfer. Empty. */
     static final byte END = 15;
 
+    /** From a client to a member: a {@link dev.keelraft.host.internal.client.Request}. */
+    static final byte REQUEST = 16;
+
+    /** From a member to a client: an {@link dev.keelraft.host.internal.client.Answer}. */
+    static final byte ANSWER = 17;
+
     private FrameType() {}
 }

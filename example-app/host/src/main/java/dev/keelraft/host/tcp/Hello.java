@@ -10,13 +10,14 @@ import java.nio.ByteBuffer;
  *
  * @param versionMin the lowest version of the protocol that the process supports
  * @param version the highest version that the process supports. The two processes use the highest version that both support
- * @param purpose {@link #MESSAGES}, {@link #SNAPSHOT} or {@link #PROBE}
+ * @param purpose {@link #MESSAGES}, {@link #SNAPSHOT}, {@link #PROBE} or {@link #CLIENT}
  * @param silenceMillis after how many milliseconds without a frame the process gives up the connection
  * @param cluster the id of the cluster
  * @param from the member that sends this
  * @param to the member that is expected at the other end
  * @param process a random number of the process
- * @param number for {@link #MESSAGES}: higher than in all earlier frames of this kind from this process to this member
+ * @param number for {@link #MESSAGES}: higher than in all earlier frames of this kind from this process to this member.
+ *     From a client: the length of the longest frame that it reads
  */
 record Hello(
         int versionMin,
@@ -38,6 +39,9 @@ record Hello(
 
     /** The connection ends after the two first frames: see {@link TcpTransport#probe}. Release 0.2.0 refuses it. */
     static final byte PROBE = 3;
+
+    /** The connection is between a {@link RaftClient}, whose id is 0, and a {@link ClientPort}. */
+    static final byte CLIENT = 4;
 
     /** The longest first frame of any version. Little, because the other process is unknown. */
     static final int BYTES_MAX = 4096;

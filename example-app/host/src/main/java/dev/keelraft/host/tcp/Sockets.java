@@ -12,12 +12,15 @@ import org.jspecify.annotations.Nullable;
 
 /** Opens the sockets of a transport, and closes all of them at its end. */
 final class Sockets {
+    final Buffers buffers;
+
     private final TcpOptions options;
     private final @Nullable Tls tls;
     private final Set<Socket> open = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
 
-    Sockets(TcpOptions options) {
+    Sockets(TcpOptions options, Buffers buffers) {
+        this.buffers = buffers;
         this.options = options;
         tls = options.tls == null ? null : new Tls(options.tls, options);
     }

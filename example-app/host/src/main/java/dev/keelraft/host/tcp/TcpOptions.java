@@ -12,7 +12,7 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The options of a {@link TcpTransport}.
+ * The options of a {@link TcpTransport}. A {@link ClientPort} and a {@link RaftClient} have options of their own, of this type too.
  *
  * <pre>{@code
  * TcpOptions options = TcpOptions.builder().tls(() -> certificates.context()).maxSnapshotBytesPerSecond(50 << 20).build();
@@ -22,6 +22,7 @@ public final class TcpOptions {
     final int maxMessageBytes;
     final int queueMessages;
     final long queueBytes;
+    final int maxClients;
     final Duration connectTimeout;
     final Duration silenceTimeout;
     final int maxSnapshotsSent;
@@ -39,6 +40,7 @@ public final class TcpOptions {
         maxMessageBytes = builder.maxMessageBytes;
         queueMessages = builder.queueMessages;
         queueBytes = builder.queueBytes;
+        maxClients = builder.maxClients;
         connectTimeout = builder.connectTimeout;
         silenceTimeout = builder.silenceTimeout;
         maxSnapshotsSent = builder.maxSnapshotsSent;
@@ -71,6 +73,7 @@ public final class TcpOptions {
         private int maxMessageBytes = 16 << 20;
         private int queueMessages = 1 << 16;
         private long queueBytes = 64 << 20;
+        private int maxClients = 1024;
         private Duration connectTimeout = Duration.ofSeconds(2);
         private Duration silenceTimeout = Duration.ofSeconds(5);
         private int maxSnapshotsSent = 2;
@@ -107,6 +110,12 @@ public final class TcpOptions {
          */
         public Builder queueBytes(long bytes) {
             queueBytes = bytes;
+            return this;
+        }
+
+        /** Sets how many connections a {@link ClientPort} takes, at least 1. Default: 1,024. */
+        public Builder maxClients(int connections) {
+            maxClients = connections;
             return this;
         }
 
@@ -185,7 +194,8 @@ public final class TcpOptions {
         }
 
         /**
-         * Sets a test whether a certificate belongs to the member with an id. Default: every trusted certificate may be used by
+         * Sets a test whether a certificate belongs to the member with an id. A {@link ClientPort} asks with the id 0 for each client.
+         * Default: every trusted certificate may be used by
          * every member.
          */
         public Builder certificateCheck(BiPredicate<Long, X509Certificate> check) {
@@ -216,6 +226,7 @@ public final class TcpOptions {
             }
             atLeast("queueMessages", queueMessages, 1);
             atLeast("queueBytes", queueBytes, 1);
+            atLeast("maxClients", maxClients, 1);
             checkTime("connectTimeout", connectTimeout);
             checkTime("silenceTimeout", silenceTimeout);
             checkTime("snapshotTimeout", snapshotTimeout);

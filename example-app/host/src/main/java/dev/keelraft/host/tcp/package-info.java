@@ -1,5 +1,7 @@
 /**
- * A transport over TCP, with the JDK alone. {@link dev.keelraft.host.tcp.TcpTransport} is the entrance.
+ * A transport over TCP, with the JDK alone. {@link dev.keelraft.host.tcp.TcpTransport} is the entrance. {@link
+ * dev.keelraft.host.tcp.ClientPort} and {@link dev.keelraft.host.tcp.RaftClient} use the same frames and TLS for clients; the rest of this page is
+ * about members.
  *
  * <pre>{@code
  *  host                    this process                             the other process                host

@@ -2,38 +2,38 @@ package dev.keelraft.host.bank;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.keelraft.host.JavaProcess;
+import dev.keelraft.host.Health;
+import dev.keelraft.host.MemberProcess;
 import dev.keelraft.host.tcp.FreePorts;
+import dev.keelraft.host.tcp.RaftClient;
+import dev.keelraft.host.tcp.TcpOptions;
 import dev.keelraft.testsupport.Await;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.net.InetAddress;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The processes of one bank on 127.0.0.1. Any thread may ask them; one starts and kills them. */
+/** The processes of one bank on 127.0.0.1, with the ids 1 to 5. One thread starts and ends them. */
 public final class BankProcesses implements AutoCloseable {
-    static final String FAILED = "failed: ";
+    private static final int MOST = 5;
 
-    private final Path directory;
     private final Class<?> main;
     private final List<String> options;
     private final List<String> lastArguments;
-    private final List<Integer> ports = FreePorts.find(8);
-    private final Map<Integer, Process> running = new ConcurrentSkipListMap<>();
+    private final List<Integer> clientPorts = FreePorts.find(MOST);
+    private final Map<Integer, MemberProcess> running = new TreeMap<>();
+    private List<Integer> ports = FreePorts.find(MOST);
+    private Path directory;
+    private long cluster = 78;
 
     /**
-     * Starts the members 1 to 3. Member 4 can join later.
+     * Starts no member yet.
      *
      * @param main takes the arguments of {@link BankMember}
      * @param options for the JVMs
@@ -45,24 +45,73 @@ public final class BankProcesses implements AutoCloseable {
         this.main = main;
         this.options = options;
         this.lastArguments = List.of(store.name(), Long.toString(snapshotLogBytes));
-        for (int member = 1; member <= 3; member++) {
-            start(member);
-        }
     }
 
     public String addressOf(int member) {
-        return "127.0.0.1:" + ports.get(2 * member - 2);
+        return "127.0.0.1:" + ports.get(member - 1);
+    }
+
+    /** Returns the address at which a member serves clients. */
+    public String clientAddressOf(int member) {
+        return "127.0.0.1:" + clientPorts.get(member - 1);
     }
 
     public Path directoryOf(int member) {
         return directory.resolve("data" + member);
     }
 
-    public void start(int member) throws IOException {
+    /** Returns what a member has logged. */
+    String logOf(int member) {
+        try {
+            return Files.readString(directory.resolve("log" + member));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    public long cluster() {
+        return cluster;
+    }
+
+    /** Lets later starts be those of another cluster, in other directories. */
+    void become(long next) throws IOException {
+        cluster = next;
+        directory = Files.createDirectory(directory.resolve("cluster" + next));
+    }
+
+    /** Gives all members other addresses for their later starts. */
+    void move() throws IOException {
+        ports = FreePorts.find(MOST);
+    }
+
+    /** Returns the addresses of the members from 1 to this one. */
+    Map<Long, String> upTo(int last) {
+        return IntStream.rangeClosed(1, last).boxed().collect(Collectors.toMap(Long::valueOf, this::addressOf));
+    }
+
+    /** Returns a client that knows the addresses of all members, also of later ones. */
+    public RaftClient connect() {
+        return RaftClient.connect(
+                cluster,
+                IntStream.rangeClosed(1, MOST).mapToObj(this::clientAddressOf).toList(),
+                TcpOptions.defaults());
+    }
+
+    /** Starts the members 1 to 3. */
+    public BankProcesses startThree() throws IOException {
+        for (int member = 1; member <= 3; member++) {
+            start(member);
+        }
+        return this;
+    }
+
+    /** Starts a member, with some more options for its JVM. */
+    public void start(int member, String... more) throws IOException {
         List<String> arguments = new ArrayList<>(List.of(
+                Long.toString(cluster),
                 Integer.toString(member),
                 directoryOf(member).toString(),
-                Integer.toString(ports.get(2 * member - 1)),
+                clientAddressOf(member),
                 IntStream.rangeClosed(1, Math.max(3, member))
                         .mapToObj(each -> each + "=" + addressOf(each))
                         .collect(Collectors.joining(","))));
@@ -70,49 +119,44 @@ public final class BankProcesses implements AutoCloseable {
         // RocksDB unpacks its library there, and a killed process leaves it.
         List<String> all = new ArrayList<>(List.of("-Djava.io.tmpdir=" + directory));
         all.addAll(options);
-        running.put(member, JavaProcess.start(main, all, arguments, directory.resolve("log" + member)));
+        all.addAll(List.of(more));
+        running.put(member, new MemberProcess(main, all, arguments, directory.resolve("log" + member)));
     }
 
     /** Ends a member as {@code kill -9} does. */
     public void kill(int member) {
-        requireNonNull(running.remove(member)).destroyForcibly().onExit().join();
+        requireNonNull(running.remove(member)).kill();
+    }
+
+    /** Lets a member close its host. */
+    void stop(int member) {
+        requireNonNull(running.remove(member)).stop();
     }
 
     public List<Integer> members() {
         return List.copyOf(running.keySet());
     }
 
-    public long pidOf(int member) {
-        return requireNonNull(running.get(member)).pid();
+    public MemberProcess member(int id) {
+        return requireNonNull(running.get(id));
     }
 
-    /** Sends a line once. Returns empty if it has failed. */
-    public Optional<String> tryToAsk(int member, String line) {
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), ports.get(2 * member - 1))) {
-            socket.setSoTimeout(1_000 * Await.SECONDS);
-            socket.getOutputStream().write((line + "\n").getBytes(StandardCharsets.UTF_8));
-            return Optional.ofNullable(
-                            new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8))
-                                    .readLine())
-                    .filter(answer -> !answer.startsWith(FAILED));
-        } catch (IOException e) {
-            return Optional.empty();
-        }
-    }
-
-    /** Sends a line until a member answers it. */
+    /** Types a line into the console of a member, until it does not fail. */
     public String ask(int member, String line) {
-        return Await.value(
-                "an answer of member " + member + " to " + line, Duration.ofMillis(20), () -> tryToAsk(member, line));
+        return member(member).ask(line);
+    }
+
+    /** Waits until a member says that its health is so. */
+    void await(int member, Health.State state) {
+        Await.that(
+                "member " + member + " is " + state, () -> ask(member, "health").contains("state=" + state + ","));
     }
 
     /** Returns the member that leads, as soon as a running one does. */
     public int leader() {
         return Await.value(
                 "a leader",
-                () -> members().stream()
-                        .filter(member -> ask(member, "leader").equals(member.toString()))
-                        .findFirst());
+                () -> members().stream().filter(id -> member(id).leader() == id).findFirst());
     }
 
     @Override

@@ -2,10 +2,13 @@ package dev.keelraft.host.careless;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.keelraft.host.Leadership;
+import dev.keelraft.host.LocalRead;
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RaftHost;
 import dev.keelraft.host.RequestFailedException;
 import dev.keelraft.host.RequestFailure;
+import dev.keelraft.host.internal.client.Request;
 import dev.keelraft.testkit.Dice;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -25,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends commands and reads all the time, makes the wrong calls, and tells the {@link History} each answer. */
 final class CarelessClients {
+    final RemoteClient remote;
     private final CarelessRun run;
     private final Dice dice;
     private final byte[] reused = new byte[Long.BYTES];
@@ -32,14 +36,22 @@ final class CarelessClients {
     CarelessClients(CarelessRun run) {
         this.run = run;
         this.dice = run.dice;
+        this.remote = new RemoteClient(run);
     }
 
     /** Sends a few requests now and then, until the run says that it is enough. */
     void work() {
-        run.anyRunning().ifPresent(member -> {
+        run.anyRunning().filter(any -> !run.isCalm).ifPresent(member -> {
             long group = run.anyGroup();
             for (int left = dice.between(1, 3); left > 0; left--) {
-                var unused = dice.chance(700) ? write(member, group) : read(member, group);
+                var unused = switch (dice.nextInt(12)) {
+                    case 0, 1 -> read(member, group);
+                    case 2 -> readLocal(member, group);
+                    case 3 -> checkHealth(member, group);
+                    case 4 -> readRemotely(group);
+                    case 5, 6, 7 -> writeRemotely(group);
+                    default -> write(member, group);
+                };
             }
         });
         if (run.hasClients) {
@@ -59,8 +71,12 @@ final class CarelessClients {
 
     private CompletableFuture<?> written(
             VirtualMember member, long group, long command, CompletableFuture<byte[]> future) {
+        return follow(member, future, noteAnswer(group, command));
+    }
+
+    private BiConsumer<byte[], @Nullable Throwable> noteAnswer(long group, long command) {
         History history = run.history(group);
-        return follow(member, future, (answer, failure) -> {
+        return (answer, failure) -> {
             if (failure == null && answer.length > 0) {
                 history.answered(command, ByteBuffer.wrap(answer).getLong());
                 if (run.mistakes.contains(Mistake.CHANGES_ANSWERS)) {
@@ -71,7 +87,63 @@ final class CarelessClients {
                             && e.failure().mayBeExecuted())) {
                 history.refused(command);
             }
+        };
+    }
+
+    static byte[] bytesOf(long number) {
+        return ByteBuffer.allocate(Long.BYTES).putLong(number).array();
+    }
+
+    private CompletableFuture<?> writeRemotely(long group) {
+        long command = run.history(group).next();
+        return remote.call(group, Request.Kind.COMMAND, bytesOf(command)).whenComplete(noteAnswer(group, command));
+    }
+
+    private CompletableFuture<?> readRemotely(long group) {
+        LongConsumer check = run.history(group).read();
+        return remote.call(group, Request.Kind.READ, new byte[0])
+                .thenAccept(count -> check.accept(ByteBuffer.wrap(count).getLong()));
+    }
+
+    private CompletableFuture<?> readLocal(VirtualMember member, long group) {
+        History history = run.history(group);
+        LocalRead<Long> last = history.lastLocalRead;
+        return follow(member, member.group(group).readLocal(last.index(), CarelessCounter::count), (read, failure) -> {
+            if (failure == null) {
+                history.require(read.value() >= last.value(), "a local read gives " + read + " after " + last);
+                history.lastLocalRead = read;
+            }
         });
+    }
+
+    /* A member that is ready has all that a client was told before. */
+    private CompletableFuture<?> checkHealth(VirtualMember member, long id) {
+        RaftGroup<? extends CarelessCounter> group = member.group(id);
+        LongConsumer check = run.history(id).read();
+        return follow(member, group.health(), (health, failure) -> {
+            run.require(failure == null, "the health fails with " + failure);
+            if (failure == null && health.isReady()) {
+                var unused = group.readLocal(0, CarelessCounter::count).thenAccept(read -> check.accept(read.value()));
+            }
+        });
+    }
+
+    /** The job of a leader: proposes now and then, also for a while after its term. */
+    void lead(VirtualMember member, long group, Leadership lead) {
+        run.history(group).jobBegins(lead.fence());
+        run.sometimesThrow(Mistake.JOB_THROWS, 300);
+        proposeAsLeader(member, group, lead, member.host());
+    }
+
+    private void proposeAsLeader(VirtualMember member, long group, Leadership lead, RaftHost host) {
+        if (!member.isUp() || member.host() != host || !run.hasClients || (lead.isOver() && dice.nextBoolean())) {
+            return;
+        }
+        if (!run.isCalm) {
+            long command = run.history(group).nextOf(lead.fence());
+            var unused = written(member, group, command, lead.propose(bytesOf(command)));
+        }
+        run.network.in(dice.between(100, 1_500), () -> proposeAsLeader(member, group, lead, host));
     }
 
     CompletableFuture<?> read(VirtualMember member, long group) {
@@ -198,14 +270,7 @@ final class CarelessClients {
         var unused = group.openSession().thenAccept(session -> {
             for (int i = 0; i < 2; i++) {
                 long command = run.history(id).next();
-                var ignored = written(
-                        member,
-                        id,
-                        command,
-                        group.propose(
-                                session,
-                                1,
-                                ByteBuffer.allocate(Long.BYTES).putLong(command).array()));
+                var ignored = written(member, id, command, group.propose(session, 1, bytesOf(command)));
             }
         });
     }

@@ -35,9 +35,8 @@ final class CarelessOperator {
     }
 
     void found() {
-        for (int i = 0; i < 3; i++) {
-            VirtualMember founder = newMember();
-            list.put(founder.id, founder.address);
+        newFounders();
+        for (VirtualMember founder : members.values()) {
             // A founder may get the newer code only with a restart.
             int version = dice.between(1, 2);
             founder.traps.values().forEach(traps -> traps.highestVersion = version);
@@ -48,13 +47,24 @@ final class CarelessOperator {
         }
     }
 
+    /** Forgets all members, and returns the addresses of three new founders that are not started yet. */
+    Map<Long, String> newFounders() {
+        members.clear();
+        list.clear();
+        for (int i = 0; i < 3; i++) {
+            VirtualMember founder = newMember();
+            list.put(founder.id, founder.address);
+        }
+        return list;
+    }
+
     private VirtualMember newMember() {
         VirtualMember member = new VirtualMember(run, ++lastId);
         members.put(member.id, member);
         return member;
     }
 
-    private void start(VirtualMember member) {
+    void start(VirtualMember member) {
         if (!member.isUp()) {
             member.start(listOf(member), !list.containsKey(member.id));
         }
@@ -136,6 +146,9 @@ final class CarelessOperator {
             case MOVES_ALL -> move(List.copyOf(members.values()));
             case RESTORES_OLD_COPY -> restoreOldCopy(member);
             case DELETES_STORE, RESTORES_OLD_STORE -> loseStore(member, mistake);
+            case PROMOTES_REPLICA -> promoteReplica();
+            case LOSES_MAJORITY -> new Disasters(run, this).loseMajority(member);
+            case RESTORES_BACKUP -> new Disasters(run, this).restore(member);
             case WIPES_ONE -> wipeOne(member);
             case WIPES_MAJORITY -> {
                 return !wipeMajority(member);
@@ -234,6 +247,29 @@ final class CarelessOperator {
         lost.close();
         members.remove(lost.id);
         change(group -> group.remove(lost.id));
+        addMember();
+    }
+
+    private void promoteReplica() {
+        settle();
+        VirtualMember replica = newMember();
+        start(replica);
+        change(group -> group.addReplica(replica.id, replica.address));
+        List<CompletableFuture<?>> promotions = new ArrayList<>();
+        members.values().stream()
+                .filter(VirtualMember::isUp)
+                .forEach(member -> promotions.add(member.group(run.anyGroup()).add(replica.id, replica.address)));
+        settle();
+        assertThat(promotions)
+                .as("promotions of a replica")
+                .noneMatch(done -> done.isDone() && !done.isCompletedExceptionally());
+        promotions.forEach(promotion -> promotion.cancel(false));
+        replica.close();
+        members.remove(replica.id);
+        change(group -> group.remove(replica.id));
+    }
+
+    void addMember() {
         VirtualMember added = newMember();
         start(added);
         change(group -> group.add(added.id, added.address));

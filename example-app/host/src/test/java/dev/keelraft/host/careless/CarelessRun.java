@@ -32,6 +32,11 @@ final class CarelessRun {
     final CarelessClients clients;
     boolean hasClients = true;
 
+    /** Whether clients and jobs pause. */
+    boolean isCalm;
+
+    long cluster = 0xc1;
+
     private final List<String> problems = new ArrayList<>();
     private final List<String> story = new ArrayList<>();
     private final Map<Long, History> histories = new TreeMap<>();
@@ -61,6 +66,7 @@ final class CarelessRun {
     private void steps() {
         CarelessOperator operator = new CarelessOperator(this);
         operator.found();
+        clients.remote.work();
         clients.work();
         List<Mistake> single =
                 mistakes.stream().filter(mistake -> !mistake.isHabit()).toList();

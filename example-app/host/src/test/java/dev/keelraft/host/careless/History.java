@@ -1,5 +1,6 @@
 package dev.keelraft.host.careless;
 
+import dev.keelraft.host.LocalRead;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -21,6 +22,13 @@ final class History {
     private final Set<Long> refused = new HashSet<>();
     private long highestTold;
 
+    /** The fence of each command of a leader's job, and the highest one whose job has begun. */
+    private final Map<Long, Long> fences = new HashMap<>();
+
+    private long highestFence;
+
+    LocalRead<Long> lastLocalRead = new LocalRead<>(0L, 0);
+
     History(long group, List<String> problems) {
         this.group = group;
         this.problems = problems;
@@ -31,6 +39,17 @@ final class History {
         long command = group * 1_000_000 + sent.size();
         sent.add(command);
         return command;
+    }
+
+    /** Returns a new command of a leader's job. */
+    long nextOf(long fence) {
+        long command = next();
+        fences.put(command, fence);
+        return command;
+    }
+
+    void jobBegins(long fence) {
+        highestFence = Math.max(highestFence, fence);
     }
 
     /** A state machine executes a command as its n-th one, counted from 1. */
@@ -47,6 +66,9 @@ final class History {
                 !refused.contains(command),
                 command + " is executed, although its client was told that it would not be");
         require(places.put(command, place) == null, command + " is executed twice");
+        require(
+                fences.getOrDefault(command, highestFence) >= highestFence,
+                command + " is executed after the job of a later term has begun");
         executed.add(command);
     }
 

@@ -8,6 +8,7 @@ import dev.keelraft.host.HostListener;
 import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RaftHost;
+import dev.keelraft.host.internal.client.Service;
 import dev.keelraft.host.internal.disk.StoreDirectories;
 import dev.keelraft.simulator.internal.Turns;
 import dev.keelraft.simulator.internal.VirtualNetwork;
@@ -51,6 +52,12 @@ final class VirtualMember {
     /** Whether the operator has given this member a directory that lacks what it has promised. */
     boolean hasForgotten;
 
+    /** Whether a rescue has given this member up. */
+    boolean isGivenUp;
+
+    /** What this start offers the clients in other processes. */
+    Service service;
+
     /** What the operator does to the store before the next start. */
     Optional<Mistake> storeMistake = Optional.empty();
 
@@ -62,6 +69,7 @@ final class VirtualMember {
     VirtualMember(CarelessRun run, long id) {
         this.run = run;
         this.id = id;
+        service = new Service(id);
         turns = new Turns(run.network, this::ended);
         address = "member-" + id + ":1";
         disk = OpenLog.disk(id, new Dice(run.dice.nextLong()));
@@ -94,12 +102,28 @@ final class VirtualMember {
                 spoilStore(wal, storeMistake.get());
                 storeMistake = Optional.empty();
             }
-            host = RaftHost.over(wal, 0xc1, id, port, options());
+            host = RaftHost.over(wal, run.cluster, id, port, options());
         } catch (Exception e) {
             throw new AssertionError("member " + id + " does not start", e);
         }
         turns.of(host);
+        service = new Service(id);
         GROUPS.forEach(group -> startGroup(group, members, joins));
+    }
+
+    /** Work on a log that no host uses. */
+    interface LogWork {
+        void run(Wal wal) throws IOException;
+    }
+
+    /** Opens the log of this member, which is closed. */
+    void withLog(LogWork work) {
+        disk.heal();
+        try (Wal wal = ((OpenLog) disk.open()).wal()) {
+            work.run(wal);
+        } catch (Exception e) {
+            throw new AssertionError("the log of member " + id + " cannot be used", e);
+        }
     }
 
     private static void spoilStore(Wal wal, Mistake how) throws IOException {
@@ -154,6 +178,10 @@ final class VirtualMember {
         };
         HostOptions.Builder options = HostOptions.builder()
                 .snapshotLogBytes(1500)
+                .maxSessions(
+                        run.mistakes.contains(Mistake.FEW_SESSIONS)
+                                ? 1
+                                : HostOptions.defaults().maxSessions())
                 .compareStatesEvery(Duration.ofSeconds(3))
                 .requestTimeout(Duration.ofSeconds(2))
                 .requireAllFounders(run.requiresAllFounders)
@@ -179,6 +207,13 @@ final class VirtualMember {
             } else {
                 groups.put(group, joins ? host().join(group, machines, given) : host().group(group, machines, given));
             }
+            service.serve(group(group), (counter, query) -> CarelessClients.bytesOf(counter.count()));
+            RaftHost started = host();
+            var unused = group(group).whileLeading(lead -> {
+                if (!isGivenUp && host == started) {
+                    run.clients.lead(this, group, lead);
+                }
+            });
         } catch (Throwable thrown) {
             if (!CarelessRun.isCareless(thrown)) {
                 throw new AssertionError("group " + group + " does not start on member " + id, thrown);

@@ -39,7 +39,7 @@ class FramesTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
     void frames_of_all_lengths_arrive_unchanged(long seed) throws IOException {
-        FrameOutput out = new FrameOutput(wire);
+        FrameOutput out = new FrameOutput(wire, Buffers.OF_MEMBERS);
         Random random = new Random(seed);
         for (int i = 0; i < 200; i++) {
             byte[] content = content(random);
@@ -50,7 +50,7 @@ class FramesTest {
             }
         }
         out.flush();
-        FrameInput in = new FrameInput(network(new Random(seed)));
+        FrameInput in = new FrameInput(network(new Random(seed)), Buffers.OF_MEMBERS);
         random = new Random(seed);
         for (int i = 0; i < 200; i++) {
             ByteBuffer body = in.next(BYTES_MAX);
@@ -65,14 +65,14 @@ class FramesTest {
 
     @Test
     void every_changed_bit_of_a_body_is_noticed() throws IOException {
-        FrameOutput out = new FrameOutput(wire);
+        FrameOutput out = new FrameOutput(wire, Buffers.OF_MEMBERS);
         out.begin((byte) 1, 4).putInt(42);
         out.end();
         out.flush();
         for (int bit = 4 * 8; bit < wire.size() * 8; bit++) {
             byte[] bytes = wire.toByteArray();
             bytes[bit / 8] ^= (byte) (1 << bit % 8);
-            assertThatThrownBy(() -> new FrameInput(new ByteArrayInputStream(bytes)).next(100))
+            assertThatThrownBy(() -> new FrameInput(new ByteArrayInputStream(bytes), Buffers.OF_MEMBERS).next(100))
                     .isInstanceOf(MalformedFrameException.class)
                     .hasMessageContaining("checksum");
         }
@@ -82,14 +82,14 @@ class FramesTest {
     @ValueSource(ints = {0, -1, Integer.MIN_VALUE, Integer.MAX_VALUE, 101})
     void a_length_beyond_the_limit_is_refused_before_the_bytes_are_read(int length) {
         byte[] header = ByteBuffer.allocate(8).putInt(length).array();
-        assertThatThrownBy(() -> new FrameInput(new ByteArrayInputStream(header)).next(100))
+        assertThatThrownBy(() -> new FrameInput(new ByteArrayInputStream(header), Buffers.OF_MEMBERS).next(100))
                 .isInstanceOf(MalformedFrameException.class)
                 .hasMessageContainingAll(Integer.toUnsignedString(length), "1 to 100");
     }
 
     @Test
     void a_frame_with_too_little_content_is_a_mistake_of_the_caller() throws IOException {
-        FrameOutput out = new FrameOutput(wire);
+        FrameOutput out = new FrameOutput(wire, Buffers.OF_MEMBERS);
         out.begin((byte) 1, 4).putShort((short) 1);
         assertThatThrownBy(out::end).isInstanceOf(IllegalStateException.class).hasMessageContaining("lacks 2 bytes");
     }

@@ -49,7 +49,7 @@ class HandshakeTest {
     private static byte[] hello(Hello hello) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         bytes.writeBytes("KEEL".getBytes(StandardCharsets.US_ASCII));
-        FrameOutput out = new FrameOutput(bytes);
+        FrameOutput out = new FrameOutput(bytes, Buffers.OF_MEMBERS);
         hello.write(out);
         out.flush();
         return bytes.toByteArray();
@@ -124,7 +124,7 @@ class HandshakeTest {
         ByteBuffer longer = ByteBuffer.allocate(first.length - 4 - FrameOutput.HEADER_BYTES + 20);
         longer.put(first, 4 + FrameOutput.HEADER_BYTES, first.length - 4 - FrameOutput.HEADER_BYTES);
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        FrameOutput out = new FrameOutput(bytes);
+        FrameOutput out = new FrameOutput(bytes, Buffers.OF_MEMBERS);
         byte[] content = longer.array();
         out.begin(content[0], content.length - 1).put(content, 1, content.length - 1);
         out.end();
@@ -187,7 +187,9 @@ class HandshakeTest {
         socket.getOutputStream()
                 .write(hello(new Hello(1, 1, Hello.MESSAGES, 5000, TestHost.CLUSTER, 2, 1, process, number)));
         assertThat(socket.getInputStream().readNBytes(4)).asString().isEqualTo("KEEL");
-        return new FrameInput(socket.getInputStream()).next(Hello.BYTES_MAX).get();
+        return new FrameInput(socket.getInputStream(), Buffers.OF_MEMBERS)
+                .next(Hello.BYTES_MAX)
+                .get();
     }
 
     @Test

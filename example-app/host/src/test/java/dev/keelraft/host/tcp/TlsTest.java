@@ -1,25 +1,19 @@
 package dev.keelraft.host.tcp;
 
+import static dev.keelraft.host.tcp.Certificates.context;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.keelraft.testsupport.Await;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -29,7 +23,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class TlsTest {
-    private static final char[] PASSWORD = "changeit".toCharArray();
 
     @TempDir
     static Path directory;
@@ -49,66 +42,10 @@ class TlsTest {
 
     @BeforeAll
     static void makeCertificates() throws Exception {
-        Path keytool = Path.of(System.getProperty("java.home"), "bin", "keytool");
-        assumeTrue(Files.isExecutable(keytool), "needs keytool to make certificates: " + keytool);
-        first = certificate(keytool, "member-1", "localhost");
-        second = certificate(keytool, "member-2", "localhost");
-        elsewhere = certificate(
-                keytool, "member-2-elsewhere", "elsewhere.example.org,dns:*.example.com,ip:127.0.0.1,ip:::1");
-    }
-
-    private static KeyStore certificate(Path keytool, String name, String host) throws Exception {
-        Path file = directory.resolve(name);
-        Process process = new ProcessBuilder(
-                        keytool.toString(),
-                        "-genkeypair",
-                        "-alias",
-                        name,
-                        "-keyalg",
-                        "EC",
-                        "-storetype",
-                        "PKCS12",
-                        "-dname",
-                        "CN=" + name,
-                        "-ext",
-                        "san=dns:" + host,
-                        "-validity",
-                        "2",
-                        "-storepass",
-                        "changeit",
-                        "-keystore",
-                        file.toString())
-                .redirectErrorStream(true)
-                .start();
-        String output = new String(process.getInputStream().readAllBytes(), java.nio.charset.StandardCharsets.UTF_8);
-        assertThat(process.waitFor(Await.SECONDS, TimeUnit.SECONDS)).isTrue();
-        assertThat(process.exitValue()).as(output).isZero();
-        KeyStore store = KeyStore.getInstance("PKCS12");
-        try (InputStream in = Files.newInputStream(file)) {
-            store.load(in, PASSWORD);
-        }
-        return store;
-    }
-
-    /** Returns a context with one key, or none, that trusts these certificates. */
-    private static SSLContext context(@Nullable KeyStore key, KeyStore... trusted) {
-        try {
-            KeyStore trust = KeyStore.getInstance("PKCS12");
-            trust.load(null, null);
-            for (KeyStore one : trusted) {
-                String alias = one.aliases().nextElement();
-                trust.setCertificateEntry(alias, one.getCertificate(alias));
-            }
-            TrustManagerFactory trustManagers = TrustManagerFactory.getInstance("PKIX");
-            trustManagers.init(trust);
-            KeyManagerFactory keyManagers = KeyManagerFactory.getInstance("PKIX");
-            keyManagers.init(key, PASSWORD);
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(keyManagers.getKeyManagers(), trustManagers.getTrustManagers(), null);
-            return context;
-        } catch (GeneralSecurityException | IOException e) {
-            throw new IllegalStateException(e);
-        }
+        first = Certificates.make(directory, "member-1", "localhost");
+        second = Certificates.make(directory, "member-2", "localhost");
+        elsewhere = Certificates.make(
+                directory, "member-2-elsewhere", "elsewhere.example.org,dns:*.example.com,ip:127.0.0.1,ip:::1");
     }
 
     private static TcpOptions.Builder tls(Supplier<SSLContext> context) {

@@ -28,6 +28,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +53,7 @@ public final class VirtualNetwork {
     private long millis;
     private long eventCount;
     private int lossPermille;
+    private Predicate<Message> isDropped = message -> false;
 
     public VirtualNetwork(Dice dice, int maxMessageBytes, Listener listener) {
         this.maxMessageBytes = maxMessageBytes;
@@ -98,7 +100,13 @@ public final class VirtualNetwork {
         lossPermille = permille;
     }
 
+    /** Loses these messages, until {@link #heal}. */
+    public void drop(Predicate<Message> which) {
+        isDropped = which;
+    }
+
     public void heal() {
+        isDropped = message -> false;
         isolated.clear();
         lossPermille = 0;
     }
@@ -204,7 +212,7 @@ public final class VirtualNetwork {
         @Override
         public void send(long group, Message message) {
             beforeSend.run();
-            if (MessageCodec.encodedBytes(message) <= maxMessageBytes) {
+            if (MessageCodec.encodedBytes(message) <= maxMessageBytes && !isDropped.test(message)) {
                 carry(message, other -> other.handler().received(group, message));
             }
         }

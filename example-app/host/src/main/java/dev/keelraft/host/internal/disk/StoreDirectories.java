@@ -10,6 +10,7 @@ import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -35,10 +36,35 @@ public final class StoreDirectories {
         this.group = data.resolve(ALL).resolve(Long.toUnsignedString(group));
     }
 
-    private static Path dataOf(Wal wal) {
-        return requireNonNull(
-                requireNonNull(wal.snapshotDirectory().toAbsolutePath().getParent())
-                        .getParent());
+    /** Returns the directory of the host. */
+    static Path dataOf(Wal wal) {
+        return requireNonNull(logOf(wal).getParent());
+    }
+
+    /** Returns the directory that has all files of a log, and its snapshots. */
+    public static Path logOf(Wal wal) {
+        return requireNonNull(wal.snapshotDirectory().toAbsolutePath().getParent());
+    }
+
+    /** Returns whether the directory of a host has had stores. */
+    public static boolean areIn(Path directory) {
+        return Files.exists(directory.resolve(ALL));
+    }
+
+    /** Returns the bytes of a file, or of all files in a directory. A file that is deleted meanwhile has none. */
+    public static long bytesOf(Path path) throws IOException {
+        try {
+            if (!Files.isDirectory(path)) {
+                return Files.size(path);
+            }
+            long bytes = 0;
+            for (Path child : list(path)) {
+                bytes += bytesOf(child);
+            }
+            return bytes;
+        } catch (NoSuchFileException e) {
+            return 0;
+        }
     }
 
     /** Deletes the stores that a crash has left of groups that were deleted. */

@@ -10,7 +10,7 @@ import java.nio.channels.WritableByteChannel;
  * Syncs the file of a snapshot piece by piece while the file is written. One sync at the end would give the disk the whole file at once, and the
  * log of all groups would wait until the disk has written it. The caller syncs the last piece.
  */
-final class SyncingChannel implements WritableByteChannel {
+public final class SyncingChannel implements WritableByteChannel {
     /** With smaller pieces, a disk whose syncs are slow would need much longer for a large snapshot. */
     static final int PIECE_BYTES = 4 << 20;
 
@@ -18,11 +18,11 @@ final class SyncingChannel implements WritableByteChannel {
     private final Flushable sync;
     private int unsynced;
 
-    SyncingChannel(FileChannel file) {
+    public SyncingChannel(FileChannel file) {
         this(file, () -> file.force(false));
     }
 
-    SyncingChannel(WritableByteChannel file, Flushable sync) {
+    public SyncingChannel(WritableByteChannel file, Flushable sync) {
         this.file = file;
         this.sync = sync;
     }

@@ -201,9 +201,7 @@ final class Effects<S, R> implements Applier.Group<S, R> {
                 Level.INFO,
                 "snapshot of the leader installed: index "
                         + installed.snapshot().index());
-        // The snapshot may hold results of this member's commands, which were not applied here one by one. Another copy
-        // of each command fetches its result from the session.
-        writes.leaderChanged();
+        writes.installed();
     }
 
     /** Returns how many snapshots of leaders this process has installed. Any thread. */

@@ -101,6 +101,16 @@ final class Forwarding implements Writes.Proposer, Reads.Question {
     }
 
     @Override
+    public long appliedTerm() {
+        return context.applied().term();
+    }
+
+    @Override
+    public boolean leadsIn(long term) {
+        return view.leads() && view.leaderTerm() == term;
+    }
+
+    @Override
     public ReadResult ask(byte[] question) {
         return context.disk().standsStill()
                 ? ReadResult.NO_LEADER

@@ -30,6 +30,7 @@ import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,6 +74,11 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
 
     /** Null until a member needs a snapshot on demand. */
     private @Nullable Transfers transfers;
+
+    /** Null until the first local read. */
+    private @Nullable LocalReads<S> localReads;
+
+    private List<LeaderWork> leaderWork = List.of();
 
     /** Null while the group runs. */
     private @Nullable End end;
@@ -134,6 +140,10 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
         if (transfers != null) {
             transfers.tick();
         }
+        if (localReads != null) {
+            localReads.tick(nowNanos, applied.index());
+        }
+        leaderWork.forEach(LeaderWork::tick);
         if (!applier.isAway()) {
             applied.commit();
             effects.callIfDue();
@@ -149,7 +159,7 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
         if (message.type() == MessageType.VOTE) {
             campaigns.end();
         }
-        view.heard(message.type());
+        view.heard(message);
         members.heard(message);
         if (context.disk().isFull()) {
             // The log gets the entries at once, so that they are counted when the next ones arrive.
@@ -198,6 +208,20 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
                 : node().propose(data);
     }
 
+    /** Adds a read that waits for an index, and for all that this member knows to be committed. Before its first entry it has no state. */
+    public void readLocal(long index, long deadlineNanos, CompletableFuture<S> future) {
+        if (localReads == null) {
+            localReads = new LocalReads<>();
+        }
+        localReads.add(Math.max(index, Math.max(1, view.status().commitIndex())), deadlineNanos, future);
+    }
+
+    /** Adds a job for the terms that this member leads. */
+    public void add(LeaderWork work) {
+        leaderWork = Stream.concat(leaderWork.stream().filter(each -> !each.isClosed()), Stream.of(work))
+                .toList();
+    }
+
     // Out of the kernel
 
     /** Does what there is to do, until there is nothing. */
@@ -229,6 +253,13 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
             transfers.proceed();
         }
         view.publish();
+        if (!leaderWork.isEmpty()) {
+            // The first entry of a leader comes after all that earlier leaders can have committed.
+            long leading = view.status().leader() == context.member() && applied.term() == view.leaderTerm()
+                    ? applied.term()
+                    : 0;
+            leaderWork.forEach(work -> work.follow(leading));
+        }
     }
 
     /*
@@ -284,10 +315,14 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
     }
 
     private void serveReads() {
-        if (reads.areDue(applied.index()) && !applier.isAway() && !applied.isMissing()) {
+        boolean areDue = reads.areDue(applied.index()) || (localReads != null && localReads.areDue(applied.index()));
+        if (areDue && !applier.isAway() && !applied.isMissing()) {
             // A query may use another connection to the store than the commands.
             applied.commit();
             reads.applied(applied.index(), applied.state());
+            if (localReads != null) {
+                localReads.applied(applied.index(), applied.state());
+            }
         }
     }
 
@@ -351,6 +386,10 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
         RequestFailedException why = stopped();
         writes.stop(why);
         reads.stop(why);
+        if (localReads != null) {
+            localReads.stop(why);
+        }
+        leaderWork.forEach(LeaderWork::close);
         handOvers.stop(why);
         members.changes().stop(why);
         ended.complete(failure);
@@ -364,6 +403,11 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
     /** Completes when the group has ended on this member, with its failure. Any thread. */
     public CompletableFuture<Optional<Throwable>> ended() {
         return ended;
+    }
+
+    /** Returns what the group has ended with; empty while it runs, or if the host stops. */
+    Optional<Throwable> failure() {
+        return end == null ? Optional.empty() : end.failure;
     }
 
     /** Returns the answer to requests after the end. */
@@ -390,6 +434,7 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
     public boolean isAwaited() {
         return !writes.isIdle()
                 || !reads.isIdle()
+                || (localReads != null && !localReads.isIdle())
                 || applied.isMissing()
                 || (founder.waits() && !members.changes().hasNoRequests());
     }
@@ -410,6 +455,7 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
                 && effects.isIdle()
                 && (transfers == null || transfers.isIdle())
                 && forwarding.isIdle()
+                && (leaderWork.isEmpty() || leaderWork.stream().allMatch(LeaderWork::isIdle))
                 && !context.disk().isFull();
     }
 
@@ -432,6 +478,14 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
 
     public long id() {
         return context.group();
+    }
+
+    public GroupContext context() {
+        return context;
+    }
+
+    public Checkup checkup() {
+        return new Checkup(this, context, storing);
     }
 
     public RawNode node() {

@@ -6,6 +6,7 @@ import dev.keelraft.host.GroupMember;
 import dev.keelraft.host.MemberInfo;
 import dev.keelraft.host.RequestFailedException;
 import dev.keelraft.host.RequestFailure;
+import dev.keelraft.host.internal.member.ReplicaMark;
 import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.ConfChange.Change;
 import dev.keelraft.model.ConfChange.ChangeType;
@@ -36,6 +37,8 @@ public final class MemberChanges {
     public enum Goal {
         VOTER,
         LEARNER,
+        /** A learner that is never promoted. */
+        REPLICA,
         /** As it is now, at another address. */
         MOVED,
         REMOVED
@@ -236,11 +239,19 @@ public final class MemberChanges {
                 fail(request, RequestFailure.CHANGE_REFUSED);
                 continue;
             }
+            if (mixesReplicas(wish)) {
+                requests.remove();
+                request.done.completeExceptionally(
+                        new RequestFailedException(
+                                RequestFailure.CHANGE_REFUSED,
+                                "a replica never becomes another kind of member, nor the other way round: remove it, and add a new member"));
+                continue;
+            }
             request.wasMember |= isMember;
             Optional<ConfChange> next = nextStep(wish);
             if (next.isEmpty()) {
                 requests.remove();
-                request.done.complete(members());
+                request.done.complete(wish.goal == Goal.REPLICA ? replicas() : withoutReplicas());
                 continue;
             }
             if (isOutdated(wish)) {
@@ -272,7 +283,7 @@ public final class MemberChanges {
 
     /* Only the leader knows the members for certain: the kernel accepts no change before it has applied the one before. */
     private boolean isOutdated(Wish wish) {
-        return !wish.basis.isEmpty() && !(group.leads() && wish.basis.equals(members()));
+        return !wish.basis.isEmpty() && !(group.leads() && wish.basis.equals(withoutReplicas()));
     }
 
     private void propose(ConfChange change, Consumer<ProposalResult> refused) {
@@ -306,7 +317,22 @@ public final class MemberChanges {
         }
     }
 
-    private boolean isMember(long id) {
+    private boolean mixesReplicas(Wish wish) {
+        return switch (wish.goal) {
+            case VOTER, LEARNER -> isReplica(wish.member) || isReplica(wish.replaced);
+            case REPLICA -> isMember(wish.member) && !isReplica(wish.member);
+            case MOVED, REMOVED -> false;
+        };
+    }
+
+    /* A rescue can give a replica a vote. Its mark does not count then. */
+    boolean isReplica(long id) {
+        return group.confState().learners().contains(id)
+                && ReplicaMark.isOn(
+                        group.members().getOrDefault(id, new MemberInfo("", 0)).address());
+    }
+
+    boolean isMember(long id) {
         ConfState now = group.confState();
         return now.voters().contains(id) || now.learners().contains(id);
     }
@@ -320,14 +346,13 @@ public final class MemberChanges {
         if (wish.goal == Goal.REMOVED) {
             return isMember ? change(ChangeType.REMOVE, wish.member, 0, "") : Optional.empty();
         }
+        String stored = ReplicaMark.stored(wish.address, wish.goal == Goal.REPLICA || isReplica(wish.member));
         if (!isMember) {
-            return wish.goal == Goal.MOVED
-                    ? Optional.empty()
-                    : change(ChangeType.ADD_LEARNER, wish.member, 0, wish.address);
+            return wish.goal == Goal.MOVED ? Optional.empty() : change(ChangeType.ADD_LEARNER, wish.member, 0, stored);
         }
         MemberInfo known = group.members().getOrDefault(wish.member, new MemberInfo("", 0));
-        if (!wish.address.isEmpty() && !wish.address.equals(known.address())) {
-            return change(ChangeType.UPDATE, wish.member, 0, wish.address);
+        if (!wish.address.isEmpty() && !ReplicaMark.addressIn(stored).equals(ReplicaMark.addressIn(known.address()))) {
+            return change(ChangeType.UPDATE, wish.member, 0, stored);
         }
         if (wish.goal == Goal.VOTER && isLearner) {
             return isMember(wish.replaced)
@@ -383,7 +408,22 @@ public final class MemberChanges {
         return List.copyOf(members);
     }
 
+    /** Returns those of them that are replicas. */
+    List<GroupMember> replicas() {
+        return group.confState().learners().isEmpty()
+                ? List.of()
+                : members().stream().filter(member -> isReplica(member.id())).toList();
+    }
+
+    private List<GroupMember> withoutReplicas() {
+        return members().stream().filter(member -> !isReplica(member.id())).toList();
+    }
+
     private static GroupMember memberOf(Map<Long, MemberInfo> known, long id, boolean isVoter) {
-        return new GroupMember(id, known.getOrDefault(id, new MemberInfo("", 0)).address(), isVoter);
+        return new GroupMember(
+                id,
+                ReplicaMark.addressIn(
+                        known.getOrDefault(id, new MemberInfo("", 0)).address()),
+                isVoter);
     }
 }

@@ -9,6 +9,7 @@ import dev.keelraft.host.internal.member.ForwardedChange;
 import dev.keelraft.host.internal.member.GroupContext;
 import dev.keelraft.host.internal.member.GroupView;
 import dev.keelraft.host.internal.member.MovedMembers;
+import dev.keelraft.host.internal.member.ReplicaMark;
 import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Message;
@@ -52,7 +53,7 @@ final class Members implements MemberChanges.Group {
         this.founders = Map.copyOf(founders);
         this.incarnation = incarnation;
         this.changes = new MemberChanges(this, context.timing().electionTicks());
-        view.members(changes.members());
+        view.members(changes.members(), changes.replicas());
     }
 
     /** Lets no member count as running that waits for a snapshot from there. */
@@ -73,7 +74,7 @@ final class Members implements MemberChanges.Group {
         members.forEach(member -> addresses.put(member.id(), member.address()));
         context.host().addresses().update(context.group(), addresses);
         // Before the callers hear of it, who may look at the status at once.
-        view.members(members);
+        view.members(members, changes.replicas());
         changes.changed();
     }
 
@@ -86,6 +87,10 @@ final class Members implements MemberChanges.Group {
     }
 
     private static String addressIn(ConfChange change) {
+        return ReplicaMark.addressIn(storedAddressIn(change));
+    }
+
+    private static String storedAddressIn(ConfChange change) {
         return new String(change.context(), StandardCharsets.UTF_8);
     }
 
@@ -159,9 +164,20 @@ final class Members implements MemberChanges.Group {
      * caught up. Otherwise the group would stop.
      */
     private ProposalResult proposeHere(ConfChange change) {
+        if (view.leads() && change.changes().stream().anyMatch(each -> changesKind(each, storedAddressIn(change)))) {
+            return new ProposalResult(ProposalResult.Outcome.CONF_CHANGE_INVALID, 0, 0, context.member());
+        }
         return view.leads() && !isSafe(change)
                 ? new ProposalResult(ProposalResult.Outcome.CONF_CHANGE_PENDING, 0, 0, context.member())
                 : context.node().proposeConfChange(change);
+    }
+
+    /* The member that asks may not know yet which members are replicas, or may be of a release that knows none. */
+    private boolean changesKind(ConfChange.Change change, String stored) {
+        boolean isReplica = changes.isReplica(change.nodeId());
+        return change.type() == ConfChange.ChangeType.ADD_VOTER
+                ? isReplica
+                : !stored.isEmpty() && changes.isMember(change.nodeId()) && ReplicaMark.isOn(stored) != isReplica;
     }
 
     private boolean isSafe(ConfChange change) {

@@ -61,6 +61,10 @@ public final class Reads<S> {
 
     private byte[] context = NO_QUESTION;
     private long questions;
+
+    /** The commit index in the last answer of a leader. */
+    private long confirmedIndex;
+
     private final ArrayDeque<Confirmed<S>> confirmed = new ArrayDeque<>(1);
 
     /**
@@ -140,8 +144,13 @@ public final class Reads<S> {
     void confirmed(ReadState answer) {
         if (!asked.isEmpty() && Arrays.equals(answer.context(), context)) {
             confirmed.add(new Confirmed<>(answer.index(), asked));
+            confirmedIndex = answer.index();
             asked = new ArrayList<>();
         }
+    }
+
+    long confirmedIndex() {
+        return confirmedIndex;
     }
 
     /** Returns whether {@link #applied} would run a query. */

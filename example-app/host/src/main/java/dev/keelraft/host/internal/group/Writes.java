@@ -2,6 +2,7 @@ package dev.keelraft.host.internal.group;
 
 import dev.keelraft.host.Application;
 import dev.keelraft.host.CommandName;
+import dev.keelraft.host.LeaderJob;
 import dev.keelraft.host.Outcome;
 import dev.keelraft.host.RequestFailedException;
 import dev.keelraft.host.RequestFailure;
@@ -33,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If the host has other groups, the commands of this one leave for the log a few megabytes at a time. The rest waits here. So a flood of
  * large commands does not fill the log and the disk before the commands of the other groups arrive there.
+ *
+ * <p>A command of a {@link LeaderJob} is bound to a term. It is proposed only while this member leads that term, so it is never forwarded. Later it
+ * waits for what the log shows: either its result, or an entry of a later term, after which it cannot come any more.
  *
  * <p>The session is opened by a command of its own, the registration, and no other command leaves before that is applied. If the
  * application has forgotten the session, this class opens a new one. The pending commands then fail with {@link
@@ -107,6 +111,12 @@ public final class Writes<C, R> {
         /** Returns the index up to which this member has applied the log. */
         long appliedIndex();
 
+        /** Returns the term of the last applied entry. */
+        long appliedTerm();
+
+        /** Returns whether this member leads a term. */
+        boolean leadsIn(long term);
+
         /** Returns whether other groups need the same log. */
         default boolean sharesLog() {
             return false;
@@ -130,6 +140,9 @@ public final class Writes<C, R> {
         final long bytes;
         final long deadlineNanos;
         final CompletableFuture<R> future;
+
+        /** The only term whose log may get the command; 0 for any. */
+        long term;
 
         /** 0 until the command has a place in the session. */
         long sequence;
@@ -239,7 +252,13 @@ public final class Writes<C, R> {
      * @param future gets the result, or a {@link RequestFailedException}
      */
     public void add(C command, long bytes, long deadlineNanos, CompletableFuture<R> future) {
+        add(command, bytes, 0, deadlineNanos, future);
+    }
+
+    /** Adds a command that is bound to a term, or to none with 0. */
+    public void add(C command, long bytes, long term, long deadlineNanos, CompletableFuture<R> future) {
         Write<C, R> write = new Write<>(command, bytes, deadlineNanos, future);
+        write.term = term;
         if (size() >= MAX_PENDING || (pendingBytes > 0 && pendingBytes + write.bytes > MAX_PENDING_BYTES)) {
             fail(write, RequestFailure.TOO_MANY_REQUESTS);
             return;
@@ -283,6 +302,19 @@ public final class Writes<C, R> {
         }
     }
 
+    /**
+     * Notes that a snapshot has replaced the state. It may hold results of pending commands, which were not applied here one by one. Another copy
+     * of each command fetches its result from the session. A command of a past term can have no other copy.
+     */
+    void installed() {
+        for (Write<C, R> write : List.copyOf(pending.values())) {
+            if (write.term != 0 && write.mayBeExecuted) {
+                end(write, RequestFailure.TIMEOUT);
+            }
+        }
+        leaderChanged();
+    }
+
     /** Lets a tick pass: fails the commands that are late or meet an obstacle, and proposes again what was not accepted. */
     void tick(long nowNanos) {
         handingOver = handingOver == 0 || pending.isEmpty() ? 0 : handingOver + 1;
@@ -292,7 +324,9 @@ public final class Writes<C, R> {
             if (meets(obstacle, write)) {
                 continue;
             }
-            if (write.deadlineNanos - nowNanos <= 0 && !write.isRegistration()) {
+            if (write.term != 0 && proposer.appliedTerm() > write.term) {
+                end(write, RequestFailure.LEADER_CHANGED);
+            } else if (write.deadlineNanos - nowNanos <= 0 && !write.isRegistration()) {
                 giveUp(write);
             } else if (!write.isOut || (!write.isInLog && write.ticks > answerTicks)) {
                 propose(write);
@@ -329,6 +363,12 @@ public final class Writes<C, R> {
     private void propose(Write<C, R> write) {
         if (pending.get(write.sequence) != write) {
             // The answer to another command has ended this one meanwhile.
+            return;
+        }
+        if (write.term != 0 && !proposer.leadsIn(write.term)) {
+            if (!write.mayBeExecuted) {
+                end(write, RequestFailure.LEADER_CHANGED);
+            }
             return;
         }
         boolean isEarly = write.isRegistration() && waiting.isEmpty() && proposer.mayRegisterLater();

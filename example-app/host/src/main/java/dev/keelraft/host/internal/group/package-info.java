@@ -6,6 +6,9 @@
  *   <li>{@link dev.keelraft.host.internal.group.Writes} proposes the commands of this member's clients until they are applied.
  *   <li>{@link dev.keelraft.host.internal.group.Reads} lets linearizable reads wait for the leader's confirmation.
  *   <li>{@link dev.keelraft.host.internal.group.Forwarding} is the way of both to the leader.
+ *   <li>{@link dev.keelraft.host.internal.group.LocalReads} lets reads wait for an index, and asks no other member.
+ *   <li>{@link dev.keelraft.host.internal.group.Checkup} finds out whether this member is ready, or why not.
+ *   <li>{@link dev.keelraft.host.internal.group.LeaderWork} runs a job in each term that this member leads.
  *   <li>{@link dev.keelraft.host.internal.group.Storing} has the Readys on their way to the disk.
  *   <li>{@link dev.keelraft.host.internal.group.Effects} does what a committed entry or a leader's snapshot demands.
  *   <li>{@link dev.keelraft.host.internal.group.Transfers} makes a snapshot of a state on the disk when a member needs one.

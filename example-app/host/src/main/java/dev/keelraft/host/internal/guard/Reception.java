@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /** Checks the arguments of requests before the host sees them, and makes their futures. Any thread may call all methods. */
 public final class Reception {
@@ -57,9 +58,14 @@ public final class Reception {
         return future;
     }
 
+    /** Returns a future for the user that has no deadline. */
+    public <T> CompletableFuture<T> endlessFuture() {
+        return new HostFuture<>(threads);
+    }
+
     /** Returns a future for the user that completes as one of the host's own does. */
     public <T> CompletableFuture<T> copyOf(CompletableFuture<T> own) {
-        HostFuture<T> future = new HostFuture<>(threads);
+        CompletableFuture<T> future = endlessFuture();
         forward(own, future);
         return future;
     }
@@ -84,13 +90,17 @@ public final class Reception {
         return group;
     }
 
-    /** Throws if the transport cannot use an address, or no snapshot could hold it. */
-    public static String checkAddress(Transport transport, String address) {
-        requireNonNull(address, "address");
-        if (address.length() > MAX_ADDRESS_CHARS) {
+    /** Throws if no snapshot could hold an address. */
+    public static void checkLength(String address) {
+        if (requireNonNull(address, "address").length() > MAX_ADDRESS_CHARS) {
             throw new IllegalArgumentException(
                     "an address has " + address.length() + " characters, and may have " + MAX_ADDRESS_CHARS);
         }
+    }
+
+    /** Throws if the transport cannot use an address, or no snapshot could hold it. */
+    public static String checkAddress(Transport transport, String address) {
+        checkLength(address);
         // The empty address stands for the one that the group knows.
         if (!address.isEmpty()) {
             transport.checkAddress(address);
@@ -105,6 +115,11 @@ public final class Reception {
 
     /** Returns a copy of the addresses of members, after it has checked the copy. */
     public Map<Long, String> checkMembers(Map<Long, String> members) {
+        return checkMembers(members, this::checkAddress);
+    }
+
+    /** As {@link #checkMembers(Map)}, with another check of the addresses. */
+    public static Map<Long, String> checkMembers(Map<Long, String> members, Consumer<String> check) {
         requireNonNull(members, "members").forEach((member, address) -> {
             requireNonNull(member, "the id of a member");
             requireNonNull(address, () -> "the address of member " + member);
@@ -113,7 +128,7 @@ public final class Reception {
         Map<Long, String> copy = Map.copyOf(members);
         new TreeMap<>(copy).forEach((member, address) -> {
             NodeId.check(member);
-            checkAddress(address);
+            check.accept(address);
         });
         return copy;
     }

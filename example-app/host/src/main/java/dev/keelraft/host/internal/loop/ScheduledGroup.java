@@ -2,12 +2,15 @@ package dev.keelraft.host.internal.loop;
 
 import dev.keelraft.host.Application;
 import dev.keelraft.host.GroupMember;
+import dev.keelraft.host.Health;
 import dev.keelraft.host.RequestFailedException;
 import dev.keelraft.host.RequestFailure;
 import dev.keelraft.host.internal.disk.DiskRoom;
+import dev.keelraft.host.internal.group.Checkup;
 import dev.keelraft.host.internal.group.Founding;
 import dev.keelraft.host.internal.group.GroupLoop;
 import dev.keelraft.host.internal.group.GroupStart;
+import dev.keelraft.host.internal.group.LeaderWork;
 import dev.keelraft.host.internal.member.Scheduler;
 import dev.keelraft.host.internal.threads.Inbox;
 import dev.keelraft.host.internal.threads.UserCode;
@@ -99,10 +102,43 @@ public final class ScheduledGroup<S, C, R> implements Scheduler {
                     }
                 },
                 stopped);
+        offer(task, bytes, answer);
+    }
+
+    private void offer(Inbox.Task task, long bytes, CompletableFuture<?> answer) {
         if (!inbox().offer(task, bytes)) {
             answer.completeExceptionally(new RequestFailedException(
                     inbox().isClosed() ? RequestFailure.STOPPED : RequestFailure.TOO_MANY_REQUESTS));
         }
+    }
+
+    /** Lets the thread find the health of the group, also if that has ended. Any thread. */
+    public void checkUp(long deadlineNanos, CompletableFuture<Health> answer) {
+        Runnable stopped = () -> answer.completeExceptionally(loop.stopped());
+        offer(Inbox.Task.of(() -> checkUpNow(deadlineNanos, answer), stopped), 0, answer);
+    }
+
+    private void checkUpNow(long deadlineNanos, CompletableFuture<Health> answer) {
+        Checkup checkup = loop.checkup();
+        CompletableFuture<S> read = new CompletableFuture<>();
+        var unused = read.whenComplete((state, failure) -> answer.complete(checkup.afterRead(failure)));
+        begin();
+        if (checkup.needsRead()) {
+            serve(() -> loop.reads().add(deadlineNanos, read));
+        } else {
+            read.complete(loop.state());
+        }
+        if (loop.hasEnded()) {
+            answer.complete(checkup.afterRead(null));
+        }
+    }
+
+    /** Adds a job for the terms that this member leads. Any thread. */
+    public void add(LeaderWork work) {
+        runLater(() -> {
+            begin();
+            loop.add(work);
+        });
     }
 
     /** Runs the request of a client. The group need not wait for its turn to begin. */

@@ -8,6 +8,8 @@
  *   <li>{@link dev.keelraft.host.internal.loop.Entrance} takes what the transport brings.
  *   <li>{@link dev.keelraft.host.internal.loop.Groups} starts and deletes groups.
  *   <li>{@link dev.keelraft.host.internal.loop.Foundings} has the groups that are not founded yet.
+ *   <li>{@link dev.keelraft.host.internal.loop.Backups} takes the state of a group between two commands, and writes it on another thread.
+ *   <li>{@link dev.keelraft.host.internal.loop.WithoutLostMembers} keeps out the members that a rescue has given up.
  *   <li>{@link dev.keelraft.host.internal.loop.OldSegments} bounds the log of all groups together.
  * </ul>
  */

@@ -4,6 +4,7 @@ import dev.keelraft.host.GroupMember;
 import dev.keelraft.host.GroupStatus;
 import dev.keelraft.host.internal.disk.DiskRoom;
 import dev.keelraft.model.HardState;
+import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.model.NodeId;
 import dev.keelraft.model.RaftRole;
@@ -39,6 +40,15 @@ public final class GroupView {
     private long leaderlessTicks;
 
     private List<GroupMember> members = List.of();
+
+    /** The same without the replicas, and the replicas. */
+    private List<GroupMember> withoutReplicas = List.of();
+
+    private volatile List<GroupMember> replicas = List.of();
+
+    /** For how many ticks this member has not heard a leader. */
+    private int silentTicks;
+
     private volatile GroupStatus status;
 
     /** Begins with what the log has, and without members. */
@@ -90,9 +100,19 @@ public final class GroupView {
         return context.applied().index() < hardState.commit();
     }
 
-    /** Returns the members after the last applied entry. */
+    /** Returns the members after the last applied entry, with the replicas. */
     public List<GroupMember> members() {
         return members;
+    }
+
+    /** Returns the learners that are never promoted. Any thread. */
+    public List<GroupMember> replicas() {
+        return replicas;
+    }
+
+    /** Returns for how many ticks this member has neither heard a leader nor led. */
+    public int silentTicks() {
+        return leads() ? 0 : silentTicks;
     }
 
     /** Returns the status as it was last {@linkplain #publish published}. Any thread. */
@@ -103,6 +123,7 @@ public final class GroupView {
     /** Lets a tick pass. */
     public void tick() {
         leaderlessTicks = status.leader() == NodeId.NONE ? leaderlessTicks + 1 : 0;
+        silentTicks = leads() ? 0 : Math.min(silentTicks, Integer.MAX_VALUE - 1) + 1;
     }
 
     /** Takes the hard state of a Ready. */
@@ -127,6 +148,7 @@ public final class GroupView {
         if (leader != NodeId.NONE) {
             phase = Phase.AS_KERNEL_SAYS;
             leaderlessTicks = 0;
+            silentTicks = 0;
         }
         context.host().listener().leaderChanged(context.group(), term, leader);
         publish();
@@ -140,12 +162,14 @@ public final class GroupView {
     }
 
     /** Notes that the kernel has got a message. */
-    public void heard(MessageType type) {
+    public void heard(Message message) {
+        MessageType type = message.type();
         if (type == MessageType.VOTE && phase == Phase.AWAITS_CANDIDATE) {
             phase = Phase.ELECTS;
         } else if ((type == MessageType.HEARTBEAT || type == MessageType.APPEND) && leader != NodeId.NONE) {
             // Only leaders send these.
             phase = Phase.AS_KERNEL_SAYS;
+            silentTicks = message.from() == leader ? 0 : silentTicks;
         }
     }
 
@@ -161,9 +185,13 @@ public final class GroupView {
         publish();
     }
 
-    /** Takes the members after an applied entry or a snapshot. */
-    public void members(List<GroupMember> now) {
-        members = now;
+    /** Takes the members after an applied entry or a snapshot, and those of them that are replicas. */
+    public void members(List<GroupMember> all, List<GroupMember> neverPromoted) {
+        members = all;
+        replicas = neverPromoted;
+        withoutReplicas = neverPromoted.isEmpty()
+                ? all
+                : all.stream().filter(member -> !neverPromoted.contains(member)).toList();
         publish();
     }
 
@@ -177,6 +205,6 @@ public final class GroupView {
         // A member that stands still does not know who leads.
         long known = disk.standsStill() || !hasLeader() ? NodeId.NONE : leader;
         return new GroupStatus(
-                hardState.term(), known, hardState.commit(), context.applied().index(), members, disk.isFull());
+                hardState.term(), known, hardState.commit(), context.applied().index(), withoutReplicas, disk.isFull());
     }
 }

@@ -12,12 +12,15 @@ import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.LongBuffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,8 +42,8 @@ public final class SessionTable {
     /** How many sessions of processes there may be. Each start of a process opens one. */
     static final int MAX_PROCESSES = 1024;
 
-    /** How many sessions of clients there may be. */
-    static final int MAX_CLIENTS = 16_384;
+    /** How many sessions of clients there may be, unless the entry of a new one says otherwise. */
+    public static final int MAX_CLIENTS = 16_384;
 
     /** How many results a session keeps that are not acknowledged. */
     static final int MAX_RESULTS = 16_384;
@@ -103,6 +106,11 @@ public final class SessionTable {
     /** The index at which a session was last removed, or 0. */
     private long removedAt;
 
+    private record Use(long session, long index) {}
+
+    /** The sessions as they were at one time, the least recently used first. All later uses are newer. Null until there is no room. */
+    private @Nullable ArrayDeque<Use> oldest;
+
     /**
      * Begins without sessions.
      *
@@ -126,11 +134,40 @@ public final class SessionTable {
      * time, because the index is its number.
      */
     void open(long index) {
-        makeRoom(index);
+        open(index, index, maxSessions);
+    }
+
+    /**
+     * Opens the session of a client, and returns its number. The number is above all indexes, and depends on a random one. So another history
+     * of the group does not have it at the same index.
+     */
+    long draw(long index, long random, int most) {
+        long number = ((random + index * 0x9e3779b97f4a7c15L) >>> 3) | (1L << 62);
+        while (sessions.containsKey(number)) {
+            number++;
+        }
+        open(number, index, most);
+        return number;
+    }
+
+    private void open(long number, long index, int most) {
+        makeRoom(index, most);
         Session session = new Session();
         session.lastUsed = index;
-        sessions.put(index, session);
-        listener.touched(index);
+        sessions.put(number, session);
+        listener.touched(number);
+    }
+
+    /** Removes the session of a client, if it is there. */
+    void close(long session) {
+        if (sessions.remove(session) != null) {
+            listener.removed(session);
+        }
+    }
+
+    /** Returns how many sessions there are. On another thread than that of the commands, the number may be a little old. */
+    public int size() {
+        return sessions.size();
     }
 
     /** Opens a session, unless the registration is an old copy. */
@@ -139,7 +176,7 @@ public final class SessionTable {
             if (appliedIndex < removedAt) {
                 return Outcome.Kind.UNKNOWN_SESSION;
             }
-            makeRoom(index);
+            makeRoom(index, maxSessions);
             sessions.put(name.session(), new Session());
         }
         Session session = sessions.get(name.session());
@@ -155,21 +192,27 @@ public final class SessionTable {
         }
     }
 
-    private void makeRoom(long index) {
-        if (sessions.size() < maxSessions) {
-            return;
+    private void makeRoom(long index, int most) {
+        if (sessions.size() >= Math.max(1, most)) {
+            close(leastRecentlyUsed());
+            removedAt = index;
         }
-        long oldest = 0;
-        long lastUsed = Long.MAX_VALUE;
-        for (Map.Entry<Long, Session> entry : sessions.entrySet()) {
-            if (entry.getValue().lastUsed < lastUsed) {
-                oldest = entry.getKey();
-                lastUsed = entry.getValue().lastUsed;
+    }
+
+    private long leastRecentlyUsed() {
+        while (true) {
+            if (oldest == null || oldest.isEmpty()) {
+                oldest = sessions.entrySet().stream()
+                        .map(each -> new Use(each.getKey(), each.getValue().lastUsed))
+                        .sorted(Comparator.comparingLong(Use::index))
+                        .collect(Collectors.toCollection(ArrayDeque::new));
+            }
+            Use use = oldest.remove();
+            Session session = sessions.get(use.session);
+            if (session != null && session.lastUsed == use.index) {
+                return use.session;
             }
         }
-        sessions.remove(oldest);
-        listener.removed(oldest);
-        removedAt = index;
     }
 
     /** Returns another table with the same sessions. */

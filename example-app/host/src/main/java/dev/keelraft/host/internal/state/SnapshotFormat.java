@@ -44,11 +44,17 @@ final class SnapshotFormat {
 
     /** Returns a writer of a replica as it is now. */
     static SnapshotWriter writerOf(Replica<? extends StateMachine> state, SnapshotPoint point) {
-        SnapshotWriter sessions = state.sessions().snapshot();
-        SnapshotWriter clients = state.clients().snapshot();
-        Map<Long, MemberInfo> known = new TreeMap<>(state.members());
-        int version = state.version();
-        SnapshotWriter machine = requireNonNull(state.machine().snapshot(), "StateMachine.snapshot has returned null");
+        HostData data = new HostData(state.sessions(), state.clients(), state.members(), state.version());
+        return writerOf(
+                data, requireNonNull(state.machine().snapshot(), "StateMachine.snapshot has returned null"), point);
+    }
+
+    /** Returns a writer of the host's data as they are now, and then of a state machine. */
+    static SnapshotWriter writerOf(HostData data, SnapshotWriter machine, SnapshotPoint point) {
+        SnapshotWriter sessions = data.sessions().snapshot();
+        SnapshotWriter clients = data.clients().snapshot();
+        Map<Long, MemberInfo> known = new TreeMap<>(data.members());
+        int version = data.version();
         return new SnapshotWriter() {
             @Override
             public void writeTo(OutputStream stream) throws IOException {

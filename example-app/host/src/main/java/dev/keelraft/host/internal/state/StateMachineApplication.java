@@ -26,7 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Replicates a {@link StateMachine}, with a {@link SessionTable} beside it.
@@ -44,7 +44,15 @@ import java.util.zip.CRC32C;
  *     session            8
  *     number             8
  *     the command        the rest
- *   or a new client: nothing
+ *   or one of many commands of a client:
+ *     session, number    8 each
+ *     acknowledgedBelow  8
+ *     the command        the rest
+ *   or a new client, whose session is the index: nothing
+ *   or a new client, whose session is drawn:
+ *     most sessions      4
+ *   or the end of a client:
+ *     session            8
  *   or a split:
  *     new group          8
  *     what to take       the rest
@@ -69,14 +77,17 @@ public final class StateMachineApplication<M extends StateMachine>
     private static final byte NEW_CLIENT = 4;
     private static final byte SPLIT = 5;
     private static final byte RISE = 6;
+    private static final byte ONE_OF_MANY = 7;
+    private static final byte DRAWN_CLIENT = 8;
+    private static final byte END_OF_CLIENT = 9;
     static final int NAME_BYTES = 1 + 3 * Long.BYTES;
     private static final int REGISTRATION_BYTES = 3 * Long.BYTES;
     private static final int CLIENT_BYTES = 2 * Long.BYTES;
 
-    /** Begins the answer to a client's command that was executed. Otherwise there is no answer. */
+    /** The answer to a split that was executed. */
     public static final byte EXECUTED = 1;
 
-    /** The answer to another command under a number that the client has used, and to a split that has returned no new object. */
+    /** The answer to a split that has returned no new object. */
     public static final byte MISUSED = 2;
 
     private final Replicas<M> replicas;
@@ -96,21 +107,39 @@ public final class StateMachineApplication<M extends StateMachine>
     }
 
     /**
-     * What a member proposes: a command, with or without the session of a client, or a new session, or a split.
+     * What a member proposes: a command, with or without the session of a client, or the begin or end of a session, or a split.
      *
-     * @param command the command, or the group that a split begins and what it takes
+     * @param client names the command within the session of a client; null for all other kinds
+     * @param command the command, or the rest of the entry
      */
-    public record Proposal(byte kind, long client, long number, byte[] command) {
+    public record Proposal(byte kind, @Nullable CommandName client, byte[] command) {
         public static Proposal of(byte[] command) {
-            return new Proposal(COMMAND, 0, 0, command);
+            return new Proposal(COMMAND, null, command);
         }
 
         public static Proposal of(long client, long number, byte[] command) {
-            return new Proposal(CLIENT_COMMAND, client, number, command);
+            return new Proposal(CLIENT_COMMAND, new CommandName(client, number, number), command);
         }
 
+        public static Proposal oneOfMany(CommandName name, byte[] command) {
+            return new Proposal(ONE_OF_MANY, name, command);
+        }
+
+        /** Returns the proposal that release 0.2.0 knows too. The number of its session is its index. */
         public static Proposal newClient() {
-            return new Proposal(NEW_CLIENT, 0, 0, new byte[0]);
+            return new Proposal(NEW_CLIENT, null, new byte[0]);
+        }
+
+        /** The limit is in the entry, because members with different settings must remove the same sessions. */
+        public static Proposal drawnClient(int maxSessions) {
+            return new Proposal(
+                    DRAWN_CLIENT,
+                    null,
+                    ByteBuffer.allocate(Integer.BYTES).putInt(maxSessions).array());
+        }
+
+        public static Proposal endOfClient(long client) {
+            return new Proposal(END_OF_CLIENT, null, bytesOf(client));
         }
 
         public static Proposal split(long newGroup, byte[] part) {
@@ -118,7 +147,7 @@ public final class StateMachineApplication<M extends StateMachine>
                     .putLong(newGroup)
                     .put(part)
                     .array();
-            return new Proposal(SPLIT, 0, 0, command);
+            return new Proposal(SPLIT, null, command);
         }
     }
 
@@ -156,11 +185,16 @@ public final class StateMachineApplication<M extends StateMachine>
 
     @Override
     public byte[] encode(Proposal proposal, CommandName name) {
-        boolean isOfClient = proposal.kind == CLIENT_COMMAND;
-        byte[] data = new byte[NAME_BYTES + (isOfClient ? CLIENT_BYTES : 0) + proposal.command.length];
+        CommandName client = proposal.client;
+        boolean isOneOfMany = proposal.kind == ONE_OF_MANY;
+        int clientBytes = client == null ? 0 : CLIENT_BYTES + (isOneOfMany ? Long.BYTES : 0);
+        byte[] data = new byte[NAME_BYTES + clientBytes + proposal.command.length];
         ByteBuffer out = begin(data, proposal.kind, name);
-        if (isOfClient) {
-            out.putLong(proposal.client).putLong(proposal.number);
+        if (client != null) {
+            out.putLong(client.session()).putLong(client.sequence());
+            if (isOneOfMany) {
+                out.putLong(client.acknowledgedBelow());
+            }
         }
         out.put(proposal.command);
         return data;
@@ -176,7 +210,7 @@ public final class StateMachineApplication<M extends StateMachine>
 
     @Override
     public Proposal copyOf(Proposal proposal) {
-        return new Proposal(proposal.kind, proposal.client, proposal.number, proposal.command.clone());
+        return new Proposal(proposal.kind, proposal.client, proposal.command.clone());
     }
 
     @Override
@@ -191,6 +225,9 @@ public final class StateMachineApplication<M extends StateMachine>
                     case COMMAND -> true;
                     case CLIENT_COMMAND -> data.length >= NAME_BYTES + CLIENT_BYTES;
                     case NEW_CLIENT -> data.length == NAME_BYTES;
+                    case ONE_OF_MANY -> data.length >= NAME_BYTES + CLIENT_BYTES + Long.BYTES;
+                    case DRAWN_CLIENT -> data.length == NAME_BYTES + Integer.BYTES;
+                    case END_OF_CLIENT -> data.length == NAME_BYTES + Long.BYTES;
                     case SPLIT -> data.length >= NAME_BYTES + Long.BYTES;
                     case REGISTRATION -> data.length >= NAME_BYTES + REGISTRATION_BYTES;
                     case RISE -> data.length >= NAME_BYTES + Integer.BYTES;
@@ -235,7 +272,7 @@ public final class StateMachineApplication<M extends StateMachine>
                 result = new byte[] {isItself ? MISUSED : splitOff.isPresent() ? EXECUTED : 0};
                 splitOff = isItself ? Optional.empty() : splitOff;
             } else {
-                result = execute(state, index, kind, in);
+                result = execute(state, index, kind, name, in);
             }
             state.sessions().executed(name, index, result);
         }
@@ -263,9 +300,7 @@ public final class StateMachineApplication<M extends StateMachine>
     private byte[] digestOf(Replica<M> state) {
         try {
             if (state.machine() instanceof DigestingStateMachine digesting) {
-                return ByteBuffer.allocate(Long.BYTES)
-                        .putLong(digesting.digest())
-                        .array();
+                return bytesOf(digesting.digest());
             }
         } catch (Throwable thrown) {
             LOG.log(Level.ERROR, "DigestingStateMachine.digest has failed; this member is not compared", thrown);
@@ -296,40 +331,33 @@ public final class StateMachineApplication<M extends StateMachine>
                                 state.version()))));
     }
 
-    private byte[] execute(Replica<M> state, long index, byte kind, ByteBuffer in) {
+    private byte[] execute(Replica<M> state, long index, byte kind, CommandName name, ByteBuffer in) {
         return switch (kind) {
             case NEW_CLIENT -> {
                 state.clients().open(index);
-                yield ByteBuffer.allocate(Long.BYTES).putLong(index).array();
+                yield bytesOf(index);
             }
-            case CLIENT_COMMAND -> executeOnce(state, index, in);
+            case DRAWN_CLIENT -> bytesOf(state.clients().draw(index, name.session(), in.getInt()));
+            case END_OF_CLIENT -> {
+                state.clients().close(in.getLong());
+                yield new byte[0];
+            }
+            case CLIENT_COMMAND, ONE_OF_MANY -> executeOnce(state, index, kind == ONE_OF_MANY, in);
             case SPLIT -> new byte[0]; // This state machine cannot be split.
             default -> answerOf(state, index, in).clone();
         };
     }
 
-    /* A client has one command at a time, so each number acknowledges the results of all lower ones. */
-    private byte[] executeOnce(Replica<M> state, long index, ByteBuffer in) {
+    private static byte[] bytesOf(long number) {
+        return ByteBuffer.allocate(Long.BYTES).putLong(number).array();
+    }
+
+    /* If a client has one command at a time, each number acknowledges the results of all lower ones. */
+    private byte[] executeOnce(Replica<M> state, long index, boolean isOneOfMany, ByteBuffer in) {
         long client = in.getLong();
         long number = in.getLong();
-        CommandName name = new CommandName(client, number, number);
-        SessionTable.Verdict verdict = state.clients().verdict(name);
-        byte[] result = verdict.result();
-        CRC32C fingerprint = new CRC32C();
-        fingerprint.update(in.duplicate());
-        if (result != null && state.clients().isOtherCommand(name, (int) fingerprint.getValue())) {
-            return new byte[] {MISUSED};
-        }
-        if (verdict.mustExecute()) {
-            byte[] answer = answerOf(state, index, in);
-            result = ByteBuffer.allocate(1 + answer.length)
-                    .put(EXECUTED)
-                    .put(answer)
-                    .array();
-            state.clients().executed(name, index, result);
-            state.clients().keepFingerprint(name, (int) fingerprint.getValue());
-        }
-        return result == null ? new byte[0] : result;
+        CommandName name = new CommandName(client, number, isOneOfMany ? in.getLong() : number);
+        return ClientCommands.once(state.clients(), name, isOneOfMany, index, in, () -> answerOf(state, index, in));
     }
 
     private byte[] answerOf(Replica<M> state, long index, ByteBuffer command) {

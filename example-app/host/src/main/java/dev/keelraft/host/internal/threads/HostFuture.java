@@ -53,7 +53,7 @@ public final class HostFuture<T> extends CompletableFuture<T> {
         if (!isDone() && !threads.mayWait()) {
             throw new IllegalStateException(
                     "the thread " + Thread.currentThread().getName()
-                            + " must not wait for this future, because it is the host's own thread, which has to complete the future."
+                            + " must not wait for this future, because it is one of Keel's own threads, which have to complete the future."
                             + " Use thenCompose, or wait on another thread");
         }
     }

@@ -33,6 +33,8 @@ public final class HostThreads {
         STORES("stores", true),
         OLD_ENTRIES("old-entries", true),
         NEW_GROUPS("new-groups", true),
+        BACKUPS("backups", true),
+        LEADER_JOBS("leader-job", true),
         WATCHDOG("watchdog", false),
         LATE_ANSWERS("late-answers", true);
 

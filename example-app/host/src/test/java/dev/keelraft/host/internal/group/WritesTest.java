@@ -106,6 +106,16 @@ class WritesTest {
         }
 
         @Override
+        public long appliedTerm() {
+            return 1;
+        }
+
+        @Override
+        public boolean leadsIn(long term) {
+            return term == 1;
+        }
+
+        @Override
         public long appliedIndex() {
             return index;
         }

@@ -1,0 +1,29 @@
+package queue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.keelraft.host.tcp.RaftClient;
+import dev.keelraft.host.tcp.RemoteGroup;
+import dev.keelraft.host.tcp.TcpOptions;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Sends one request to the job queue: {@code QueueClient ADDRESSES put|take|done|state NAME}, with commas between the addresses. */
+public final class QueueClient {
+    private QueueClient() {}
+
+    public static void main(String[] arguments) {
+        System.out.println(ask(arguments[0], arguments[1], arguments[2]));
+    }
+
+    /** Returns the answer. A program that has more requests keeps its client. */
+    public static String ask(String addresses, String verb, String name) {
+        try (RaftClient client = RaftClient.connect(QueueServer.CLUSTER, List.of(addresses), TcpOptions.defaults())) {
+            RemoteGroup jobs = client.group(QueueServer.GROUP);
+            CompletableFuture<byte[]> answer = verb.equals("state")
+                    ? jobs.read(name.getBytes(UTF_8))
+                    : jobs.propose((verb + " " + name).getBytes(UTF_8));
+            return new String(answer.join(), UTF_8);
+        }
+    }
+}

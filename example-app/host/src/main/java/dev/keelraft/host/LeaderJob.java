@@ -1,0 +1,12 @@
+package dev.keelraft.host;
+
+/** Work that only the leader does: see {@link RaftGroup#whileLeading}. */
+@FunctionalInterface
+public interface LeaderJob {
+    /**
+     * Works until the term is over, or starts such work and returns.
+     *
+     * @throws Exception is logged. If the term goes on, the host calls this method again after an election time-out
+     */
+    void run(Leadership lead) throws Exception;
+}

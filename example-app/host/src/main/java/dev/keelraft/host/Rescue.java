@@ -1,0 +1,93 @@
+package dev.keelraft.host;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.keelraft.host.internal.state.LogEnds;
+import dev.keelraft.host.internal.state.RescuePlan;
+import dev.keelraft.model.NodeId;
+import dev.keelraft.wal.Wal;
+import dev.keelraft.wal.WalIdentity;
+import dev.keelraft.wal.WalOptions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Lets the groups of a directory go on when the majority of their members is lost for good. The member must not run.
+ *
+ * <pre>{@code
+ * Rescue plan = Rescue.plan(directory, cluster, member, Set.of(2L, 3L), reports);
+ * System.out.println(plan);     // read it
+ * plan.apply();                 // on each remaining member; then start them as always
+ * }</pre>
+ *
+ * <p><b>This can lose commands that were answered</b>: those that only the lost members had. Their indexes are then used again. If the
+ * application has given out indexes, go on with a backup and a {@link Restore}. Sessions and {@linkplain Leadership#fence fences} are safe.
+ *
+ * <p>The remaining members refuse a lost member that comes back. But a majority of the old members is a cluster of its own, and serves the
+ * clients that reach it. So destroy the directories of the lost members.
+ */
+public final class Rescue {
+    private final Path directory;
+    private final WalIdentity identity;
+    private final RescuePlan plan;
+
+    private Rescue(Path directory, WalIdentity identity, RescuePlan plan) {
+        this.directory = directory;
+        this.identity = identity;
+        this.plan = plan;
+    }
+
+    /**
+     * Returns a text that says where the logs of a remaining member end. The member must not start again before its plan is applied.
+     *
+     * @throws dev.keelraft.wal.WalException if the log cannot be opened, for example because the member runs
+     */
+    public static String report(Path directory, long cluster, long member) {
+        try (Wal wal = open(directory, new WalIdentity(cluster, member))) {
+            return LogEnds.of(wal).toString();
+        }
+    }
+
+    /**
+     * Returns what this member would do, and changes nothing. Each group is rescued by the remaining member with the longest log.
+     *
+     * @param lost the members that will never come back
+     * @param reports the {@link #report} of each remaining member: of this one, and also of learners and replicas. None if this one is the last
+     * @throws IllegalArgumentException if a report is missing, incomplete or outdated
+     * @throws dev.keelraft.wal.WalException as for {@link #report}
+     */
+    public static Rescue plan(Path directory, long cluster, long member, Set<Long> lost, List<String> reports) {
+        requireNonNull(lost, "lost").forEach(id -> NodeId.check(requireNonNull(id, "the id of a member")));
+        List<LogEnds> ends = requireNonNull(reports, "reports").stream()
+                .map(report -> LogEnds.parse(requireNonNull(report, "a report")))
+                .toList();
+        WalIdentity identity = new WalIdentity(cluster, member);
+        try (Wal wal = open(directory, identity)) {
+            return new Rescue(directory, identity, new RescuePlan(wal, lost, ends, Instant.now()));
+        }
+    }
+
+    private static Wal open(Path directory, WalIdentity identity) {
+        return Wal.open(requireNonNull(directory, "directory"), identity, WalOptions.defaults());
+    }
+
+    /**
+     * Carries the plan out. This cannot be undone. After a crash, make a new plan with the same reports.
+     *
+     * @throws IllegalStateException if no group needs a rescue, or the log has changed since the plan was made
+     */
+    public void apply() throws IOException {
+        try (Wal wal = open(directory, identity)) {
+            plan.apply(wal);
+        }
+    }
+
+    /** Returns the plan for the operator, with one line for each group. */
+    @Override
+    public String toString() {
+        return plan.toString();
+    }
+}

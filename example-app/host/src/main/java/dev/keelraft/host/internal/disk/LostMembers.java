@@ -1,0 +1,61 @@
+package dev.keelraft.host.internal.disk;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.keelraft.wal.Wal;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/** The members that a rescue has given up, in the file {@code lost-members} beside the log: one id in each line. */
+public final class LostMembers {
+    private static final String NAME = "lost-members";
+
+    private LostMembers() {}
+
+    /** Returns whether the directory of a host has the file. */
+    public static boolean areIn(Path directory) {
+        return Files.exists(directory.resolve(NAME));
+    }
+
+    /** Returns the ids; none if there was no rescue. */
+    public static Set<Long> of(Wal wal) throws IOException {
+        Path file = StoreDirectories.dataOf(wal).resolve(NAME);
+        Set<Long> lost = new TreeSet<>();
+        if (Files.exists(file)) {
+            try (InputStream in = Files.newInputStream(file)) {
+                new String(in.readAllBytes(), UTF_8)
+                        .lines()
+                        .filter(line -> !line.isBlank())
+                        .forEach(line -> lost.add(Long.parseUnsignedLong(line.strip())));
+            } catch (NumberFormatException e) {
+                throw new IOException(file + " must have the id of a member in each line: " + e.getMessage(), e);
+            }
+        }
+        return lost;
+    }
+
+    /** Adds members, durably. */
+    public static void add(Wal wal, Set<Long> members) throws IOException {
+        Set<Long> all = of(wal);
+        all.addAll(members);
+        String text = all.stream().map(id -> Long.toUnsignedString(id) + "\n").collect(Collectors.joining());
+        Path directory = StoreDirectories.dataOf(wal);
+        Path unfinished = directory.resolve(NAME + ".tmp");
+        Files.deleteIfExists(unfinished);
+        try (FileChannel out = FileChannel.open(unfinished, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+            Channels.newOutputStream(out).write(text.getBytes(UTF_8));
+            out.force(true);
+        }
+        Files.move(unfinished, directory.resolve(NAME), StandardCopyOption.ATOMIC_MOVE);
+        StoreDirectories.sync(directory);
+    }
+}

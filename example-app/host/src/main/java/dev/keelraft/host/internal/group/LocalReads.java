@@ -1,0 +1,62 @@
+package dev.keelraft.host.internal.group;
+
+import dev.keelraft.host.RequestFailedException;
+import dev.keelraft.host.RequestFailure;
+import java.util.Comparator;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The reads that wait for this member to apply an index, and ask no other member. Belongs to the host's thread.
+ *
+ * @param <S> the state that reads look at
+ */
+public final class LocalReads<S> {
+    private record Read<S>(long index, long deadlineNanos, CompletableFuture<S> future) {}
+
+    private final PriorityQueue<Read<S>> waiting = new PriorityQueue<>(1, Comparator.comparingLong(Read::index));
+
+    /** Adds a read, which gets the state when the log is applied up to an index. */
+    public void add(long index, long deadlineNanos, CompletableFuture<S> future) {
+        if (waiting.size() >= Reads.MAX_WAITING) {
+            future.completeExceptionally(new RequestFailedException(RequestFailure.TOO_MANY_REQUESTS));
+        } else {
+            waiting.add(new Read<>(index, deadlineNanos, future));
+        }
+    }
+
+    boolean isIdle() {
+        return waiting.isEmpty();
+    }
+
+    /** Returns whether {@link #applied} would run a query. */
+    boolean areDue(long index) {
+        return !waiting.isEmpty() && waiting.element().index <= index;
+    }
+
+    /** Completes the reads up to an applied index. */
+    void applied(long index, S state) {
+        while (areDue(index)) {
+            waiting.remove().future.complete(state);
+        }
+    }
+
+    /** Fails the reads whose time is over. */
+    void tick(long nowNanos, long appliedIndex) {
+        List<Read<S>> late = waiting.stream()
+                .filter(read -> read.deadlineNanos - nowNanos <= 0)
+                .toList();
+        waiting.removeIf(read -> read.deadlineNanos - nowNanos <= 0);
+        late.forEach(read -> read.future.completeExceptionally(new RequestFailedException(
+                RequestFailure.NOT_READY,
+                "this member has the state at index " + appliedIndex + ", and the request needs " + read.index)));
+    }
+
+    /** Fails all reads, because the member stops. */
+    void stop(RequestFailedException why) {
+        while (!waiting.isEmpty()) {
+            waiting.remove().future.completeExceptionally(why);
+        }
+    }
+}

@@ -1,0 +1,94 @@
+package dev.keelraft.host.internal.loop;
+
+import dev.keelraft.host.Backup;
+import dev.keelraft.host.SnapshotPoint;
+import dev.keelraft.host.SnapshotWriter;
+import dev.keelraft.host.internal.disk.SnapshotFiles;
+import dev.keelraft.host.internal.guard.Reception;
+import dev.keelraft.host.internal.member.GroupContext;
+import dev.keelraft.host.internal.state.AppliedState;
+import dev.keelraft.host.internal.state.BackupFile;
+import dev.keelraft.model.Snapshot;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+
+/** Takes the backups of a host's groups. Their files are written one after the other, on a thread of their own. Any thread. */
+public final class Backups {
+    private final Executor background;
+    private final Reception reception;
+
+    public Backups(Executor background, Reception reception) {
+        this.background = background;
+        this.reception = reception;
+    }
+
+    /**
+     * Writes the state that a linearizable read sees. If that read fails, the state that this member has is all that can be saved.
+     *
+     * @param readTimeout how long each of the two reads may take
+     */
+    public <S> CompletableFuture<Backup> take(
+            ScheduledGroup<S, ?, ?> group, Path file, Duration readTimeout, Duration timeout) {
+        CompletableFuture<Backup> done = reception.future(reception.deadline(timeout));
+        CompletableFuture<S> local = stateFor(group, file, false, done, done::completeExceptionally);
+        CompletableFuture<S> current = stateFor(
+                group,
+                file,
+                true,
+                done,
+                failure -> group.submit(
+                        local, 0, () -> group.loop().readLocal(0, reception.deadline(readTimeout), local)));
+        group.submit(current, 0, () -> group.loop().reads().add(reception.deadline(readTimeout), current));
+        return done;
+    }
+
+    /** Returns the future of a read. The host's thread completes it between two commands, and so begins the backup there. */
+    private <S> CompletableFuture<S> stateFor(
+            ScheduledGroup<S, ?, ?> group,
+            Path file,
+            boolean isCurrent,
+            CompletableFuture<Backup> done,
+            Consumer<Throwable> otherwise) {
+        CompletableFuture<S> state = new CompletableFuture<>();
+        var unused = state.whenComplete((any, failure) -> {
+            if (failure != null) {
+                otherwise.accept(failure);
+            } else if (!done.isDone()) {
+                begin(group.loop().context(), file, isCurrent, done);
+            }
+        });
+        return state;
+    }
+
+    private void begin(GroupContext context, Path file, boolean isCurrent, CompletableFuture<Backup> done) {
+        AppliedState<?, ?> state = context.applied();
+        Snapshot place = new Snapshot(state.index(), state.term(), state.confState(), new byte[0]);
+        SnapshotPoint point = AppliedState.pointOf(context.host().cluster(), context.group(), place);
+        SnapshotWriter writer = state.snapshot(place);
+        try {
+            background.execute(() -> write(file, point, isCurrent, writer, done));
+        } catch (RejectedExecutionException e) {
+            // The host is about to stop, which fails the future.
+            SnapshotFiles.release(writer);
+        }
+    }
+
+    private static void write(
+            Path file, SnapshotPoint point, boolean isCurrent, SnapshotWriter writer, CompletableFuture<Backup> done) {
+        try {
+            Backup backup;
+            try {
+                backup = BackupFile.write(file, point, isCurrent, writer, () -> !done.isDone());
+            } finally {
+                SnapshotFiles.release(writer);
+            }
+            done.complete(backup);
+        } catch (Throwable thrown) {
+            done.completeExceptionally(thrown);
+        }
+    }
+}

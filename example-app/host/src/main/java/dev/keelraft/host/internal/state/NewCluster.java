@@ -1,0 +1,135 @@
+package dev.keelraft.host.internal.state;
+
+import dev.keelraft.host.Backup;
+import dev.keelraft.host.MemberInfo;
+import dev.keelraft.host.SnapshotPoint;
+import dev.keelraft.host.SnapshotWriter;
+import dev.keelraft.host.internal.disk.SnapshotFiles;
+import dev.keelraft.model.ConfState;
+import dev.keelraft.model.Snapshot;
+import dev.keelraft.wal.Wal;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.security.DigestOutputStream;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The cluster that a restore makes: its id, and the first snapshots of its groups.
+ *
+ * <p>The founders are restored one by one, and must begin with the same bytes at the same index. The id carries what they must agree on. Its
+ * upper bits are the second of the restore, which gives the index and the term ({@link Epochs}). Its lower bits are a hash of the backups and
+ * the founders. So a founder with other backups is refused before it starts, and the transports refuse the members of the old cluster.
+ */
+public final class NewCluster {
+    private static final int HASH_BITS = 31;
+
+    /** An id that is used again later would give out the same numbers again. */
+    private static final Duration LONGEST_USE = Duration.ofDays(1);
+
+    /** By their groups. */
+    private final TreeMap<Long, Backup> backups = new TreeMap<>();
+
+    private final TreeMap<Long, MemberInfo> founders = new TreeMap<>();
+    private final long hash;
+
+    /** The highest index or term in the backups. */
+    private long highest;
+
+    /** Reads and checks the backups. */
+    public NewCluster(List<Path> files, Map<Long, String> addresses) throws IOException {
+        addresses.forEach((member, address) -> founders.put(member, new MemberInfo(address, 0)));
+        for (Path file : files) {
+            Backup backup = BackupFile.read(
+                    file, (point, in) -> highest = Math.max(highest, Math.max(point.index(), point.term())));
+            Backup other = backups.put(backup.group(), backup);
+            if (other != null) {
+                throw new IllegalArgumentException(
+                        other.file() + " and " + file + " are both of group " + backup.group() + ": choose one");
+            }
+        }
+        MessageDigest digest = BackupFile.sha256();
+        DataOutputStream out = new DataOutputStream(new DigestOutputStream(OutputStream.nullOutputStream(), digest));
+        SnapshotFormat.write(founders, out);
+        for (Backup backup : backups.values()) {
+            out.writeUTF(backup.sha256());
+        }
+        hash = ByteBuffer.wrap(digest.digest()).getLong() >>> (Long.SIZE - HASH_BITS);
+    }
+
+    public List<Backup> backups() {
+        return List.copyOf(backups.values());
+    }
+
+    /** Returns the id of a cluster that is restored at this time. */
+    public long idAt(Instant now) {
+        return (Math.max(Epochs.secondOf(now), Epochs.secondAfter(highest)) << HASH_BITS) | hash;
+    }
+
+    /** Throws unless a member may be restored with this id now. */
+    public void check(long cluster, long member, Instant now) {
+        if (!founders.containsKey(member)) {
+            throw new IllegalArgumentException("member " + Long.toUnsignedString(member) + " is none of the founders "
+                    + founders.keySet() + ". A later member needs no restore: it joins with an empty directory");
+        }
+        long second = cluster >> HASH_BITS;
+        if (cluster != ((second << HASH_BITS) | hash) || second < Epochs.secondAfter(highest)) {
+            throw new IllegalArgumentException("the id " + cluster
+                    + " is not that of a new cluster with these backups and the founders " + founders.keySet()
+                    + ". Take it from Restore.newCluster, and give all founders the same files and addresses");
+        }
+        if (Epochs.secondOf(now) - second > LONGEST_USE.toSeconds()) {
+            throw new IllegalArgumentException(
+                    "the id " + cluster + " is older than a day. If that cluster has run, let this member join it;"
+                            + " otherwise take another id from Restore.newCluster");
+        }
+    }
+
+    /** Begins all groups in the empty log of a founder. */
+    public void begin(Wal wal, long cluster) throws IOException {
+        long place = Epochs.placeOf(cluster >> HASH_BITS);
+        ConfState members = ConfState.of(List.copyOf(founders.keySet()));
+        SnapshotFiles files = filesOf(wal);
+        for (Backup backup : backups.values()) {
+            SnapshotPoint point = new SnapshotPoint(cluster, backup.group(), place, place, members);
+            begin(wal, files, point, out -> {
+                if (!BackupFile.read(backup.file(), (old, in) -> rewrite(old, in, point, out))
+                        .equals(backup)) {
+                    throw new IOException("the backup " + backup.file() + " was replaced during the restore");
+                }
+            });
+        }
+    }
+
+    /* The sessions of clients stay: a client may repeat a command that the backup has. The old members and their sessions go. */
+    private void rewrite(SnapshotPoint old, DataInputStream in, SnapshotPoint point, OutputStream out)
+            throws IOException {
+        HostData data = SnapshotFormat.readHostData(in, old);
+        HostData next = new HostData(HostData.empty().sessions(), data.clients(), founders, data.version());
+        SnapshotFormat.writerOf(next, in::transferTo, point).writeTo(out);
+    }
+
+    /** Begins one group with a snapshot. */
+    public static void begin(Wal wal, SnapshotPoint point, SnapshotWriter state) throws IOException {
+        begin(wal, filesOf(wal), point, state);
+    }
+
+    private static SnapshotFiles filesOf(Wal wal) {
+        return new SnapshotFiles(wal.snapshotDirectory(), wal.recovered().bootCount());
+    }
+
+    private static void begin(Wal wal, SnapshotFiles files, SnapshotPoint point, SnapshotWriter state)
+            throws IOException {
+        SnapshotFiles.Stored stored = files.write(
+                point.group(), new Snapshot(point.index(), point.term(), point.confState(), new byte[0]), state);
+        wal.begin(point.group(), stored.snapshot(), wal.prepare(stored.file()));
+    }
+}

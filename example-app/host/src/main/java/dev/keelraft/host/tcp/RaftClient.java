@@ -1,0 +1,146 @@
+package dev.keelraft.host.tcp;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.keelraft.host.internal.client.Calls;
+import dev.keelraft.host.internal.client.Request;
+import dev.keelraft.host.internal.threads.Clock;
+import dev.keelraft.host.internal.threads.HostThreads;
+import dev.keelraft.host.internal.threads.Worker;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
+/**
+ * Uses the groups of a cluster from another process, through the {@link ClientPort}s of its members. Any thread may call any method. One client
+ * is enough for a process.
+ *
+ * <pre>{@code
+ * try (RaftClient client = RaftClient.connect(CLUSTER, List.of("10.0.0.1:7100", "10.0.0.2:7100", "10.0.0.3:7100"), TcpOptions.defaults())) {
+ *     byte[] answer = client.group(GROUP).propose(command).join();
+ * }
+ * }</pre>
+ *
+ * <p>The client keeps a connection to each address, with two threads. It sends the requests of a group to its leader, if that has one of the
+ * addresses, and otherwise to any member.
+ */
+public final class RaftClient implements AutoCloseable {
+    private static final Duration USUAL_TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(2);
+    private static final long TICK_MILLIS = 100;
+    private static final int ADDRESSES_MAX = 256;
+
+    private final Context context;
+    private final List<ClientLink> links;
+    private final Calls calls;
+
+    /** Stands for this client in the futures, which refuse to block one of its threads. */
+    private final HostThreads threads = new HostThreads(Optional.empty());
+
+    private RaftClient(long cluster, List<Address> addresses, TcpOptions options) {
+        context = Context.forClients(cluster, 0, options);
+        links = addresses.stream()
+                .map(address -> new ClientLink(context, address))
+                .toList();
+        calls = new Calls(new Links(), Clock.SYSTEM, options.queueBytes);
+    }
+
+    /**
+     * Starts a client. It connects in the background, so no member has to run yet.
+     *
+     * @param cluster the id of the cluster
+     * @param addresses those of the ports for clients, each as {@code host:port} or {@code [IPv6 address]:port}. An address that a later member
+     *     will have does no harm
+     * @param options TLS, the time-outs of connections, {@code maxMessageBytes} for a request or an answer, and {@code queueBytes} for all
+     *     requests that wait
+     * @throws IllegalArgumentException if there is no address, or one has another form
+     */
+    public static RaftClient connect(long cluster, List<String> addresses, TcpOptions options) {
+        List<Address> parsed = requireNonNull(addresses, "addresses").stream()
+                .flatMap(text -> Address.ofMember(requireNonNull(text, "an address")).stream())
+                .distinct()
+                .toList();
+        if (parsed.isEmpty() || parsed.size() > ADDRESSES_MAX) {
+            throw new IllegalArgumentException(
+                    "a client needs 1 to " + ADDRESSES_MAX + " addresses, and has " + parsed.size());
+        }
+        RaftClient client = new RaftClient(cluster, parsed, requireNonNull(options, "options"));
+        client.start();
+        return client;
+    }
+
+    private void start() {
+        for (int i = 0; i < links.size(); i++) {
+            int place = i;
+            start(
+                    "client-reader",
+                    () -> links.get(place).run(answer -> calls.answered(place, answer), () -> calls.changed(place)));
+        }
+        start("client-timer", this::tickUntilClosed);
+    }
+
+    private void start(String name, Runnable task) {
+        context.threads.start(name, () -> {
+            new Worker(threads, name, false).enter();
+            task.run();
+        });
+    }
+
+    private void tickUntilClosed() {
+        while (!context.isClosed()) {
+            context.pause(TICK_MILLIS);
+            calls.tick();
+        }
+    }
+
+    /** Returns a group. All results for one id share a session, which the first command opens. */
+    public RemoteGroup group(long id) {
+        return new RemoteGroup(calls, threads, id, USUAL_TIMEOUT, context.options.maxMessageBytes);
+    }
+
+    /**
+     * Closes the sessions and the connections. Requests that wait fail, and their commands may still be executed. If no member answers for two
+     * seconds, a session stays until newer ones push it out.
+     */
+    @Override
+    public void close() {
+        CompletableFuture<?>[] closed = calls.groups().stream()
+                .map(id -> group(id).withTimeout(CLOSE_PATIENCE).closeSession())
+                .toArray(CompletableFuture<?>[]::new);
+        if (threads.mayWait() && links.stream().anyMatch(link -> link.member() != 0)) {
+            HostThreads.await(CompletableFuture.allOf(closed), CLOSE_PATIENCE.toNanos());
+        }
+        calls.stop();
+        context.close();
+        context.join(CLOSE_PATIENCE);
+    }
+
+    private final class Links implements Calls.Wire {
+        @Override
+        public int count() {
+            return links.size();
+        }
+
+        @Override
+        public long memberAt(int connection) {
+            return links.get(connection).member();
+        }
+
+        @Override
+        public boolean send(int connection, Request request) {
+            return links.get(connection).send(request);
+        }
+
+        @Override
+        public String troubles() {
+            return links.stream().map(ClientLink::trouble).collect(Collectors.joining());
+        }
+
+        @Override
+        public boolean isRefused() {
+            return links.stream().allMatch(ClientLink::isRefused);
+        }
+    }
+}

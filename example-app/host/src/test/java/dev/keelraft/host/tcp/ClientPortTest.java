@@ -1,0 +1,307 @@
+package dev.keelraft.host.tcp;
+
+import static dev.keelraft.host.Diary.bytes;
+import static dev.keelraft.host.Diary.text;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import dev.keelraft.host.Diary;
+import dev.keelraft.host.FaultyProxy;
+import dev.keelraft.host.HostOptions;
+import dev.keelraft.host.QuietHosts;
+import dev.keelraft.host.RaftGroup;
+import dev.keelraft.host.RaftHost;
+import dev.keelraft.host.internal.client.Answer;
+import dev.keelraft.host.internal.client.Request;
+import dev.keelraft.testsupport.Await;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Clients and ports over real sockets. */
+@ExtendWith(QuietHosts.class)
+class ClientPortTest {
+    private static final long CLUSTER = 9;
+
+    @TempDir
+    Path directory;
+
+    private final ArrayDeque<AutoCloseable> opened = new ArrayDeque<>();
+    private TcpTransport transport;
+    private RaftHost host;
+    private RaftGroup<Diary> group;
+    private final Semaphore mayAnswer = new Semaphore(0);
+
+    @BeforeEach
+    void start() throws IOException {
+        transport = new TcpTransport(CLUSTER, 1, "127.0.0.1:0", TcpOptions.defaults());
+        HostOptions options = HostOptions.builder()
+                .tick(Duration.ofMillis(10))
+                .requestTimeout(Await.PATIENCE)
+                .maxSessions(2)
+                .build();
+        host = keep(RaftHost.open(directory.resolve("data"), CLUSTER, 1, transport, options));
+        group = host.group(1, Diary::new, Map.of(1L, "127.0.0.1:1"));
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        mayAnswer.release(100);
+        for (AutoCloseable each : opened) {
+            each.close();
+        }
+    }
+
+    private <T extends AutoCloseable> T keep(T closeable) {
+        opened.push(closeable);
+        return closeable;
+    }
+
+    /** The query "size" counts the commands, "wait" waits for the test, and a number gives so many bytes. */
+    private ClientPort port(TcpOptions.Builder options) throws IOException {
+        ClientPort port = keep(ClientPort.open(host, "127.0.0.1:0", options.build()));
+        port.serve(group, (diary, query) -> switch (text(query)) {
+            case "size" -> bytes(Integer.toString(diary.lines().size()));
+            case "wait" -> {
+                mayAnswer.acquireUninterruptibly();
+                yield query;
+            }
+            default -> new byte[Integer.parseInt(text(query))];
+        });
+        return port;
+    }
+
+    private RaftClient client(long cluster, int port, TcpOptions.Builder options) {
+        return keep(RaftClient.connect(cluster, List.of("127.0.0.1:" + port), options.build()));
+    }
+
+    private RemoteGroup remote(int port, TcpOptions.Builder options) {
+        return client(CLUSTER, port, options).group(1).withTimeout(Await.PATIENCE);
+    }
+
+    private RemoteGroup remote(ClientPort port) {
+        return remote(port.port(), TcpOptions.builder());
+    }
+
+    /** Returns a connection that has said hello, and whose frames the test writes and reads. */
+    private Connection raw(ClientPort port) throws IOException {
+        Connection connection = keep(
+                new Sockets(TcpOptions.defaults(), Buffers.OF_CLIENTS).connect(new Address("127.0.0.1", port.port())));
+        connection.timeout(Await.PATIENCE.toMillis());
+        connection.greet(new Hello(1, 1, Hello.CLIENT, 5000, CLUSTER, 0, 0, 1, 16 << 20));
+        connection.expectStart();
+        connection.hello();
+        return connection;
+    }
+
+    private static void read(Connection connection, long id, String query) throws IOException {
+        Request request = new Request(id, Request.Kind.READ, 1, 0, 0, bytes(query));
+        request.write(connection.out.begin(FrameType.REQUEST, request.bytes()));
+        connection.out.end();
+        connection.out.flush();
+    }
+
+    private static Answer answer(Connection connection) throws IOException {
+        ByteBuffer body = connection.in.next(1 << 20);
+        return body.get() == FrameType.ANSWER ? Answer.read(body).orElseThrow() : answer(connection);
+    }
+
+    @Test
+    void each_of_many_commands_is_executed_once_while_connections_break() throws IOException {
+        ClientPort port = port(TcpOptions.builder());
+        FaultyProxy proxy = keep(new FaultyProxy(port.port()));
+        RemoteGroup remote = remote(proxy.port(), TcpOptions.builder());
+        List<CompletableFuture<byte[]>> answers = new ArrayList<>();
+        for (int round = 0; round < 5; round++) {
+            int first = answers.size();
+            IntStream.range(first, first + 500).forEach(line -> answers.add(remote.propose(bytes("line " + line))));
+            answers.get(first).join();
+            proxy.cut();
+        }
+
+        assertThat(answers.stream().map(answer -> text(answer.join()))).doesNotHaveDuplicates();
+        assertThat(text(remote.read(bytes("size")).join())).isEqualTo("2500");
+        assertThat(group.read(Diary::lines).join()).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void a_session_is_shared_closed_with_its_client_and_never_renewed_in_silence() throws IOException {
+        ClientPort port = port(TcpOptions.builder());
+        RaftClient client = client(CLUSTER, port.port(), TcpOptions.builder());
+        IntStream.range(0, 3).forEach(any -> client.group(1).propose(bytes("a")).join());
+        assertThat(group.health().join().sessions()).isOne();
+        group.openSession().join();
+        group.openSession().join();
+
+        for (int i = 0; i < 2; i++) {
+            assertThatThrownBy(client.group(1).propose(bytes("b"))::join)
+                    .hasMessageContaining("has expired")
+                    .hasMessageContaining("renewSession");
+        }
+        client.group(1).renewSession();
+        client.group(1).propose(bytes("c")).join();
+        client.close();
+
+        assertThat(group.read(Diary::lines).join()).containsExactly("a", "a", "a", "c");
+        Await.that("the end of the session", () -> group.health().join().sessions() == 1);
+        assertThatThrownBy(client.group(1).propose(bytes("d"))::join).hasMessageContaining("this client is closed");
+    }
+
+    @Test
+    void a_wrong_cluster_port_or_group_is_named() throws IOException {
+        ClientPort port = port(TcpOptions.builder());
+
+        assertThatThrownBy(client(8, port.port(), TcpOptions.builder()).group(1).propose(bytes("a"))::join)
+                .hasMessageContaining("the client wants cluster 8, and member 1 belongs to cluster 9");
+        assertThatThrownBy(remote(transport.port(), TcpOptions.builder()).propose(bytes("a"))::join)
+                .hasMessageContaining("this is the port of the members");
+        RemoteGroup unknown =
+                client(CLUSTER, port.port(), TcpOptions.builder()).group(2).withTimeout(Duration.ofMillis(300));
+        Await.that(
+                "the name of the group",
+                () -> catchThrowable(unknown.propose(bytes("a"))::join)
+                        .toString()
+                        .contains("member 1 does not serve group 2"));
+    }
+
+    @Test
+    void a_wrong_request_costs_only_itself() throws IOException {
+        RemoteGroup remote = remote(
+                port(TcpOptions.builder().maxMessageBytes(2 << 20)).port(),
+                TcpOptions.builder().maxMessageBytes(4 << 20));
+
+        assertThatThrownBy(remote.read(bytes("no number"))::join).hasMessageContaining("NumberFormatException");
+        assertThatThrownBy(remote.read(bytes("5000000"))::join).hasMessageContaining("its answer has 5000017 bytes");
+        assertThatThrownBy(remote.propose(new byte[3 << 19])::join).hasMessageContaining("larger than the log accepts");
+        assertThatThrownBy(remote.propose(new byte[3 << 20])::join)
+                .hasMessageContaining("maxMessageBytes of the port is 2097152");
+        assertThatThrownBy(remote.propose(new byte[5 << 20])::join)
+                .hasMessageContaining("maxMessageBytes of this client");
+        CompletableFuture<byte[]> waits = remote.read(bytes("wait"))
+                .thenApply(answer -> remote.read(bytes("size")).join());
+        mayAnswer.release();
+        assertThatThrownBy(waits::join).hasMessageContaining("must not wait for this future");
+
+        assertThat(remote.read(bytes("3000000")).join()).hasSize(3_000_000);
+        assertThat(text(remote.read(bytes("size")).join())).isEqualTo("0");
+    }
+
+    @Test
+    void a_client_beyond_the_limit_is_told_so_and_is_served_when_there_is_a_place() throws IOException {
+        ClientPort port = port(TcpOptions.builder().maxClients(1).silenceTimeout(Await.PATIENCE));
+        Connection first = raw(port);
+        RemoteGroup second = remote(port);
+
+        assertThatThrownBy(second.propose(bytes("a"))::join).hasMessageContaining("member 1 has 1 clients already");
+        first.close();
+
+        Await.that(
+                "a place",
+                () -> second.propose(bytes("b"))
+                        .handle((answer, failure) -> failure == null)
+                        .join());
+        assertThat(group.read(Diary::lines).join()).containsExactly("b");
+    }
+
+    @Test
+    void a_request_beyond_the_limit_of_the_port_is_refused_and_the_connection_goes_on() throws IOException {
+        Await.that("a leader", () -> group.health().join().isReady());
+        Connection connection = raw(port(TcpOptions.builder().queueMessages(1).silenceTimeout(Await.PATIENCE)));
+
+        read(connection, 1, "wait");
+        read(connection, 2, "size");
+
+        Answer refusal = answer(connection);
+        assertThat(refusal.id()).isEqualTo(2);
+        assertThat(text(refusal.data())).startsWith("TOO_MANY_REQUESTS the port has 1 requests");
+        mayAnswer.release();
+        assertThat(answer(connection).id()).isOne();
+        read(connection, 3, "size");
+        assertThat(text(answer(connection).data())).isEqualTo("0");
+    }
+
+    @Test
+    void a_client_that_does_not_read_is_closed_and_others_are_served() throws IOException {
+        ClientPort port = port(TcpOptions.builder().queueBytes(4 << 20).silenceTimeout(Duration.ofMillis(500)));
+        Connection deaf = raw(port);
+
+        Await.that("the end of the connection", () -> catchThrowable(() -> read(deaf, 1, "1000000")) != null);
+
+        assertThat(remote(port).read(bytes("1000000")).join()).hasSize(1_000_000);
+    }
+
+    @Test
+    void bytes_that_are_no_frames_end_only_their_connection() throws IOException {
+        ClientPort port = port(TcpOptions.builder().queueMessages(1));
+        Random random = new Random(1);
+        for (int attempt = 0; attempt < 100; attempt++) {
+            try (Connection connection = raw(port)) {
+                byte[] bytes = new byte[random.nextInt(80)];
+                random.nextBytes(bytes);
+                if (random.nextBoolean()) {
+                    connection.socket.getOutputStream().write(bytes);
+                } else {
+                    connection
+                            .out
+                            .begin(random.nextBoolean() ? FrameType.REQUEST : (byte) random.nextInt(20), bytes.length)
+                            .put(bytes);
+                    connection.out.end();
+                    connection.out.flush();
+                }
+            }
+        }
+
+        assertThat(text(remote(port).read(bytes("size")).join())).isEqualTo("0");
+        Await.that("the end of the others", () -> port.clients() == 1);
+    }
+
+    @Test
+    void with_tls_only_a_trusted_client_is_served_and_only_by_a_trusted_member() throws Exception {
+        KeyStore member = Certificates.make(directory, "member", "localhost,ip:127.0.0.1");
+        KeyStore known = Certificates.make(directory, "client", "client.example.org");
+        int port = port(TcpOptions.builder().tls(() -> Certificates.context(member, known)))
+                .port();
+
+        remote(port, TcpOptions.builder().tls(() -> Certificates.context(known, member)))
+                .propose(bytes("a"))
+                .join();
+
+        Map.of(
+                        "expects TLS", TcpOptions.builder(),
+                        "the TLS handshake has failed",
+                                TcpOptions.builder().tls(() -> Certificates.context(known, known)))
+                .forEach((text, options) -> assertThatThrownBy(
+                                remote(port, options).propose(bytes("b"))::join)
+                        .hasMessageContaining(text));
+        RemoteGroup stranger = remote(port, TcpOptions.builder().tls(() -> Certificates.context(null, member)));
+        assertThatThrownBy(stranger.propose(bytes("b"))::join).hasMessageContaining("TLS");
+        assertThat(group.read(Diary::lines).join()).containsExactly("a");
+    }
+
+    @Test
+    void the_port_closes_with_its_host() throws IOException {
+        ClientPort port = port(TcpOptions.builder());
+        remote(port).propose(bytes("a")).join();
+
+        host.close();
+
+        Await.that("the end of the connection", () -> port.clients() == 0);
+        assertThatThrownBy(() -> raw(port)).isInstanceOf(IOException.class);
+    }
+}
