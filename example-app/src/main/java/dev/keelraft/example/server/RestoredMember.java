@@ -7,18 +7,15 @@ import dev.keelraft.example.kv.SnapshotFormat;
 import dev.keelraft.example.kv.SnapshotFormat.Loaded;
 import dev.keelraft.example.kv.SnapshotFormat.Position;
 import dev.keelraft.example.kv.wire.MemberAttributes;
-import dev.keelraft.example.kv.wire.SnapshotDescriptor;
 import dev.keelraft.example.server.Cluster.ClusterMember;
+import dev.keelraft.host.Restore;
+import dev.keelraft.host.SnapshotPoint;
 import dev.keelraft.model.ConfState;
-import dev.keelraft.model.Snapshot;
 import dev.keelraft.proto.ConfStateCodec;
-import dev.keelraft.wal.SnapshotFile;
-import dev.keelraft.wal.SnapshotInUse;
 import dev.keelraft.wal.Wal;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URI;
-import java.nio.file.Files;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.util.HexFormat;
@@ -55,13 +52,11 @@ final class RestoredMember {
             ConfState members = ConfState.of(cluster.memberIds());
             Position position =
                     new Position(cluster.id(), index, term, ByteString.copyFrom(ConfStateCodec.encode(members)));
-            try (SnapshotInUse reserved = wal.newSnapshotFile()) {
-                try (OutputStream out = Files.newOutputStream(reserved.path())) {
-                    SnapshotFormat.write(out, position, state);
-                }
-                SnapshotFile file = SnapshotFile.of(reserved.path());
-                wal.begin(0, new Snapshot(index, term, members, descriptorOf(file)), wal.prepare(file));
-            }
+            KeyValueState first = state;
+            Restore.begin(
+                    wal,
+                    new SnapshotPoint(cluster.id(), 0, index, term, members),
+                    out -> SnapshotFormat.write(out, position, first));
             DataDirectory.claim(options, cluster, wal);
         }
     }
@@ -71,13 +66,5 @@ final class RestoredMember {
         SnapshotFormat.write(
                 new DigestOutputStream(OutputStream.nullOutputStream(), hash), backup.position(), backup.state());
         return HexFormat.of().formatHex(hash.digest());
-    }
-
-    private static byte[] descriptorOf(SnapshotFile file) {
-        return SnapshotDescriptor.newBuilder()
-                .setBytes(file.bytes())
-                .setCrc32C(file.crc32c())
-                .build()
-                .toByteArray();
     }
 }
