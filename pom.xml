@@ -45,6 +45,7 @@
     <module>wal</module>
     <module>example-app/host</module>
     <module>example-app/simulator</module>
+    <module>example-app/micrometer</module>
     <module>example-app</module>
   </modules>
 
@@ -87,6 +88,7 @@
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>5.14.4</junit.version>
     <logback.version>1.6.6</logback.version>
+    <micrometer.version>1.18.0</micrometer.version>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir.version>2.103.0</palantir.version>
     <pcollections.version>5.0.0</pcollections.version>

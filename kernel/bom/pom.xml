@@ -48,6 +48,11 @@
         <artifactId>keel-simulator</artifactId>
         <version>${project.version}</version>
       </dependency>
+      <dependency>
+        <groupId>dev.keelraft</groupId>
+        <artifactId>keel-micrometer</artifactId>
+        <version>${project.version}</version>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 
