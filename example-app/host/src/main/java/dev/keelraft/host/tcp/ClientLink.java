@@ -1,11 +1,11 @@
 package dev.keelraft.host.tcp;
 
 import dev.keelraft.host.internal.client.Answer;
+import dev.keelraft.host.internal.client.Calls;
 import dev.keelraft.host.internal.client.Request;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -49,17 +49,13 @@ final class ClientLink {
                 && now.outbox.add(FrameType.REQUEST, request.bytes(), request::write);
     }
 
-    /**
-     * Runs until the client is closed.
-     *
-     * @param changed hears that the connection has begun or ended
-     */
-    void run(Consumer<Answer> answers, Runnable changed) {
+    /** Runs until the client is closed. The calls know this link by its place. */
+    void run(Calls calls, int place) {
         for (int failures = 0; !context.isClosed(); failures++) {
             try (Connection connection = context.sockets.connect(address)) {
                 Hello hello = greet(connection);
                 failures = 0;
-                use(connection, hello, answers, changed);
+                use(connection, hello, calls, place);
             } catch (IOException | OutOfMemoryError e) { // the latter also if there are too many threads
                 trouble = String.valueOf(e.getMessage());
                 isRefused = e instanceof RefusedException;
@@ -91,18 +87,18 @@ final class ClientLink {
         return hello;
     }
 
-    private void use(Connection connection, Hello hello, Consumer<Answer> answers, Runnable changed)
-            throws IOException {
+    private void use(Connection connection, Hello hello, Calls calls, int place) throws IOException {
         Outbox outbox = new Outbox(connection, hello.signMillis(), new AtomicLong());
         try {
             context.threads.start("client-writer", outbox::run);
             up = new Up(hello.from(), outbox);
             isRefused = false;
-            changed.run();
+            calls.connected();
             while (true) {
                 ByteBuffer body = connection.in.next(context.options.maxMessageBytes);
                 if (body.get() == FrameType.ANSWER) {
-                    answers.accept(
+                    calls.answered(
+                            place,
                             Answer.read(body).orElseThrow(() -> new MalformedFrameException("an answer is too short")));
                     // A dependent stage of the user may have left it.
                     Thread.interrupted();
@@ -111,7 +107,7 @@ final class ClientLink {
         } finally {
             up = null;
             outbox.close();
-            changed.run();
+            calls.lost(place);
         }
     }
 }

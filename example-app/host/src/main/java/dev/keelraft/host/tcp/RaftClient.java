@@ -74,9 +74,7 @@ public final class RaftClient implements AutoCloseable {
     private void start() {
         for (int i = 0; i < links.size(); i++) {
             int place = i;
-            start(
-                    "client-reader",
-                    () -> links.get(place).run(answer -> calls.answered(place, answer), () -> calls.changed(place)));
+            start("client-reader", () -> links.get(place).run(calls, place));
         }
         start("client-timer", this::tickUntilClosed);
     }

@@ -41,7 +41,7 @@ final class RemoteClient implements Calls.Wire {
             if (service != connected.get(connection)) {
                 connected.compute(connection, (any, old) -> service);
                 changes[connection]++;
-                calls.changed(connection);
+                calls.lost(connection);
             }
         }
         calls.tick();

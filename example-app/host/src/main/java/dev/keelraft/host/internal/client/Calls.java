@@ -281,8 +281,13 @@ public final class Calls {
         }
     }
 
-    /** Notes that a connection has begun or ended. No answer comes to what was sent over it before. */
-    public void changed(int connection) {
+    /** Notes that a connection has begun. Requests may have gone over it already. */
+    public void connected() {
+        locked(() -> sendWaiting(calls.values()));
+    }
+
+    /** Notes that a connection has ended. No answer comes to what was sent over it. */
+    public void lost(int connection) {
         locked(() -> {
             calls.values().stream()
                     .filter(call -> call.connection == connection)
@@ -330,7 +335,7 @@ public final class Calls {
         }
         String detail = last != null
                 ? "the last failure was: " + last.getMessage()
-                : "no member has answered" + wire.troubles();
+                : (wire.isRefused() ? "all members refuse this client" : "no member has answered") + wire.troubles();
         return new RequestFailedException(call.copies > 0 ? RequestFailure.TIMEOUT : RequestFailure.NOT_READY, detail);
     }
 

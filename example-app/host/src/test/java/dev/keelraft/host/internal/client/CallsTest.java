@@ -107,7 +107,7 @@ class CallsTest {
     void a_copy_has_the_same_name_and_goes_to_the_next_member_after_a_break_a_failure_or_silence() {
         CompletableFuture<byte[]> command = propose();
         members[0] = 0;
-        calls.changed(0);
+        calls.lost(0);
         members[0] = 1;
         fail(sent.getLast(), RequestFailure.STOPPED);
         pass(100);
@@ -119,6 +119,18 @@ class CallsTest {
                 .containsOnly("77/1");
         answer(List.copyOf(sent).get(2), 0);
         assertThat(command).as("with the answer to an earlier copy").isCompleted();
+    }
+
+    @Test
+    void a_new_connection_sends_what_waits_and_opens_no_second_session() {
+        Arrays.fill(members, 0);
+        var unused = add(Request.Kind.COMMAND, 1);
+        members[1] = 2;
+
+        calls.connected();
+        calls.connected();
+
+        assertThat(sent).extracting(copy -> copy.request.kind()).containsExactly(Request.Kind.OPEN);
     }
 
     @Test
