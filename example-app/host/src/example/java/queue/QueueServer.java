@@ -20,7 +20,9 @@ import operator.Console;
  * 1=127.0.0.1:7001,2=127.0.0.1:7002,3=127.0.0.1:7003}.
  */
 public final class QueueServer {
-    static final long CLUSTER = 77;
+    /** A setting, because a restore gives the cluster another id. */
+    static final long CLUSTER = Long.getLong("cluster", 77);
+
     static final long GROUP = 1;
 
     private QueueServer() {}

@@ -188,9 +188,15 @@ final class Link {
             if (addresses.equals(newAddresses)) {
                 return;
             }
+            String why = "the address of the member has changed";
+            if (addresses.isEmpty()) {
+                // It has connected before this member knew of it, which is usual at a start, and is not worth a
+                // warning.
+                logged.add(why);
+            }
             addresses = newAddresses;
             failures = 0;
-            report = lose("the address of the member has changed");
+            report = lose(why);
             state = State.CONNECTING;
             queue = newQueue();
             notifyAll();

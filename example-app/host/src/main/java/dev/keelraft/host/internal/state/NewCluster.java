@@ -83,8 +83,8 @@ public final class NewCluster {
         long second = cluster >> HASH_BITS;
         if (cluster != ((second << HASH_BITS) | hash) || second < Epochs.secondAfter(highest)) {
             throw new IllegalArgumentException("the id " + cluster
-                    + " is not that of a new cluster with these backups and the founders " + founders.keySet()
-                    + ". Take it from Restore.newCluster, and give all founders the same files and addresses");
+                    + " is not that of a new cluster with these backups and these addresses of its founders."
+                    + " Take it from Restore.newCluster, and give all founders the same files and addresses");
         }
         if (Epochs.secondOf(now) - second > LONGEST_USE.toSeconds()) {
             throw new IllegalArgumentException(

@@ -199,7 +199,8 @@ public final class Snapshots {
         }
         appliedBytes = 0;
         try {
-            background.execute(() -> write(point, writer, old, unneeded));
+            String kind = state.store() == null ? "snapshot" : "checkpoint";
+            background.execute(() -> write(kind, point, writer, old, unneeded));
         } catch (RejectedExecutionException e) {
             // The host is about to stop.
             SnapshotFiles.release(writer);
@@ -228,14 +229,14 @@ public final class Snapshots {
         pauseTicks = Math.max(0, pauseTicks - 1);
     }
 
-    private void write(Snapshot point, SnapshotWriter writer, long old, long unneeded) {
+    private void write(String kind, Snapshot point, SnapshotWriter writer, long old, long unneeded) {
         long begin = log.clock().nanos();
         try {
             Stored stored = files.write(group, point, writer);
             PreparedSnapshot prepared = log.prepare(stored.file());
             LOG.log(
                     Level.INFO,
-                    "group " + group + ": snapshot at index " + point.index() + " written: "
+                    "group " + group + ": " + kind + " at index " + point.index() + " written: "
                             + stored.file().bytes() + " bytes in "
                             + TimeUnit.NANOSECONDS.toMillis(log.clock().nanos() - begin) + " ms");
             log.hostListener()
@@ -245,7 +246,7 @@ public final class Snapshots {
             // Errors too: the memory may be too small for this now, and sufficient the next time.
             LOG.log(
                     files.isClosed() ? Level.DEBUG : Level.ERROR,
-                    "group " + group + ": no snapshot could be written at index " + point.index()
+                    "group " + group + ": no " + kind + " could be written at index " + point.index()
                             + "; the log grows until one can",
                     thrown);
             inbox.add(this::failed);
