@@ -1,0 +1,154 @@
+package dev.keelraft.host.compare;
+
+import dev.keelraft.host.internal.disk.StoreDirectories;
+import dev.keelraft.host.tcp.FreePorts;
+import dev.keelraft.testsupport.Await;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.DoubleStream;
+
+/** Three members of one library on 127.0.0.1. The leader's process makes the load. */
+final class Cluster implements AutoCloseable {
+    /** What a member logs when it skips commands with a snapshot. */
+    static final String SKIPPED = "this member has restored a snapshot";
+
+    /**
+     * The result of one turn.
+     *
+     * @param fastest the shortest latency, in milliseconds as {@code p99}
+     * @param seconds the processor time of all members, until all have applied all commands
+     */
+    record Turn(long requests, double rate, double fastest, double p99, double seconds) {}
+
+    final Library library;
+    final List<Child> members = new ArrayList<>();
+    private final List<Path> directories = new ArrayList<>();
+
+    /** The commands that were answered, and their bytes. */
+    private final long[] acknowledged = new long[2];
+
+    Cluster(Library library) {
+        this.library = library;
+    }
+
+    /** Starts the members, and returns when one of them leads all groups. It is the first in the list then. */
+    void start(int groups, Settings settings) throws IOException {
+        String ports =
+                FreePorts.find(3 * Member.PORTS).stream().map(String::valueOf).collect(Collectors.joining(","));
+        for (int id = 0; id < 3; id++) {
+            Path home = Files.createTempDirectory(settings.directory(), "data-");
+            // Aeron's processes talk through files in memory.
+            Path memory = Files.createTempDirectory(Path.of("/dev/shm"), "keel-compare-");
+            directories.addAll(List.of(home, memory));
+            List<String> command = settings.commandOf(library, home, memory);
+            command.addAll(List.of(
+                    Integer.toString(id),
+                    Integer.toString(groups),
+                    Files.createDirectory(home.resolve("data")).toString(),
+                    ports));
+            members.add(new Child(command, settings.directory().resolve(library + "-" + groups + "-" + id + ".log")));
+        }
+        await("a leader", () -> {
+            for (Child member : members) {
+                if (member.ask("leads")[0] == 1) {
+                    Collections.swap(members, 0, members.indexOf(member));
+                    return true;
+                }
+            }
+            return false;
+        });
+        run(new Row(groups, 128, groups), 100);
+    }
+
+    private interface Condition {
+        boolean holds() throws IOException;
+    }
+
+    private void await(String what, Condition condition) {
+        Await.value(
+                what + " of " + library.title,
+                Duration.ofMillis(10),
+                () -> Optional.of(true).filter(any -> holds(condition)));
+    }
+
+    private static boolean holds(Condition condition) {
+        try {
+            return condition.holds();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Runs a load, and returns when each member has applied exactly what was acknowledged. */
+    Turn run(Row row, long millis) throws IOException {
+        askAll("waits 0");
+        double before = seconds();
+        long[] answer = members.get(0).ask("load " + row.size() + " " + row.inFlight() + " " + millis);
+        acknowledged[0] += row.size() == 0 ? 0 : answer[0];
+        acknowledged[1] += answer[0] * row.size();
+        for (Child member : members) {
+            await("all commands", () -> Arrays.equals(member.ask("count"), acknowledged));
+        }
+        if (members.get(0).ask("leads")[0] != 1) {
+            throw new IOException("the leader of " + library.title + " has changed");
+        }
+        askAll("waits 1");
+        return new Turn(answer[0], answer[0] * 1e9 / answer[1], answer[2] / 1e6, answer[3] / 1e6, seconds() - before);
+    }
+
+    private void askAll(String order) throws IOException {
+        for (Child member : members) {
+            member.ask(order);
+        }
+    }
+
+    private interface Meter {
+        double of(Child member) throws IOException;
+    }
+
+    private DoubleStream all(Meter meter) throws IOException {
+        DoubleStream.Builder values = DoubleStream.builder();
+        for (Child member : members) {
+            values.add(meter.of(member));
+        }
+        return values.build();
+    }
+
+    double seconds() throws IOException {
+        return all(Child::seconds).sum();
+    }
+
+    double compilerSeconds() throws IOException {
+        return all(Child::compilerSeconds).sum();
+    }
+
+    double peakMebibytes() throws IOException {
+        return all(Child::peakMebibytes).max().orElseThrow();
+    }
+
+    /** Returns how often a follower has skipped commands with a snapshot. */
+    long snapshots() throws IOException {
+        return (long) all(member -> Files.readAllLines(member.log).stream()
+                        .filter(SKIPPED::equals)
+                        .mapToDouble(any -> 1)
+                        .sum())
+                .sum();
+    }
+
+    @Override
+    public void close() throws IOException {
+        members.forEach(Child::close);
+        for (Path directory : directories) {
+            StoreDirectories.delete(directory);
+        }
+    }
+}
