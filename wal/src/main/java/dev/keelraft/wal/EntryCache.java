@@ -74,6 +74,11 @@ final class EntryCache {
         return ringBytes + blockBytes;
     }
 
+    /** Returns the size of the last entries in bytes. */
+    long recentBytes() {
+        return ringBytes;
+    }
+
     /** Returns the entry at an index, if it is one of the last entries; otherwise null. */
     @Nullable
     Entry recent(long index) {

@@ -30,6 +30,8 @@ import java.util.concurrent.Executor;
  * the cause STORAGE. If a read in the background fails, the exception is thrown when the entry is requested again.
  */
 public final class WalStorage implements Storage {
+    private static final long KEPT_BYTES = 256 << 10;
+
     private final Segments segments;
     private final FrameIndex frames;
     private final TermRuns terms;
@@ -288,6 +290,21 @@ public final class WalStorage implements Storage {
         cache.trim();
         reader.trim();
         frames.trim();
+    }
+
+    /**
+     * Gives back the memory for entries up to an index, which the host does not expect to need again. They can still be
+     * read from the files, and a cache of up to 256 KiB stays as it is. A busy host calls this with {@link
+     * dev.keelraft.RawNode#safeCompactIndex}: each entry in the cache makes the pauses of the garbage collector longer.
+     */
+    public void trim(long index) {
+        while (cache.hasRecent() && cache.recentBytes() > KEPT_BYTES && cache.oldestRecent() <= index) {
+            int row = frames.rowOf(cache.oldestRecent());
+            if (frames.lsn(row) >= segments.writtenLsn() || frames.endIndex(row) > index + 1) {
+                return;
+            }
+            cache.removeThrough(frames.endIndex(row) - 1);
+        }
     }
 
     /** Returns the size of the cache in bytes. */

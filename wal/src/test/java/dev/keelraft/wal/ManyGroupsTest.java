@@ -223,6 +223,27 @@ class ManyGroupsTest {
     }
 
     @Example
+    void memory_is_given_back_up_to_an_index_and_only_for_entries_that_are_written() {
+        Wal wal = Driver.create(
+                new MemoryFiles(),
+                Driver.smallOptions(1).withSegmentBytes(4 << 20).withCacheBytes(8 << 20));
+        for (int i = 1; i <= 80; i++) {
+            wal.append(0, HardState.EMPTY, Snapshot.NONE, SnapshotFile.NONE, entry(1, i, 10_000));
+        }
+        wal.sync();
+
+        wal.storage().trim(30);
+        assertThat(cached(wal, 1)).isBetween(500_000L, 510_000L);
+        wal.storage().trim(80);
+        assertThat(cached(wal, 1)).isBetween(250_000L, 256L << 10);
+
+        wal.append(0, HardState.EMPTY, Snapshot.NONE, SnapshotFile.NONE, entry(1, 81, 300_000));
+        wal.storage().trim(81);
+        assertThat(cached(wal, 1)).as("the entry that is not written yet").isBetween(300_000L, 301_000L);
+        assertThat(wal.storage().entries(1, 82, Long.MAX_VALUE)).hasSize(81);
+    }
+
+    @Example
     void memory_can_be_given_back_in_any_state() {
         for (int seed = 0; seed < 50; seed++) {
             Driver random = new Driver(new MemoryFiles(), Driver.smallOptions(seed))

@@ -120,6 +120,7 @@ final class Effects<S, R> implements Applier.Group<S, R> {
                 .listener()
                 .applied(context.group(), ready.committedEntries().size());
         context.node().applied(ready);
+        context.storage().trim(context.node().safeCompactIndex());
         members.changes().applied();
         callIfDue();
         takeSnapshotIfDue();

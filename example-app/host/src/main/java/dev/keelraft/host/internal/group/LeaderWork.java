@@ -167,11 +167,12 @@ public final class LeaderWork implements AutoCloseable {
 
         void end() {
             synchronized (this) {
-                if (!hasEnded && runner != null) {
-                    hasEnded = true;
+                boolean isNews = !hasEnded;
+                // Before the interrupt, so that the job sees its reason.
+                hasEnded = true;
+                if (isNews && runner != null) {
                     runner.interrupt();
                 }
-                hasEnded = true;
             }
             ended.complete(null);
         }

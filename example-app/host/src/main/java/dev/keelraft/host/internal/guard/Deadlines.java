@@ -10,9 +10,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Knows the futures of all requests, so that each one completes even if the thread of its group is stuck or has ended. Usually that thread
- * answers in time, and this class only forgets the future. Adding a future takes no lock and no memory. Any thread may call all methods.
+ * answers in time, and this class only forgets the future. Adding a future takes no memory, and seldom a lock. Any thread may call all methods.
  */
 public final class Deadlines {
+    /** After so many futures, the complete ones are forgotten at once. The garbage collector would have to copy them, one after the other. */
+    private static final int MOST_ADDED = 2048;
+
     private final AtomicReference<@Nullable HostFuture<?>> newest = new AtomicReference<>();
     private final List<HostFuture<?>> open = new ArrayList<>();
     private volatile boolean isClosed;
@@ -21,8 +24,13 @@ public final class Deadlines {
     void add(HostFuture<?> future, long deadlineNanos) {
         future.deadlineNanos = deadlineNanos;
         do {
-            future.previous = newest.get();
+            HostFuture<?> previous = newest.get();
+            future.previous = previous;
+            future.place = previous == null ? 0 : previous.place + 1;
         } while (!newest.compareAndSet(future.previous, future));
+        if (future.place == MOST_ADDED) {
+            collect();
+        }
         if (isClosed) {
             close();
         }
@@ -36,7 +44,7 @@ public final class Deadlines {
                 .toList();
     }
 
-    private void collect() {
+    private synchronized void collect() {
         open.removeIf(HostFuture::isDone);
         HostFuture<?> future = newest.getAndSet(null);
         while (future != null) {

@@ -125,9 +125,10 @@ public final class Snapshots {
         if (entry.type().isConfChange()) {
             changeIndex = entry.index();
         }
-        logBytesSoFar += entry.wireBytes();
-        appliedBytes += entry.wireBytes();
-        quarterBytes += entry.wireBytes();
+        long bytes = entry.wireBytes();
+        logBytesSoFar += bytes;
+        appliedBytes += bytes;
+        quarterBytes += bytes;
         long quarter = Math.max(1, logBytes / 4);
         if (quarterBytes >= quarter) {
             quarterBytes %= quarter;

@@ -15,10 +15,11 @@ import org.jspecify.annotations.Nullable;
 public final class HostFuture<T> extends CompletableFuture<T> {
     private final HostThreads threads;
 
-    /** For {@code Deadlines}: when the future is overdue, and the future that was added before. */
+    /** For {@code Deadlines}: when the future is overdue, the future that was added before, and how many were. */
     public long deadlineNanos;
 
     public @Nullable HostFuture<?> previous;
+    public int place;
 
     public HostFuture(HostThreads threads) {
         this.threads = threads;
