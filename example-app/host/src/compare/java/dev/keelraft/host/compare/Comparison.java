@@ -39,10 +39,11 @@ public final class Comparison {
                 .collect(Collectors.groupingBy(Row::groups, TreeMap::new, Collectors.toList()))
                 .values()) {
             comparison.run(rows);
+            // So a later failure does not cost the rows so far.
+            Files.writeString(settings.directory().resolve("comparison.md"), comparison.report.tables());
+            Files.writeString(settings.directory().resolve("comparison.svg"), Chart.of(comparison.report));
         }
-        System.out.print(comparison.report.tables());
-        System.out.println("The chart: "
-                + Files.writeString(settings.directory().resolve("comparison.svg"), Chart.of(comparison.report)));
+        System.out.println(comparison.report.tables() + "These tables and their chart are in " + settings.directory());
     }
 
     /** Measures rows that have the same number of groups. */

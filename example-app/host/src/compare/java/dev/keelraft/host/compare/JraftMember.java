@@ -63,6 +63,8 @@ final class JraftMember extends Member {
     void start() {
         System.getProperties().putIfAbsent("bolt.channel_write_buf_low_water_mark", "" + (32 << 20));
         System.getProperties().putIfAbsent("bolt.channel_write_buf_high_water_mark", "" + (64 << 20));
+        // With its usual 100 threads, it drops tasks of many groups.
+        System.setProperty("jraft.closure.threadpool.size.max", "4096");
         RaftOptions raft = new RaftOptions();
         raft.setSync(true);
         raft.setOpenStatistics(false);

@@ -18,20 +18,31 @@ final class Settings {
     private static final Path BUILD = Path.of("target", "compare").toAbsolutePath();
 
     private final Map<String, String> values = new TreeMap<>(Map.of(
-            "libraries", "keel,aeron,jraft,ratis,dragonboat,floor",
-            "rows", "128x1,128x64,128x1024,readx64,16Kx64,48:128x1024",
-            "turns", "11",
-            "millis", "500",
+            // Also ratis, which needs many minutes to warm up, and before.
+            "libraries",
+            "keel,aeron,jraft,dragonboat,floor",
+            "rows",
+            "128x1,128x64,128x1024,readx64,16Kx64,48:128x1024",
+            "turns",
+            "11",
+            "millis",
+            "500",
             // The most seconds that one library gets to warm up.
-            "warm", "120",
+            "warm",
+            "120",
             // "speed", or "syncs", which needs strace.
-            "mode", "speed",
-            "java", Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "mode",
+            "speed",
+            "java",
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             // More options for the JVMs of Keel, with ; between them.
-            "options", "",
-            "before", "",
+            "options",
+            "",
+            "before",
+            "",
             // On the disk that is to be measured. It gets the logs of the members, and the chart.
-            "directory", BUILD.resolve("run").toString()));
+            "directory",
+            BUILD.resolve("run").toString()));
 
     Settings(String[] arguments) {
         for (String argument : arguments) {
