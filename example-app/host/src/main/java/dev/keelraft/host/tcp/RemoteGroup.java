@@ -51,7 +51,7 @@ public final class RemoteGroup {
         return request(Request.Kind.COMMAND, requireNonNull(command, "command"));
     }
 
-    /** Reads linearizably, with the queries that the members {@linkplain ClientPort#serve(RaftGroup, BiFunction) serve}. */
+    /** Reads linearizably, with the queries that the members {@linkplain ClientPort#serve serve}. */
     public CompletableFuture<byte[]> read(byte[] query) {
         return request(Request.Kind.READ, requireNonNull(query, "query"));
     }
