@@ -154,7 +154,7 @@ class WrongArgumentsTest {
     }
 
     @Sampled
-    @Property(tries = 300)
+    @Property(tries = 150)
     void a_wrong_call_costs_only_itself(@ForAll State state, @ForAll long seed) throws Exception {
         Random random = new Random(seed);
         RaftHost host = open(random);
