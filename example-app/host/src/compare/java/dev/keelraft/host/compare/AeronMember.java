@@ -20,6 +20,7 @@ import io.aeron.driver.ThreadingMode;
 import io.aeron.driver.media.PortManager;
 import io.aeron.driver.media.UdpChannel;
 import io.aeron.logbuffer.Header;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -45,10 +46,14 @@ final class AeronMember extends Member {
     private long received;
     private long taken;
     private volatile boolean leads;
+
+    @SuppressWarnings("NullAway.Init") // The first leads() sets it.
     private AeronCluster client;
 
     private final class Machine implements ClusteredService {
         private final UnsafeBuffer answer = new UnsafeBuffer(new byte[8]);
+
+        @SuppressWarnings("NullAway.Init") // onStart sets it.
         private IdleStrategy idle;
 
         @Override
@@ -91,7 +96,7 @@ final class AeronMember extends Member {
 
         @Override
         public InetSocketAddress getManagedPort(UdpChannel channel, InetSocketAddress wanted) {
-            return new InetSocketAddress(HOST, wanted.getPort());
+            return new InetSocketAddress(InetAddress.getLoopbackAddress(), wanted.getPort());
         }
 
         @Override

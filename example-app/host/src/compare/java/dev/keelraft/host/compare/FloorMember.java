@@ -4,6 +4,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
@@ -26,7 +27,10 @@ final class FloorMember extends Member {
     private final ByteBuffer head = ByteBuffer.allocateDirect(HEAD_BYTES);
     private final ByteBuffer answers = ByteBuffer.allocateDirect(1024);
     private final List<SocketChannel> followers = new ArrayList<>();
+
+    @SuppressWarnings("NullAway.Init") // The start sets it.
     private FileChannel file;
+
     private long position;
 
     /** The requests that are not sent, and their bytes; and those that have their answer. */
@@ -49,7 +53,8 @@ final class FloorMember extends Member {
         }
         file.force(true);
         if (id != 0) {
-            ServerSocketChannel server = ServerSocketChannel.open().bind(new InetSocketAddress(HOST, port(id, 0)));
+            ServerSocketChannel server = ServerSocketChannel.open()
+                    .bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port(id, 0)));
             new Thread(() -> follow(server)).start();
         }
     }
@@ -93,7 +98,8 @@ final class FloorMember extends Member {
     boolean leads() throws IOException {
         try {
             while (id == 0 && followers.size() < 2) {
-                followers.add(SocketChannel.open(new InetSocketAddress(HOST, port(followers.size() + 1, 0)))
+                followers.add(SocketChannel.open(
+                                new InetSocketAddress(InetAddress.getLoopbackAddress(), port(followers.size() + 1, 0)))
                         .setOption(StandardSocketOptions.TCP_NODELAY, true));
             }
             return id == 0;

@@ -72,7 +72,10 @@ final class KeelMember extends Member {
                 .filter(group -> group.status().leader() == id + 1)
                 .toList();
         if (groups.size() > 1 && id != 0) {
-            led.forEach(group -> group.transferLeadership(1));
+            for (RaftGroup<Machine> group : led) {
+                // The next call asks again.
+                var unused = group.transferLeadership(1);
+            }
             return false;
         }
         return led.size() == groups.size();

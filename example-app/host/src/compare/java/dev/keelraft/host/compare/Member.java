@@ -161,7 +161,7 @@ abstract class Member {
                 answers.println("= " + member.answer(line.split(" ", -1)));
             }
         } catch (Throwable thrown) {
-            thrown.printStackTrace();
+            System.getLogger(Member.class.getName()).log(System.Logger.Level.ERROR, "the member has failed", thrown);
         }
         Runtime.getRuntime().halt(0);
     }

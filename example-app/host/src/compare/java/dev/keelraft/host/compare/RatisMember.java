@@ -38,6 +38,8 @@ final class RatisMember extends Member {
     private final CompletableFuture<?>[] open = new CompletableFuture<?>[MAX_IN_FLIGHT];
     private final ClientId client = ClientId.randomId();
     private long calls;
+
+    @SuppressWarnings("NullAway.Init") // The start sets it.
     private RaftServer server;
 
     private final class Machine extends BaseStateMachine {
