@@ -90,17 +90,22 @@ class LeaderJobsTest {
         assertThat(fences.get(1)).isGreaterThan(index);
     }
 
-    @Test
-    void a_command_that_the_next_leader_commits_gets_its_answer() {
+    /** Executes "first". Then the leader's job sends "second" to the others, and the leader hears nothing more. */
+    private CompletableFuture<byte[]> proposeAndCutOff(long leader) {
         runJobs();
-        long old = members.leader();
-        Leadership lead = leadOf(old);
-        members.write(old, "first");
-
+        Leadership lead = leadOf(leader);
+        members.write(leader, "first");
         CompletableFuture<byte[]> command = lead.propose(Diary.bytes("second"));
         members.network.run(0);
-        members.network.isolate(old);
-        members.pause(old, 1_000_000);
+        members.network.isolate(leader);
+        members.pause(leader, 1_000_000);
+        return command;
+    }
+
+    @Test
+    void a_command_that_the_next_leader_commits_gets_its_answer() {
+        long old = members.leader();
+        CompletableFuture<byte[]> command = proposeAndCutOff(old);
         long next = awaitOtherLeader(old);
         members.write(next, "third");
         members.network.heal();
@@ -112,14 +117,8 @@ class LeaderJobsTest {
 
     @Test
     void a_command_that_a_snapshot_may_hold_is_not_called_refused() {
-        runJobs();
         long old = members.leader();
-        Leadership lead = leadOf(old);
-        members.write(old, "first");
-        CompletableFuture<byte[]> command = lead.propose(Diary.bytes("second"));
-        members.network.run(0);
-        members.network.isolate(old);
-        members.pause(old, 1_000_000);
+        CompletableFuture<byte[]> command = proposeAndCutOff(old);
         long next = awaitOtherLeader(old);
         IntStream.range(0, 30).forEach(line -> members.write(next, "x".repeat(500)));
 

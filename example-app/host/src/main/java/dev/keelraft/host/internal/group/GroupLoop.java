@@ -208,7 +208,7 @@ public final class GroupLoop<S, C, R> implements GroupLog.Listener, RestableGrou
                 : node().propose(data);
     }
 
-    /** Adds a read that waits for an index, and for all that this member knows to be committed. Before its first entry it has no state. */
+    /** Adds a read that waits for an index, and for all that this member knows to be committed. A member without entries lets it wait. */
     public void readLocal(long index, long deadlineNanos, CompletableFuture<S> future) {
         if (localReads == null) {
             localReads = new LocalReads<>();

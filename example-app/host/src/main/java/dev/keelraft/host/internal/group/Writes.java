@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  * <p>If the host has other groups, the commands of this one leave for the log a few megabytes at a time. The rest waits here. So a flood of
  * large commands does not fill the log and the disk before the commands of the other groups arrive there.
  *
- * <p>A command of a {@link LeaderJob} is bound to a term. It is proposed only while this member leads that term, so it is never forwarded. Later it
- * waits for what the log shows: either its result, or an entry of a later term, after which it cannot come any more.
+ * <p>A command of a {@link LeaderJob} is bound to a term. It is proposed only while this member leads that term, so it is never forwarded. After
+ * that term, the command waits for its result. It fails when this member applies an entry of a later term.
  *
  * <p>The session is opened by a command of its own, the registration, and no other command leaves before that is applied. If the
  * application has forgotten the session, this class opens a new one. The pending commands then fail with {@link

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * answers in time, and this class only forgets the future. Adding a future takes no memory, and seldom a lock. Any thread may call all methods.
  */
 public final class Deadlines {
-    /** After so many futures, the complete ones are forgotten at once. The garbage collector would have to copy them, one after the other. */
+    /** After so many futures, the complete ones are forgotten at once. Otherwise the garbage collector has to copy them all. */
     private static final int MOST_ADDED = 2048;
 
     private final AtomicReference<@Nullable HostFuture<?>> newest = new AtomicReference<>();

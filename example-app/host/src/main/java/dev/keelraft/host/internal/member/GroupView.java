@@ -41,7 +41,7 @@ public final class GroupView {
 
     private List<GroupMember> members = List.of();
 
-    /** The same without the replicas, and the replicas. */
+    /** The members that the status shows. */
     private List<GroupMember> withoutReplicas = List.of();
 
     private volatile List<GroupMember> replicas = List.of();
@@ -112,7 +112,7 @@ public final class GroupView {
 
     /** Returns for how many ticks this member has neither heard a leader nor led. */
     public int silentTicks() {
-        return leads() ? 0 : silentTicks;
+        return silentTicks;
     }
 
     /** Returns the status as it was last {@linkplain #publish published}. Any thread. */
