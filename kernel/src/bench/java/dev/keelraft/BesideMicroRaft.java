@@ -19,15 +19,18 @@ public final class BesideMicroRaft {
     /** Measures the case that the argument names. */
     public static void main(String[] arguments) throws TimeoutException {
         ReplicationBenchmark keel = new ReplicationBenchmark();
+        String name = String.join(" ", arguments);
         keel.nodes = 3;
+        keel.announceCommits = !name.equals("A unannounced");
         keel.elect();
         MicroRaftBenchmark other = new MicroRaftBenchmark();
         other.elect();
-        switch (String.join(" ", arguments)) {
-            case "A" -> compare(keel::caseA, other::caseA, 1);
+        switch (name) {
+            case "A", "A unannounced" -> compare(keel::caseA, other::caseA, 1);
             case "B" -> compare(keel::caseB, other::caseB, RoundBenchmark.BATCH);
             default ->
-                throw new IllegalArgumentException("unknown case " + Arrays.toString(arguments) + ": use A or B");
+                throw new IllegalArgumentException(
+                        "unknown case " + Arrays.toString(arguments) + ": use A, A unannounced, or B");
         }
     }
 

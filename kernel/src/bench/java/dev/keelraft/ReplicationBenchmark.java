@@ -37,6 +37,10 @@ public class ReplicationBenchmark extends RoundBenchmark {
     @Param("withReady")
     String messages = "withReady";
 
+    /** See {@link RaftConfig#announceCommits}. If off, the followers apply a batch in the next round. */
+    @Param("true")
+    boolean announceCommits = true;
+
     private final byte[] small = new byte[SMALL_BYTES];
     private final byte[] large = new byte[LARGE_BYTES];
     private PumpedCluster cluster = new PumpedCluster(1);
@@ -51,7 +55,8 @@ public class ReplicationBenchmark extends RoundBenchmark {
             deviations.remove(Deviation.MESSAGES_BUILT_WITH_READY);
         }
         cluster = new PumpedCluster(
-                LongStream.rangeClosed(1, nodes).boxed().toList(), config -> config.deviations(deviations));
+                LongStream.rangeClosed(1, nodes).boxed().toList(),
+                config -> config.deviations(deviations).announceCommits(announceCommits));
         smallBatch = cluster.proposal(Collections.nCopies(BATCH, small));
         largeBatch = cluster.proposal(Collections.nCopies(BATCH, large));
     }
@@ -112,6 +117,6 @@ public class ReplicationBenchmark extends RoundBenchmark {
     private void settle(int batch) {
         long before = cluster.leader().appliedEntries();
         cluster.pump();
-        cluster.checkApplied(before + batch);
+        cluster.checkApplied(before + batch, announceCommits ? before + batch : before);
     }
 }

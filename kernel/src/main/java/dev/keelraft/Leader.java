@@ -216,7 +216,10 @@ final class Leader extends Role implements LongFunction<VoteAnswer> {
         long last = raft.log().lastIndex();
         for (int i = 0; i < peers.size(); i++) {
             Progress progress = peers.progress(i);
-            boolean isDone = isFresh(heardAt(peers.id(i))) && progress.match() == last && !progress.wantsAppend();
+            boolean isDone = isFresh(heardAt(peers.id(i)))
+                    && progress.match() == last
+                    && !progress.wantsAppend()
+                    && !waitsForHeartbeat(peers.id(i), progress);
             if (!isDone && isThere(progress)) {
                 return false;
             }
@@ -232,6 +235,11 @@ final class Leader extends Role implements LongFunction<VoteAnswer> {
         reads.pass(raft.config().electionTicks());
         heartbeatElapsed = raft.config().heartbeatTicks();
         return true;
+    }
+
+    /** Returns whether only the next heartbeat will tell a member the commit index. */
+    private boolean waitsForHeartbeat(long member, Progress progress) {
+        return !raft.config().announceCommits() && member != raft.id() && progress.canLearnCommit(commitToTell(member));
     }
 
     private boolean isThere(Progress progress) {
@@ -285,6 +293,7 @@ final class Leader extends Role implements LongFunction<VoteAnswer> {
             case READ_INDEX -> {
                 byte[] context = ((Body.ReadIndex) message.body()).context();
                 ReadResult result = readIndex(message.from(), context, ReadPolicy.LINEARIZABLE);
+                clientWaitsAt(message.from());
                 yield result == ReadResult.TOO_MANY ? StepResult.READ_REFUSED : StepResult.HANDLED;
             }
             case TRANSFER_LEADER -> {
@@ -322,7 +331,25 @@ final class Leader extends Role implements LongFunction<VoteAnswer> {
                 return StepResult.PROPOSAL_REFUSED;
             }
         }
-        return propose(from, entries).isAccepted() ? StepResult.HANDLED : StepResult.PROPOSAL_REFUSED;
+        if (!propose(from, entries).isAccepted()) {
+            return StepResult.PROPOSAL_REFUSED;
+        }
+        clientWaitsAt(from);
+        return StepResult.HANDLED;
+    }
+
+    /** Makes sure that a peer learns without delay when the present log is committed, because its client waits. */
+    private void clientWaitsAt(long peer) {
+        if (raft.config().announceCommits() || peer == raft.id()) {
+            return;
+        }
+        Progress progress = peers.find(peer);
+        if (progress != null) {
+            progress.awaitCommit(raft.log().lastIndex());
+            if (progress.canLearnCommit(commitToTell(peer))) {
+                wantAppend(peer, progress, true);
+            }
+        }
     }
 
     // Proposals
@@ -715,8 +742,8 @@ final class Leader extends Role implements LongFunction<VoteAnswer> {
         boolean self = from == raft.id();
         if (index > raft.log().committed() && maybeCommit()) {
             raft.reads().releasePostponed(reads);
-            broadcastAppend();
-        } else if (!self && progress.canLearnCommit(commitToTell(from))) {
+            announceCommit();
+        } else if (!self && needsCommitAtOnce(progress) && progress.canLearnCommit(commitToTell(from))) {
             wantAppend(from, progress, true);
         }
         formerMembers.sendIfKnown(peers);
@@ -727,6 +754,21 @@ final class Leader extends Role implements LongFunction<VoteAnswer> {
         if (from == transferTarget && progress.match() == raft.log().lastIndex()) {
             orderCampaign(from);
         }
+    }
+
+    private void announceCommit() {
+        for (int i = 0; i < peers.size(); i++) {
+            if (peers.id(i) != raft.id() && needsCommitAtOnce(peers.progress(i))) {
+                wantAppend(peers.id(i), peers.progress(i), true);
+            }
+        }
+    }
+
+    /** Returns whether a new commit index is worth an append of its own ({@link RaftConfig#announceCommits}). */
+    private boolean needsCommitAtOnce(Progress progress) {
+        return raft.config().announceCommits()
+                || progress.awaitsCommit()
+                || raft.log().hasConfChangeAhead();
     }
 
     /**

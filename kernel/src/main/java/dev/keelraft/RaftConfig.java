@@ -39,6 +39,7 @@ public final class RaftConfig {
     private final boolean checkQuorum;
     private final boolean stepDownOnRemoval;
     private final boolean forwardProposals;
+    private final boolean announceCommits;
     private final boolean asyncStorageWrites;
     private final int maxEntryBytes;
     private final long maxMessageBytes;
@@ -69,6 +70,7 @@ public final class RaftConfig {
         checkQuorum = builder.checkQuorum;
         stepDownOnRemoval = builder.stepDownOnRemoval;
         forwardProposals = builder.forwardProposals;
+        announceCommits = builder.announceCommits;
         asyncStorageWrites = builder.asyncStorageWrites;
         maxEntryBytes = builder.maxEntryBytes;
         maxMessageBytes = builder.maxMessageBytes;
@@ -154,6 +156,11 @@ public final class RaftConfig {
     /** See {@link Builder#forwardProposals}. */
     public boolean forwardProposals() {
         return forwardProposals;
+    }
+
+    /** See {@link Builder#announceCommits}. */
+    public boolean announceCommits() {
+        return announceCommits;
     }
 
     /** See {@link Builder#asyncStorageWrites}. */
@@ -260,6 +267,7 @@ public final class RaftConfig {
         private boolean checkQuorum = true;
         private boolean stepDownOnRemoval = true;
         private boolean forwardProposals;
+        private boolean announceCommits = true;
         private boolean asyncStorageWrites;
         private int maxEntryBytes = 8 << 20;
         private long maxMessageBytes = 1 << 20;
@@ -404,6 +412,18 @@ public final class RaftConfig {
          */
         public Builder forwardProposals(boolean on) {
             forwardProposals = on;
+            return this;
+        }
+
+        /**
+         * Sets whether a leader tells each new commit index to its followers at once. Default: on. If this is off, the
+         * index travels with the next append or heartbeat. A single proposal then needs half as many messages, and
+         * followers apply it up to {@link #heartbeatTicks} later. The leader still tells the index at once to a follower
+         * that has sent it a read or a proposal, and to all followers while the members change. Members may differ in
+         * this setting.
+         */
+        public Builder announceCommits(boolean on) {
+            announceCommits = on;
             return this;
         }
 

@@ -125,7 +125,13 @@ final class PumpedCluster {
 
     /** Checks that every member has applied this number of entries with a payload since the start. */
     void checkApplied(long entries) {
+        checkApplied(entries, entries);
+    }
+
+    /** Checks how many entries with a payload the leader and each follower have applied since the start. */
+    void checkApplied(long byLeader, long byFollowers) {
         for (int i = 0; i < members.size(); i++) {
+            long entries = i == 0 ? byLeader : byFollowers;
             if (members.get(i).appliedEntries != entries) {
                 throw new AssertionError("node " + members.get(i).id + " has applied " + members.get(i).appliedEntries
                         + " entries, not " + entries);

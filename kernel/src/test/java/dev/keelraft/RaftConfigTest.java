@@ -28,6 +28,7 @@ class RaftConfigTest {
         assertThat(config.checkQuorum()).isTrue();
         assertThat(config.stepDownOnRemoval()).isTrue();
         assertThat(config.forwardProposals()).isFalse();
+        assertThat(config.announceCommits()).isTrue();
         assertThat(config.asyncStorageWrites()).isFalse();
         assertThat(config.maxEntryBytes()).isEqualTo(8 * 1024 * 1024);
         assertThat(config.maxMessageBytes()).isEqualTo(1024 * 1024);
@@ -60,6 +61,7 @@ class RaftConfigTest {
                 .checkQuorum(false)
                 .stepDownOnRemoval(false)
                 .forwardProposals(true)
+                .announceCommits(false)
                 .asyncStorageWrites(true)
                 .maxEntryBytes(4)
                 .maxMessageBytes(5)
@@ -83,6 +85,7 @@ class RaftConfigTest {
         assertThat(config.checkQuorum()).isFalse();
         assertThat(config.stepDownOnRemoval()).isFalse();
         assertThat(config.forwardProposals()).isTrue();
+        assertThat(config.announceCommits()).isFalse();
         assertThat(config.asyncStorageWrites()).isTrue();
         assertThat(config.maxEntryBytes()).isEqualTo(4);
         assertThat(config.maxMessageBytes()).isEqualTo(5);

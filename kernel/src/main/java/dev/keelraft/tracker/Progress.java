@@ -31,6 +31,9 @@ public final class Progress {
     /** The highest commit index that was sent. The message may have been lost; then a heartbeat sends the index again. */
     private long sentCommit;
 
+    /** A client of the peer waits until the peer knows that this index is committed. */
+    private long awaitedCommit;
+
     /** The highest commit index that was sent with its term. The leader's log may no longer have that term. */
     private long namedCommit;
 
@@ -324,6 +327,16 @@ public final class Progress {
      */
     public boolean canLearnCommit(long commit) {
         return commit > sentCommit && sentCommit < next - 1;
+    }
+
+    /** Records that a client of the peer waits until the peer knows that an index is committed. */
+    public void awaitCommit(long index) {
+        awaitedCommit = index;
+    }
+
+    /** Returns whether a client of the peer waits for a higher commit index than the peer was sent. */
+    public boolean awaitsCommit() {
+        return sentCommit < awaitedCommit;
     }
 
     /**

@@ -16,6 +16,7 @@ import java.util.List;
  * @param checkQuorum see {@link RaftConfig}
  * @param leases whether leaders hold leases and clients use them for reads
  * @param stepDownOnRemoval see {@link RaftConfig}
+ * @param announceCommits see {@link RaftConfig}
  * @param incarnations whether members have incarnations, so that a member can return with another disk
  * @param priorities whether members have different priorities as leaders
  * @param small whether the limits on messages, Readys and windows are small enough to matter
@@ -36,6 +37,7 @@ record Setup(
         boolean checkQuorum,
         boolean leases,
         boolean stepDownOnRemoval,
+        boolean announceCommits,
         boolean incarnations,
         boolean priorities,
         boolean small,
@@ -49,7 +51,7 @@ record Setup(
     /** The bits for all members. */
     static final int ALL = -1;
 
-    static Setup draw(SimulationOptions options, Dice dice) {
+    static Setup draw(SimulationOptions options, long seed, Dice dice) {
         boolean checkQuorum = dice.chance(800);
         return new Setup(
                 options.members() > 0 ? options.members() : dice.of(List.of(1, 2, 3, 3, 3, 3, 4, 5, 5)),
@@ -61,6 +63,8 @@ record Setup(
                 checkQuorum,
                 checkQuorum && dice.chance(400),
                 dice.chance(850),
+                // Not by the dice, so that the other seeds that were written down replay the same runs.
+                Math.floorMod(seed, 5) != 4,
                 dice.chance(400),
                 dice.chance(150),
                 dice.chance(500),
@@ -81,6 +85,7 @@ record Setup(
                 .checkQuorum(checkQuorum)
                 .leaseReads(leases)
                 .stepDownOnRemoval(stepDownOnRemoval)
+                .announceCommits(announceCommits)
                 .incarnation(member.incarnation())
                 // Sometimes a host forgets to report whether a snapshot arrived.
                 .snapshotTimeoutTicks(4 * electionTicks)

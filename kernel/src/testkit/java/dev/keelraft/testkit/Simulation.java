@@ -30,7 +30,7 @@ public final class Simulation {
     /** Runs the simulation of a seed with a given schedule of faults. */
     public static Report run(SimulationOptions options, long seed, Schedule schedule) {
         Dice dice = new Dice(seed);
-        Setup setup = Setup.draw(options, dice);
+        Setup setup = Setup.draw(options, seed, dice);
         SimulatedCluster cluster = new SimulatedCluster(options, setup, schedule, dice);
         Optional<Violation> violation = Optional.empty();
         try {

@@ -87,6 +87,7 @@ final class Session {
                 story.checkQuorum(),
                 story.leases(),
                 true,
+                true,
                 false,
                 false,
                 false,
