@@ -1,6 +1,7 @@
 package dev.keelraft.example;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
@@ -11,12 +12,13 @@ import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the script that starts the server, with a program in place of the JVM that only notes its arguments. */
+/** Tests the script that starts the server, mostly with a program in place of the JVM that only notes its arguments. */
 class LauncherTest {
     private static final Path SCRIPT =
             Path.of(System.getProperty("basedir", "")).resolve("keel-kv").toAbsolutePath();
@@ -26,6 +28,7 @@ class LauncherTest {
 
     private Path calls = Path.of("");
     private String options = "";
+    private int processors = 2;
 
     @BeforeEach
     void install() throws IOException {
@@ -46,16 +49,23 @@ class LauncherTest {
     /** Runs the script, and returns the calls of the JVM. */
     private List<String> run(String... arguments) throws IOException, InterruptedException {
         Files.deleteIfExists(calls);
+        outputWith(directory.resolve("jvm").toString(), arguments);
+        return Files.readAllLines(calls);
+    }
+
+    private String outputWith(String javaHome, String... arguments) throws IOException, InterruptedException {
         List<String> command =
                 new ArrayList<>(List.of("sh", directory.resolve("keel-kv").toString()));
         command.addAll(List.of(arguments));
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
-        builder.environment().put("JAVA_HOME", directory.resolve("jvm").toString());
+        builder.environment().put("JAVA_HOME", javaHome);
         builder.environment().put("KEEL_JAVA_OPTS", options);
+        // What nproc prints.
+        builder.environment().put("OMP_NUM_THREADS", Integer.toString(processors));
         Process process = builder.start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(process.waitFor()).as(output).isZero();
-        return Files.readAllLines(calls);
+        return output;
     }
 
     private String jar() throws IOException {
@@ -136,6 +146,45 @@ class LauncherTest {
         assertThat(run("server")).as("another start may hold the lock").hasSize(1);
         Files.setLastModifiedTime(lock, FileTime.fromMillis(System.currentTimeMillis() - 300_000));
         assertThat(run("server")).hasSize(2);
+    }
+
+    @Test
+    @LongRun
+    void this_jvm_uses_its_archive() throws IOException, InterruptedException {
+        assertThatArchiveIsUsed(System.getProperty("java.home"));
+    }
+
+    @Test
+    @LongRun
+    void jdk_25_uses_its_archive() throws IOException, InterruptedException {
+        String javaHome = System.getenv("JAVA_25_HOME");
+        assumeTrue(javaHome != null, "JAVA_25_HOME is not set");
+        assertThatArchiveIsUsed(javaHome);
+    }
+
+    /* A JVM silently ignores an archive that does not fit its options. */
+    private void assertThatArchiveIsUsed(String javaHome) throws IOException, InterruptedException {
+        String name = Rehearsal.class.getName();
+        Path source = Files.writeString(
+                directory.resolve("Rehearsal.java"),
+                "package dev.keelraft.example; class Rehearsal { public static void main(String[] arguments) {} }");
+        String classes = directory.resolve("classes").toString();
+        runTool("javac", "--release", "17", "-d", classes, source.toString());
+        runTool("jar", "--create", "--file", jar(), "--main-class", name, "-C", classes, ".");
+        options = "-Xlog:class+load";
+        for (int count : List.of(64, 2)) {
+            processors = count;
+            assertThat(outputWith(javaHome, "server").lines().filter(line -> line.contains(name + " source:")))
+                    .as("with %d processors", count)
+                    .singleElement()
+                    .asString()
+                    .contains("shared objects file");
+        }
+    }
+
+    private static void runTool(String name, String... arguments) {
+        assertThat(ToolProvider.findFirst(name).orElseThrow().run(System.out, System.err, arguments))
+                .isZero();
     }
 
     /** What the launcher records must be a cluster that works. */
