@@ -80,7 +80,7 @@ func (c *cluster) load(r row, duration time.Duration) result {
 			random := rand.New(rand.NewSource(start.UnixNano() + int64(i)))
 			for n := i; time.Since(start) < duration; n += r.clients {
 				sent := time.Now()
-				err := send(connections[n%len(connections)], r.request, fmt.Sprintf("key%06d", random.Intn(keys)), value)
+				err := send(connections[n%len(connections)], r.request, keyOf(random.Intn(keys)), value)
 				check(err)
 				latencies[i] = append(latencies[i], float64(time.Since(sent).Microseconds())/1000)
 			}
@@ -88,6 +88,10 @@ func (c *cluster) load(r row, duration time.Duration) result {
 	}
 	running.Wait()
 	return resultOf(latencies, time.Since(start))
+}
+
+func keyOf(number int) string {
+	return fmt.Sprintf("key%06d", number)
 }
 
 // resultOf takes the latencies of each client in milliseconds.

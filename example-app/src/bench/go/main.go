@@ -36,8 +36,16 @@ func main() {
 	window := flag.Duration("window", 4*time.Second, "how long one measurement takes")
 	rounds := flag.Int("rounds", 3, "how often each row is measured")
 	cold := flag.Bool("cold", false, "measure each row in the first ten seconds of new clusters")
+	restart := flag.Bool("restart", false, "only put once to each key, and measure restarts")
+	only := flag.Int("clients", 0, "measure only the rows with so many clients")
 	other := flag.String("other", "", "a launcher of another version of keel-kv, which takes the place of etcd")
 	flag.Parse()
+	if *only > 0 {
+		rows = slices.DeleteFunc(rows, func(r row) bool { return r.clients != *only })
+	}
+	if len(rows) == 0 {
+		log.Fatalf("no row has %d clients", *only)
+	}
 
 	directory, err := os.MkdirTemp("", "beside-")
 	check(err)
@@ -59,6 +67,15 @@ func main() {
 
 	if *cold {
 		measureCold(both, *rounds)
+		return
+	}
+	if *restart {
+		fmt.Printf("After one put to each of %d keys:\n", keys)
+		for _, c := range both {
+			c.start()
+			c.fill()
+		}
+		printRestarts(both)
 		return
 	}
 	fmt.Printf("After %s of load; -cold measures the first ten seconds:\n", *warm)
@@ -125,15 +142,19 @@ func printTable(clusters []*cluster, rounds int, measure func(*cluster, row) res
 	fmt.Println()
 }
 
+// printRestarts restarts a member of each cluster in turn.
 func printRestarts(clusters []*cluster) {
-	for _, c := range clusters {
-		var times []time.Duration
-		for range 5 {
-			times = append(times, c.restartFollower())
+	const turns = 7
+	times := make([][]float64, len(clusters))
+	for range turns {
+		for i, c := range clusters {
+			times[i] = append(times[i], c.restartFollower().Seconds())
 		}
-		slices.Sort(times)
-		fmt.Printf("%s: a killed member answers a linearizable get %.1f s after its restart (%.1f to %.1f s)\n", c.name,
-			times[2].Seconds(), times[0].Seconds(), times[4].Seconds())
+	}
+	for i, c := range clusters {
+		slices.Sort(times[i])
+		fmt.Printf("%s: a killed member answers a linearizable get %.2f s after its restart (%.2f to %.2f s)\n", c.name,
+			times[i][turns/2], times[i][0], times[i][turns-1])
 	}
 }
 

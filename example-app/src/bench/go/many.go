@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -48,6 +49,15 @@ func (c *cluster) watchedPuts() result {
 		heard := <-events[n]
 		return heard.Err()
 	})
+}
+
+// fill puts once to each key.
+func (c *cluster) fill() {
+	const clients = 500
+	connections, closeAll := c.connect(clients)
+	defer closeAll()
+	value := strings.Repeat("v", valueBytes)
+	share(clients, keys, func(n int) error { return send(connections[n%len(connections)], put, keyOf(n), value) })
 }
 
 // grants creates leases that last longer than this program.
