@@ -65,6 +65,7 @@ final class LogWriter {
     private final long bootCount;
     private final FrameBuffer buffer = new FrameBuffer();
     private final SegmentPreparer spares;
+    private final DeletedSegments deleted;
     private final long mostStateBytes;
 
     /** Stays open, so that the name of a new segment can be synced without another file descriptor. */
@@ -134,6 +135,7 @@ final class LogWriter {
         this.chain = end.chain();
         this.durableBatch = lastBatch;
         this.durableChain = chain;
+        this.deleted = new DeletedSegments(options.preparer());
         this.writesAtOnce = !files.overwritesInPlace(layout.segments());
         this.directory = files.openDirectory(layout.segments());
     }
@@ -330,12 +332,12 @@ final class LogWriter {
         }
     }
 
-    /* If there is no space, this gives up the prepared segment to free its space, and tries again. */
+    /* If there is no space, this frees some, and tries again. */
     private void writeOrRefuse() throws IOException {
         try {
             write();
         } catch (NoSpaceException e) {
-            if (!spares.giveUp(e)) {
+            if (!freeSpace(e)) {
                 throw noSpace(e);
             }
             writeOrRefuse();
@@ -399,16 +401,26 @@ final class LogWriter {
             markFailure = null;
         } catch (NoSpaceException e) {
             markFailure = e;
-            if (spares.giveUp(e)) {
+            if (freeSpace(e)) {
                 mark(clean);
             }
             return;
         }
-        for (Segment segment : retired) {
-            segment.file().close();
-            files.delete(segment.path());
+        while (!retired.isEmpty()) {
+            files.delete(retired.get(0).path());
+            deleted.add(retired.remove(0).file());
         }
-        retired.clear();
+        if (spares.status().state() == SpareStatus.State.FAILED) {
+            // The disk may be full, and the caller waits for the space.
+            deleted.close();
+        } else {
+            deleted.closeSoon();
+        }
+    }
+
+    /* Frees the space of deleted segments, or else that of the prepared one. Returns whether there was any. */
+    private boolean freeSpace(NoSpaceException cause) {
+        return deleted.close() || spares.giveUp(cause);
     }
 
     private Mark nextMark(boolean clean) {
@@ -487,6 +499,8 @@ final class LogWriter {
         }
         List<Group> introduced = introducedNext();
         long fileBytes = fileBytesFor(introduced, group, payloadBytes);
+        // Usually the executor has done this long ago. If it is late, the steps below may need the space.
+        deleted.close();
         PreparedSegment spare = spares.take();
         Path path = spare != null ? spare.path() : layout.nextSegment();
         OpenFile file = spare != null ? grown(spare, fileBytes) : zeroed(path, fileBytes);
@@ -699,6 +713,7 @@ final class LogWriter {
     /** Closes all files and releases the lock, even if one of these steps fails. */
     void closeFiles() {
         spares.close();
+        deleted.close();
         IOException failed = null;
         for (Closeable open :
                 List.<Closeable>of(segments::close, new Segments(retired)::close, directory, mark::close, lock)) {

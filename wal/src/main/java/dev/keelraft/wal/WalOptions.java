@@ -20,7 +20,7 @@ import java.util.random.RandomGenerator;
  *     {@link WalStorage}. Default false
  * @param preparer an executor of the host that prepares segments before they are needed, so that the thread that
  *     appends does not have to. Each job writes and syncs {@code segmentBytes} of zeros. On another thread it syncs
- *     them in small pieces. The executor may run a job at any time, late, or never. If a segment is not ready, the
+ *     them in small pieces. Other jobs close deleted segments, which frees their space. The executor may run a job at any time, late, or never. If a segment is not ready, the
  *     append that needs it prepares it. Default none: then every segment is prepared in this way
  * @param random the source of the salts and identities. Clients must not be able to predict it, and it must never
  *     repeat the same numbers, except in tests. Default {@link SecureRandom}

@@ -147,14 +147,16 @@ class DiskFaultTest {
     }
 
     @Example
-    void a_released_segment_that_cannot_be_closed_poisons() {
+    void a_released_segment_that_cannot_be_closed_does_no_harm() {
         Driver host = someLog();
         host.hardState(1, 1, 6);
         host.saveSnapshot(6);
         host.files().closesFail(true);
-        assertThatThrownBy(() -> host.release(6)).isInstanceOf(WalFailed.class);
+        host.release(6);
         host.files().closesFail(false);
-        assertThatThrownBy(() -> host.wal().sync()).isInstanceOf(WalFailed.class);
+        host.entries(1, host.now().lastIndex() + 1, 1, 100);
+        host.sync();
+        assertThat(host.files().deletedBytes()).isZero();
         host.files().kill();
         host.open();
     }

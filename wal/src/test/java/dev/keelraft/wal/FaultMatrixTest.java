@@ -116,7 +116,7 @@ class FaultMatrixTest {
                     .by(
                             DiskFaultTest.class,
                             "a_close_that_fails_is_said_and_has_lost_nothing",
-                            "a_released_segment_that_cannot_be_closed_poisons"),
+                            "a_released_segment_that_cannot_be_closed_does_no_harm"),
             row(24, "no space for a spare")
                     .by(
                             PreparedSegmentTest.class,

@@ -73,6 +73,7 @@ public final class MemoryFiles implements FileLayer, Executor {
     }
 
     private final Directory root = new Directory();
+    private final List<Handle> handles = new ArrayList<>();
     private Set<Inode> locked = new HashSet<>();
     private int boot = 1;
     private long capacity = Long.MAX_VALUE;
@@ -205,9 +206,17 @@ public final class MemoryFiles implements FileLayer, Executor {
         withoutDescriptors = none;
     }
 
-    /** Returns the total size of all files. */
+    /** Returns the total size of all files. As in POSIX, a deleted file counts until it is closed. */
     long used() {
-        return root.bytes();
+        return root.bytes() + deletedBytes();
+    }
+
+    /** Returns the size of the files that are deleted, and still open. */
+    long deletedBytes() {
+        return handles.stream()
+                .filter(handle -> handle.isDeleted && handle.openedIn == boot)
+                .mapToLong(handle -> handle.inode.size)
+                .sum();
     }
 
     @Override
@@ -429,6 +438,8 @@ public final class MemoryFiles implements FileLayer, Executor {
             throw new DirectoryNotEmptyException(path.toString());
         }
         change("delete", name(path), () -> parent.change(new Change(name(path), null, node)));
+        handles.removeIf(handle -> handle.openedIn != boot);
+        handles.forEach(handle -> handle.isDeleted |= handle.inode.equals(node));
     }
 
     @Override
@@ -523,6 +534,7 @@ public final class MemoryFiles implements FileLayer, Executor {
         private final boolean writable;
         private final int openedIn = boot;
         private boolean closed;
+        private boolean isDeleted;
 
         Handle(Inode inode) {
             this(inode, true);
@@ -531,6 +543,7 @@ public final class MemoryFiles implements FileLayer, Executor {
         Handle(Inode inode, boolean writable) {
             this.inode = inode;
             this.writable = writable;
+            handles.add(this);
         }
 
         @Override
@@ -615,6 +628,7 @@ public final class MemoryFiles implements FileLayer, Executor {
         @Override
         public void close() throws IOException {
             closed = true;
+            handles.remove(this);
             if (closesFail && openedIn == boot) {
                 throw new IOException("closing " + inode.name + " fails");
             }

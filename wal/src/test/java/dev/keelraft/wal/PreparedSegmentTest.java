@@ -242,6 +242,47 @@ class PreparedSegmentTest {
         assertThat(state()).isEqualTo(State.READY);
     }
 
+    @Example
+    void the_executor_frees_the_space_of_a_released_segment() {
+        releaseFirstSegment();
+        assertThat(files.deletedBytes()).isEqualTo(WalOptions.MIN_SEGMENT_BYTES);
+        files.runJobs();
+        assertThat(files.deletedBytes()).isZero();
+    }
+
+    @Example
+    void a_cut_on_a_full_disk_does_not_wait_for_an_executor_that_is_late() {
+        releaseFirstSegment();
+        files.limit(files.used());
+        fillTail();
+        assertThat(files.deletedBytes()).isZero();
+    }
+
+    @Example
+    void a_frame_on_a_full_disk_does_not_wait_for_an_executor_that_is_late() {
+        files.copyOnWrite();
+        releaseFirstSegment();
+        files.limit(files.used());
+        nextEntry();
+        assertThat(files.deletedBytes()).isZero();
+    }
+
+    @Example
+    void a_closed_log_keeps_no_deleted_segment() {
+        releaseFirstSegment();
+        host.close();
+        assertThat(files.deletedBytes()).isZero();
+    }
+
+    private void releaseFirstSegment() {
+        host.create();
+        fillTail();
+        long last = host.now().lastIndex();
+        host.hardState(1, 1, last);
+        host.saveSnapshot(last);
+        host.release(last);
+    }
+
     /* The preparation fails at each of its operations in turn. */
     @Example
     void a_preparation_that_fails_anywhere_ends_nothing() {
