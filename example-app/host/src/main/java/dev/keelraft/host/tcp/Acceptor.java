@@ -43,12 +43,11 @@ final class Acceptor {
         this.context = context;
         this.links = links;
         this.snapshots = snapshots;
-        this.server = listen(address, BACKLOG);
+        this.server = listen(context.sockets.newPortForMembers(), address, BACKLOG);
     }
 
-    /** Returns a socket that listens. */
-    static ServerSocket listen(Address address, int backlog) throws IOException {
-        ServerSocket server = new ServerSocket();
+    /** Makes a socket listen, and returns it. */
+    static ServerSocket listen(ServerSocket server, Address address, int backlog) throws IOException {
         try {
             server.setReuseAddress(true);
             server.bind(new InetSocketAddress(InetAddress.getByName(address.host()), address.port()), backlog);

@@ -61,7 +61,9 @@ public final class ClientPort implements AutoCloseable {
         requireNonNull(host, "host");
         requireNonNull(options, "options");
         ClientPort port = new ClientPort(
-                host, Acceptor.listen(Address.toListenAt(requireNonNull(listen, "listen")), BACKLOG), options);
+                host,
+                Acceptor.listen(new ServerSocket(), Address.toListenAt(requireNonNull(listen, "listen")), BACKLOG),
+                options);
         port.context.threads.start("clients", port::acceptAll);
         var unused = host.ended().thenRun(port::stop);
         return port;

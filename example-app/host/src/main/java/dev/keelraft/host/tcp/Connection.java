@@ -6,8 +6,11 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A connection to another process, with or without TLS. Each direction begins with the four bytes {@code KEEL}; then frames
@@ -32,6 +35,7 @@ final class Connection implements Closeable {
     private final OutputStream output;
     private boolean http;
     private volatile boolean closed;
+    private volatile @Nullable ChannelStreams streams;
 
     /**
      * Creates a connection.
@@ -126,12 +130,36 @@ final class Connection implements Closeable {
         socket.setSoTimeout((int) millis);
     }
 
+    /**
+     * Makes it possible to write without waiting, if the socket has a channel. Afterwards only {@link #in} and {@link #out} may be used, and the
+     * time-out stays as it is. No other thread may use or close the connection during this call.
+     */
+    Optional<ChannelStreams> unblock() throws IOException {
+        SocketChannel channel = raw.getChannel();
+        if (channel == null) {
+            return Optional.empty();
+        }
+        ChannelStreams made = new ChannelStreams(channel);
+        streams = made;
+        in.continueWith(made.input);
+        out.continueWith(made.output);
+        return Optional.of(made);
+    }
+
     /** Closes the connection at once. Threads that read or write fail. */
     @Override
     public void close() {
         closed = true;
         // The TCP socket itself: closing an SSLSocket waits for a thread that is writing.
         sockets.close(raw);
+        ChannelStreams open = streams;
+        if (open != null) {
+            try {
+                open.close();
+            } catch (IOException e) {
+                // Nothing is left to be closed.
+            }
+        }
     }
 
     boolean isClosed() {

@@ -50,6 +50,27 @@ sealed interface Frame {
         return text.chars().anyMatch(Character::isISOControl) ? text.replaceAll("\\p{Cc}", "?") : text;
     }
 
+    /** A sign of life, without content. */
+    record Alive() implements Frame {
+        @Override
+        public byte type() {
+            return FrameType.ALIVE;
+        }
+
+        @Override
+        public long group() {
+            return 0;
+        }
+
+        @Override
+        public int bytes() {
+            return 0;
+        }
+
+        @Override
+        public void write(ByteBuffer content) {}
+    }
+
     /** A message: 8 bytes for the group, then the message. */
     record OfMessage(long group, Message message, int messageBytes) implements Frame {
         OfMessage(long group, Message message) {

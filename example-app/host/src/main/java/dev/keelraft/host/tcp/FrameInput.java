@@ -9,7 +9,7 @@ import java.util.zip.CRC32C;
 /** Reads the frames that {@link FrameOutput} writes: as many with one system call as have arrived. For one thread at a time. */
 final class FrameInput {
 
-    private final InputStream in;
+    private InputStream in;
     private final Buffers buffers;
     private final CRC32C checksum = new CRC32C();
     /** The bytes from {@code start} to {@code end} have arrived and are not read yet. */
@@ -22,6 +22,11 @@ final class FrameInput {
         this.in = in;
         this.buffers = buffers;
         this.buffer = ByteBuffer.allocate(buffers.usualBytes());
+    }
+
+    /** Reads further bytes from another stream of the same connection. */
+    void continueWith(InputStream next) {
+        in = next;
     }
 
     /**

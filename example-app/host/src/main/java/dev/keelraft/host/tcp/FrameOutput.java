@@ -19,7 +19,7 @@ import java.util.zip.CRC32C;
 final class FrameOutput {
     static final int HEADER_BYTES = 8;
 
-    private final OutputStream out;
+    private OutputStream out;
     private final CRC32C checksum = new CRC32C();
     private final Buffers buffers;
     private ByteBuffer buffer;
@@ -29,6 +29,11 @@ final class FrameOutput {
         this.out = out;
         this.buffers = buffers;
         this.buffer = ByteBuffer.allocate(buffers.usualBytes());
+    }
+
+    /** Writes further bytes to another stream of the same connection. */
+    void continueWith(OutputStream next) {
+        out = next;
     }
 
     /**
@@ -68,6 +73,14 @@ final class FrameOutput {
     void empty(byte type) throws IOException {
         begin(type, 0);
         end();
+    }
+
+    /** Gives the network as many bytes as it takes at once. Returns false if some are left for {@link #flush}. */
+    boolean offerTo(ChannelStreams streams) throws IOException {
+        int taken = streams.offer(buffer.array(), 0, frameStart);
+        frameStart -= taken;
+        System.arraycopy(buffer.array(), taken, buffer.array(), 0, frameStart);
+        return frameStart == 0;
     }
 
     /** Gives all complete frames to the network. */

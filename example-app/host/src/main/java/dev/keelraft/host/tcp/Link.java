@@ -78,6 +78,9 @@ final class Link {
     private volatile SendQueue<Frame> queue;
     private volatile State state = State.CONNECTING;
 
+    /** The writer of the present connection. */
+    private volatile @Nullable Writer writer;
+
     // The following fields belong to the monitor of this object.
     private List<Address> addresses;
     private @Nullable Chosen chosen;
@@ -135,7 +138,8 @@ final class Link {
                     + context.options.maxMessageBytes + ", and is dropped; set the same larger value on all members");
             return;
         }
-        context.traffic.offered(offer(frame));
+        Writer present = writer;
+        context.traffic.offered(present != null && present.writesAtOnce(frame) ? Offer.TAKEN : offer(frame));
     }
 
     private Offer offer(Frame frame) {
@@ -287,7 +291,7 @@ final class Link {
     }
 
     private void connect(Address address, List<Address> tried) throws IOException {
-        try (Connection connection = context.sockets.connect(address)) {
+        try (Connection connection = context.sockets.connectForMessages(address)) {
             long number;
             long choicesBefore;
             synchronized (this) {
@@ -456,14 +460,16 @@ final class Link {
         if (closed || chosen == null || chosen.connection != connection) {
             throw new IOException("the connection is not needed any more");
         }
+        connection.timeout(context.options.silenceTimeout.toMillis());
+        Optional<ChannelStreams> streams = connection.unblock();
         if (state == State.DOWN) {
             queue = newQueue();
         }
         state = State.UP;
-        connection.timeout(context.options.silenceTimeout.toMillis());
         SendQueue<Frame> toSend = queue;
-        context.threads.start(
-                "write-" + Hello.name(member), new Writer(connection, toSend, hello.signMillis(), context.traffic));
+        Writer next = new Writer(connection, streams, toSend, hello.signMillis(), context.traffic);
+        context.threads.start("write-" + Hello.name(member), next);
+        writer = next;
         LOG.log(Level.INFO, "Member {0} is connected with member {1}", name(context.identity.member()), name(member));
         return new Incoming(context, member, proposals, toSend);
     }
@@ -478,6 +484,7 @@ final class Link {
             chosen.connection.close();
             ended = chosen.hello;
             chosen = null;
+            writer = null;
         }
         boolean news = state != State.DOWN;
         String what = state == State.UP ? "has lost the connection to" : "does not reach";

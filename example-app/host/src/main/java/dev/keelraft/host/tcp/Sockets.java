@@ -3,8 +3,10 @@ package dev.keelraft.host.tcp;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.UnknownHostException;
+import java.nio.channels.SocketChannel;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,8 +27,22 @@ final class Sockets {
         tls = options.tls == null ? null : new Tls(options.tls, options);
     }
 
+    /** Returns a port for members, which is not bound yet. Without TLS its connections can be {@linkplain Connection#unblock unblocked}. */
+    ServerSocket newPortForMembers() throws IOException {
+        return tls == null ? new ChannelPort() : new ServerSocket();
+    }
+
     /** Connects to the first IP address of a host that answers. The name is looked up each time. */
     Connection connect(Address address) throws IOException {
+        return connect(address, false);
+    }
+
+    /** As {@link #connect(Address)}. Without TLS the connection can be {@linkplain Connection#unblock unblocked}. */
+    Connection connectForMessages(Address address) throws IOException {
+        return connect(address, tls == null);
+    }
+
+    private Connection connect(Address address, boolean withChannel) throws IOException {
         InetAddress[] found;
         try {
             found = InetAddress.getAllByName(address.host());
@@ -35,7 +51,7 @@ final class Sockets {
         }
         IOException failure = new IOException("the host name has no IP address");
         for (InetAddress ip : found) {
-            Socket raw = new Socket();
+            Socket raw = withChannel ? SocketChannel.open().socket() : new Socket();
             try {
                 add(raw);
                 raw.connect(new InetSocketAddress(ip, address.port()), (int) options.connectTimeout.toMillis());

@@ -142,6 +142,11 @@ public final class SendQueue<T> {
         return !isClosed;
     }
 
+    /** Returns whether the queue is open and empty, and the sender has asked for more since it last got an item. */
+    public synchronized boolean isIdle() {
+        return isSenderIdle && !isClosed;
+    }
+
     private Waiting<T> remove() {
         Waiting<T> next;
         if (second.isEmpty()
