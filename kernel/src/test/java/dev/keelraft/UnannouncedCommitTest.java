@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.ConfChange.Change;
 import dev.keelraft.model.ConfChange.ChangeType;
+import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import java.util.ArrayList;
 import java.util.List;
@@ -87,8 +88,16 @@ class UnannouncedCommitTest {
 
     @Test
     void a_leader_rests_only_when_its_followers_know_the_commit() {
-        cluster.propose(1, "a");
-        assertThat(cluster.node(1).raw.rest()).isFalse();
+        // Both answers arrive before the next Ready, so that the leader has nothing else to send afterwards.
+        TestNode leader = cluster.node(1);
+        leader.raw.propose(bytes("a"));
+        for (Message append : leader.sent()) {
+            cluster.node(append.to()).raw.step(append);
+            cluster.node(append.to()).sent().forEach(leader.raw::step);
+        }
+        cluster.settle();
+        assertThat(applied(1)).containsExactly("a");
+        assertThat(leader.raw.rest()).isFalse();
 
         cluster.tick(1);
         assertThat(cluster.node(1).raw.rest()).isTrue();
