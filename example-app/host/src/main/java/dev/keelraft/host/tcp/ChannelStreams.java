@@ -14,7 +14,7 @@ import java.nio.channels.SocketChannel;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Streams that wait, over a channel that does not. So a thread that must never wait can write to the same connection. As with the streams of a
+ * Blocking streams over a non-blocking channel. A thread that must never wait can write to the same channel with {@link #offer}. As with the streams of a
  * socket, reading has the socket's time-out, and an interrupt ends no wait.
  */
 final class ChannelStreams implements Closeable {
