@@ -54,7 +54,7 @@ final class Chart {
                         report.spread(row, library, Cluster.Turn::rate).high())
                 .max()
                 .orElse(1);
-        add("<text x='8' y='%d' font-weight='bold'>%s: answers a second</text>", LINE, row);
+        add("<text x='8' y='%d' font-weight='bold'>%s: throughput (ops/s)</text>", LINE, row);
         int y = LINE;
         for (Library library : report.libraries(row)) {
             Report.Spread rate = report.spread(row, library, Cluster.Turn::rate);

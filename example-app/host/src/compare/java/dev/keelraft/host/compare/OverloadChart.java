@@ -27,8 +27,8 @@ final class OverloadChart {
                 "<svg xmlns='http://www.w3.org/2000/svg' width='%d' height='285' font-family='sans-serif' font-size='12'>",
                 2 * PANEL);
         chart.add("<rect width='100%%' height='100%%' fill='white'/>");
-        chart.panel(0, "Answers a second : capacity", 1.25, Overload.Point::rate);
-        chart.panel(PANEL, "99th percentile of the answers, in seconds", 5, point -> point.p99Millis() / 1000);
+        chart.panel(0, "Throughput / capacity", 1.25, Overload.Point::rate);
+        chart.panel(PANEL, "p99 latency, in seconds", 5, point -> point.p99Millis() / 1000);
         int x = LEFT;
         for (Library library : lines.keySet()) {
             chart.add(
@@ -61,7 +61,7 @@ final class OverloadChart {
         for (Overload.Point point : lines.values().iterator().next()) {
             add("<text x='%.0f' y='%d' text-anchor='middle'>%s</text>", xOf(point.times()), BOTTOM + 18, point.times());
         }
-        add("<text x='%d' y='%d' text-anchor='middle'>offered load : capacity</text>", LEFT + WIDTH / 2, BOTTOM + 36);
+        add("<text x='%d' y='%d' text-anchor='middle'>offered load / capacity</text>", LEFT + WIDTH / 2, BOTTOM + 36);
         lines.forEach((library, points) -> {
             StringJoiner path = new StringJoiner(" ");
             for (Overload.Point point : points) {
