@@ -8,6 +8,7 @@ import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RaftHost;
 import dev.keelraft.host.StateMachine;
+import dev.keelraft.host.internal.member.NodeMembers;
 import dev.keelraft.host.internal.node.FirstMembers;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -37,7 +38,9 @@ import java.util.function.Supplier;
  *   <li>A directory with the data of a member <b>restarts</b> that member, with the ids in the directory.
  *   <li>An empty directory <b>joins</b> the cluster under a new id, if one of the first members knows the cluster. If a
  *       member had the same address, the new member <b>replaces</b> it. No other member is removed.
- *   <li>If <b>all</b> first members are empty, they <b>bootstrap</b> a new cluster.
+ *   <li>If <b>all</b> first members are empty, they <b>bootstrap</b> a new cluster. So that this cannot happen to a
+ *       minority of a running cluster, the list must name at least half of the voters. The leader refuses a change
+ *       that would break this rule: restart the processes with a new list first.
  *   <li>A member that is removed stays idle until its process ends. Its next start moves the old data into the folder
  *       {@code former} of the directory, and joins as a new member.
  * </ul>
@@ -78,7 +81,7 @@ public final class RaftNode<M extends StateMachine> implements AutoCloseable {
         if (Address.ofMember(requireNonNull(address, "address")).size() != 1) {
             throw new IllegalArgumentException("a node has one address: " + address);
         }
-        return new Builder(cluster, requireNonNull(directory, "directory"), FirstMembers.normal(address), first);
+        return new Builder(cluster, requireNonNull(directory, "directory"), NodeMembers.normal(address), first);
     }
 
     /** Returns the host, for a {@link ClientPort}, a {@link dev.keelraft.host.AdminPort} and metrics. */

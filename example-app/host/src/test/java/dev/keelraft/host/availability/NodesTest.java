@@ -2,177 +2,127 @@ package dev.keelraft.host.availability;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.keelraft.host.RaftGroup;
-import dev.keelraft.host.availability.Fleet.Pod;
-import dev.keelraft.host.fixtures.Diary;
+import dev.keelraft.host.fixtures.Fleet;
+import dev.keelraft.host.fixtures.Fleet.Pod;
 import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.testkit.Dice;
 import dev.keelraft.testsupport.Runs;
 import dev.keelraft.testsupport.Sampled;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** One command line for all processes, with a careless operator, and with faults that stay. */
+/** The simulation of availability for processes that all have one command line. {@code CarelessNodesTest} has their operator's mistakes. */
 @Sampled
 @ExtendWith(QuietHosts.class)
 class NodesTest {
-    private static final int PATIENCE_MILLIS = 90_000;
-
-    private Fleet fleet = new Fleet(1);
-    private final List<String> answered = new ArrayList<>();
-    private final List<String> story = new ArrayList<>();
-
-    private List<Pod> start(int count) {
-        List<Pod> pods =
-                new ArrayList<>(IntStream.range(0, count).mapToObj(fleet::add).toList());
-        pods.forEach(Pod::start);
-        requireVoters(pods, pods);
-        return pods;
-    }
-
-    private void pass(long millis) {
-        fleet.hosts.network.run(millis);
-    }
-
-    /** Demands that exactly some processes become the voters, and that others serve with all answered commands. */
-    private void requireVoters(List<Pod> voters, List<Pod> serving) {
-        boolean holds = fleet.hosts.network.runUntil(
-                PATIENCE_MILLIS,
-                () -> serving.stream()
-                        .allMatch(pod -> pod.group()
-                                .map(RaftGroup::status)
-                                .filter(status -> status.leader() != 0
-                                        && status.members().size() == voters.size()
-                                        && voters.stream().allMatch(voter -> voter.isVoterOf(status)))
-                                .isPresent()));
-        assertThat(holds)
-                .as(() -> "after " + story + ": "
-                        + fleet.pods.stream()
-                                .map(pod -> "\n" + pod.address + " " + pod.id + " "
-                                        + pod.group().map(RaftGroup::status))
-                                .toList())
-                .isTrue();
-        for (Pod pod : serving) {
-            RaftGroup<Diary> group = pod.group().orElseThrow().withTimeout(Duration.ofSeconds(30));
-            answered.add("line " + answered.size());
-            fleet.hosts.answer(group.propose(Diary.bytes(answered.get(answered.size() - 1))));
-            assertThat(fleet.hosts.answer(group.read(Diary::lines)))
-                    .as("after %s", story)
-                    .isEqualTo(answered);
-        }
-    }
+    private final Fleet fleet = new Fleet(1);
 
     @Test
-    void processes_come_go_and_lose_their_disks_and_there_is_one_cluster_with_all_commands() {
-        int runs = Runs.ofSimulation(8, 40);
-        for (long seed = Runs.firstSeed(); seed < Runs.firstSeed() + runs; seed++) {
-            try {
-                run(seed);
-            } catch (AssertionError | RuntimeException e) {
-                throw new AssertionError("-Dkeel.seed=" + seed + " " + story + " " + e.getMessage(), e);
-            }
-        }
+    void processes_come_and_lose_their_disks_and_a_majority_serves_all_commands() {
+        Fleet.simulate(Runs.ofSimulation(5, 20), NodesTest::run);
     }
 
-    private void run(long seed) {
-        Dice dice = new Dice(~seed);
-        fleet = new Fleet(seed);
-        answered.clear();
-        story.clear();
-        List<Pod> members = start(dice.between(3, 5));
+    private static void run(Fleet fleet, Dice dice) {
+        List<Pod> members = fleet.start(dice.between(3, 5));
         for (int step = 0; step < 6; step++) {
-            Pod pod = members.get(dice.nextInt(members.size()));
-            Pod other = members.get((members.indexOf(pod) + 1) % members.size());
-            switch (dice.nextInt(5)) {
-                case 0 -> loseDisk(pod, dice);
-                case 1 -> removeAndReturn(pod, other, members, dice);
-                case 2 -> claimAddress(pod);
-                case 3 -> {
-                    story.add("all restart");
+            switch (dice.nextInt(members.size() < 5 ? 4 : 3)) {
+                case 0, 1 -> loseDisk(fleet, members.get(dice.nextInt(members.size())), dice);
+                case 2 -> {
+                    fleet.story.add("all restart");
                     members.forEach(Pod::kill);
                 }
                 default -> {
-                    story.add("a process is added");
+                    fleet.story.add("a process is added");
                     members.add(fleet.add(members.size()));
                 }
             }
             members.forEach(Pod::start);
             // A fault in the middle of the change.
-            pass(dice.between(0, 1_500));
+            fleet.pass(dice.between(0, 1_500));
             Pod struck = members.get(dice.nextInt(members.size()));
             struck.kill();
-            pass(dice.between(0, 1_500));
+            fleet.pass(dice.between(0, 1_500));
             struck.start();
-            requireVoters(members, members);
+            fleet.requireVoters(members, members);
         }
         // One member stays down, and must neither hold up the others nor be removed.
         Pod down = members.get(dice.nextInt(members.size()));
-        story.add(down.address + " stays down");
+        fleet.story.add(down.address + " stays down");
         down.kill();
         members.add(fleet.add(members.size()));
         members.get(members.size() - 1).start();
-        requireVoters(members, members.stream().filter(pod -> pod != down).toList());
-        assertThat(fleet.founders).containsExactlyInAnyOrder(1L, 2L, 3L);
+        fleet.requireVoters(members, members.stream().filter(pod -> pod != down).toList());
+        loseMinority(fleet, members, dice);
     }
 
-    private void loseDisk(Pod pod, Dice dice) {
-        story.add(pod.address + " loses its disk");
+    private static void loseDisk(Fleet fleet, Pod pod, Dice dice) {
+        fleet.story.add(pod.address + " loses its disk");
         pod.wipe();
         pod.cutOff(dice.nextBoolean());
         pod.start();
-        pass(pod.group().isEmpty() && dice.nextBoolean() ? 0 : dice.between(0, 4_000));
+        fleet.pass(pod.group().isEmpty() && dice.nextBoolean() ? 0 : dice.between(0, 4_000));
         pod.cutOff(false);
     }
 
-    private void removeAndReturn(Pod pod, Pod other, List<Pod> members, Dice dice) {
-        story.add(pod.address + " is removed, and returns with its old disk");
-        // A removal in the first moment of a process counts as one before its start.
-        pass(300);
-        if (dice.nextBoolean()) {
-            pod.kill();
-            pass(3_000);
-        }
-        fleet.hosts.answer(other.group().orElseThrow().remove(pod.id));
-        pass(5_000);
-        List<Pod> rest = members.stream().filter(each -> each != pod).toList();
-        requireVoters(rest, rest);
-        // Then no leader can tell it at its start.
-        (dice.nextBoolean() ? members : List.of(pod)).forEach(Pod::kill);
-    }
-
-    private void claimAddress(Pod pod) {
-        story.add("a second process claims " + pod.address);
-        Pod twin = fleet.add(Integer.parseInt(pod.address.replaceAll("pod-|:1", "")));
-        twin.start();
-        pass(10_000);
-        assertThat(twin.id).as("the id of the second process").isZero();
-        twin.kill();
+    /* The worst minority has as many first members as it can. */
+    private static void loseMinority(Fleet fleet, List<Pod> members, Dice dice) {
+        fleet.story.add("a minority loses its disks while the rest is down");
+        List<Pod> minority = members.subList(0, (members.size() - 1) / 2);
+        members.forEach(Pod::kill);
+        minority.forEach(Pod::wipe);
+        minority.forEach(Pod::start);
+        fleet.pass(dice.between(5_000, 20_000));
+        members.forEach(Pod::start);
+        fleet.requireVoters(members, members);
+        assertThat(fleet.founders).containsExactlyInAnyOrder(1L, 2L, 3L);
     }
 
     @Test
     void first_members_that_are_a_wiped_minority_make_no_second_cluster_while_the_rest_is_cut_off() {
-        List<Pod> pods = start(5);
+        List<Pod> pods = fleet.start(5);
         pods.subList(2, 5).forEach(pod -> pod.cutOff(true));
         pods.subList(0, 2).forEach(Pod::wipe);
         pods.forEach(Pod::start);
-        pass(60_000);
+        fleet.pass(60_000);
         assertThat(pods.subList(0, 2)).allMatch(pod -> pod.id == 0);
 
         pods.forEach(pod -> pod.cutOff(false));
-        requireVoters(pods, pods);
+        fleet.requireVoters(pods, pods);
+    }
+
+    @Test
+    void a_cluster_outgrows_its_first_members_only_with_a_longer_list() {
+        List<Pod> pods = fleet.start(6);
+        Pod seventh = fleet.add(6);
+        seventh.start();
+        fleet.pass(30_000);
+        fleet.requireVoters(pods, pods);
+
+        pods.add(seventh);
+        fleet.list(pods.subList(0, 4), pods);
+        fleet.requireVoters(pods, pods);
+        loseMinority(fleet, pods, new Dice(1));
+    }
+
+    @Test
+    void a_removal_does_not_make_the_first_members_a_minority() {
+        List<Pod> pods = fleet.start(5);
+        fleet.hosts.answer(pods.get(4).tool("remove", pods.remove(0).id));
+        assertThat(fleet.hosts.thrown(pods.get(3).tool("remove", pods.get(0).id)))
+                .hasMessageContaining("the change of member 2 would leave the first members a minority of the voters");
+        fleet.requireVoters(pods, pods);
     }
 
     @Test
     void wiped_first_members_make_no_second_cluster_when_a_later_member_has_called() {
-        List<Pod> pods = start(4);
+        List<Pod> pods = fleet.start(4);
         pods.get(3).kill();
         pods.subList(0, 3).forEach(Pod::wipe);
         pods.forEach(Pod::start);
-        pass(60_000);
+        fleet.pass(60_000);
         assertThat(fleet.founders).hasSize(3);
     }
 
@@ -180,10 +130,23 @@ class NodesTest {
     void a_new_cluster_waits_for_all_first_members() {
         List<Pod> pods = IntStream.range(0, 3).mapToObj(fleet::add).toList();
         pods.subList(0, 2).forEach(Pod::start);
-        pass(60_000);
+        fleet.pass(60_000);
         assertThat(fleet.founders).isEmpty();
 
         pods.get(2).start();
-        requireVoters(pods, pods);
+        fleet.requireVoters(pods, pods);
+    }
+
+    @Test
+    void a_founder_that_has_had_no_client_keeps_its_address_when_the_list_changes() {
+        List<Pod> pods =
+                new ArrayList<>(IntStream.range(0, 3).mapToObj(fleet::add).toList());
+        pods.forEach(Pod::start);
+        fleet.pass(10_000);
+
+        pods.add(0, fleet.add("first-in-the-alphabet:1"));
+        pods.forEach(Pod::kill);
+        fleet.list(pods, pods);
+        fleet.requireVoters(pods, pods);
     }
 }

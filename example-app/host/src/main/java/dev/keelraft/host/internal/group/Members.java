@@ -8,6 +8,7 @@ import dev.keelraft.host.internal.guard.RequestValidator;
 import dev.keelraft.host.internal.member.GroupContext;
 import dev.keelraft.host.internal.member.GroupView;
 import dev.keelraft.host.internal.member.MovedMembers;
+import dev.keelraft.host.internal.member.NodeMembers;
 import dev.keelraft.host.internal.protocol.ForwardedChange;
 import dev.keelraft.host.internal.protocol.Hindrance;
 import dev.keelraft.host.internal.protocol.ReplicaMark;
@@ -18,6 +19,7 @@ import dev.keelraft.model.MessageType;
 import dev.keelraft.model.NodeId;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -62,7 +64,7 @@ final class Members implements MemberChanges.Group {
             @Nullable Versions versions) {
         this.context = context;
         this.view = view;
-        this.founders = Map.copyOf(founders);
+        this.founders = founders;
         this.reads = reads;
         this.reports = reports;
         this.versions = versions;
@@ -253,6 +255,11 @@ final class Members implements MemberChanges.Group {
         if (voters.equals(Set.copyOf(now.confState().voters()))) {
             return Optional.empty();
         }
+        if (surplusOfOthers(voters)
+                > Math.max(0, surplusOfOthers(now.confState().voters()))) {
+            return Optional.of(new Hindrance(
+                    Hindrance.Reason.OUTVOTES_FIRST, change.changes().get(0).nodeId()));
+        }
         List<Hindrance> down = now.peers().stream()
                 .filter(peer -> voters.contains(peer.id()))
                 .flatMap(peer -> reports.hindranceOf(peer, Reports.Need.RUNS).stream())
@@ -260,6 +267,15 @@ final class Members implements MemberChanges.Group {
         return 2 * down.size() < voters.size()
                 ? Optional.empty()
                 : down.stream().findFirst();
+    }
+
+    /* A change that makes a wrong list no worse is allowed, so that a lost member can still be replaced. */
+    private long surplusOfOthers(Collection<Long> voters) {
+        return founders instanceof NodeMembers ofNode
+                ? ofNode.surplusOfOthers(changes.members().stream()
+                        .filter(member -> voters.contains(member.id()))
+                        .map(GroupMember::address))
+                : 0;
     }
 
     private Optional<Hindrance> hindranceToVote(Status now, long member) {

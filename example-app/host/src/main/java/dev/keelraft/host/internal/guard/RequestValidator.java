@@ -3,6 +3,7 @@ package dev.keelraft.host.internal.guard;
 import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.host.Transport;
+import dev.keelraft.host.internal.member.NodeMembers;
 import dev.keelraft.host.internal.protocol.PeerHeartbeat;
 import dev.keelraft.host.internal.threads.Clock;
 import dev.keelraft.host.internal.threads.HostFuture;
@@ -142,6 +143,6 @@ public final class RequestValidator {
             NodeId.check(member);
             check.accept(address);
         });
-        return copy;
+        return members instanceof NodeMembers ? members : copy;
     }
 }

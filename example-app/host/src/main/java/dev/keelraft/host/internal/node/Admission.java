@@ -3,6 +3,8 @@ package dev.keelraft.host.internal.node;
 import dev.keelraft.host.GroupMember;
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.Transport;
+import dev.keelraft.host.internal.member.NodeMembers;
+import dev.keelraft.host.internal.protocol.Hindrance;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -12,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /**
  * Adds a process that asks to join, on the leader. It removes only a member whose address the process has taken over.
@@ -25,6 +28,7 @@ final class Admission {
 
     private final RaftGroup<?> group;
     private final Transport transport;
+    private final NodeMembers list;
 
     /** The processes whose change is under way. */
     private final Set<Long> admitted = ConcurrentHashMap.newKeySet();
@@ -32,7 +36,8 @@ final class Admission {
     /** The processes that have asked, and were members then. */
     private final Set<Long> added = ConcurrentHashMap.newKeySet();
 
-    Admission(RaftGroup<?> group, Transport transport) {
+    Admission(RaftGroup<?> group, Transport transport, NodeMembers list) {
+        this.list = list;
         this.group = group.withTimeout(TIMEOUT);
         this.transport = transport;
     }
@@ -59,12 +64,15 @@ final class Admission {
             // A learner at this address is what an earlier process has left, and goes first.
             Optional<GroupMember> old = group.status().members().stream()
                     .filter(other -> other.id() != member
-                            && FirstMembers.normal(other.address()).equals(address))
+                            && NodeMembers.normal(other.address()).equals(address))
                     .min(Comparator.comparing(GroupMember::isVoter));
             if (old.isPresent()
                     && (transport.isReachable(old.get().id())
                             || old.get().id() == group.status().leader())) {
                 return "member " + old.get().id() + " has the address " + address + " too, and is still connected";
+            }
+            if (old.isEmpty() && outvotesFirst(address)) {
+                return new Hindrance(Hindrance.Reason.OUTVOTES_FIRST, member).toString();
             }
             if (admitted.add(member)) {
                 LOG.log(
@@ -86,6 +94,13 @@ final class Admission {
             }
             return "";
         });
+    }
+
+    /* The leader would refuse the vote anyway. But a learner is ready, and would hide the problem from the operator. */
+    private boolean outvotesFirst(String address) {
+        Stream<String> voters =
+                group.status().members().stream().filter(GroupMember::isVoter).map(GroupMember::address);
+        return list.surplusOfOthers(Stream.of(address)) > 0 && list.surplusOfOthers(voters) >= 0;
     }
 
     private CompletableFuture<List<GroupMember>> change(long member, String address, Optional<GroupMember> old) {

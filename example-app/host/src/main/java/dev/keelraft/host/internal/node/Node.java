@@ -7,6 +7,7 @@ import dev.keelraft.host.GroupStatus;
 import dev.keelraft.host.MemberRemovedException;
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.Transport;
+import dev.keelraft.host.internal.member.NodeMembers;
 import dev.keelraft.host.internal.state.RestoredId;
 import dev.keelraft.wal.WalIdentity;
 import java.io.IOException;
@@ -36,9 +37,9 @@ import org.jspecify.annotations.Nullable;
  *   a member    anything else, or nothing                   restarts
  *   empty       one of them knows the cluster               joins with a new id
  *   empty       ALL first members are empty too             bootstraps, if it is one of them
- *
- * A majority of the first members would not be enough: it can be a minority of a cluster that has grown. For the same
- * reason a process listens for a while before it bootstraps, since later members keep calling its address.
+ * A majority of the first members would not be enough: it can be a minority of a cluster that has grown. All of them are
+ * never a minority: see NodeMembers. They still listen for a while before they bootstrap, since later members keep
+ * calling their addresses.
  */
 public final class Node {
     /** What a node needs of its process. */
@@ -74,6 +75,9 @@ public final class Node {
 
     /** Processes that join draw ids of nine digits, which no first member has. */
     private static final long FIRST_DRAWN = 100_000_000;
+
+    /** The first entry of a log opens no session. */
+    private static final long NO_SESSION = 1;
 
     private static final long PAUSE_MILLIS = 250;
 
@@ -119,7 +123,7 @@ public final class Node {
             RandomGenerator random) {
         this.surroundings = surroundings;
         this.cluster = cluster;
-        this.address = FirstMembers.normal(address);
+        this.address = NodeMembers.normal(address);
         this.first = first;
         this.stored = stored.orElse(null);
         this.random = random;
@@ -152,6 +156,7 @@ public final class Node {
                         if (own == null ? beginEmpty(round) : restart(own, round)) {
                             started.complete(true);
                             awaitLeader();
+                            storeAddress();
                             follow();
                         } else {
                             surroundings.later(PAUSE_MILLIS, this::prepare);
@@ -181,7 +186,9 @@ public final class Node {
                     + ", and the first members to cluster " + foreign.get(0).cluster()
                     + ". If they were restored, start this process with an empty directory");
         }
-        boolean isFirst = first.containsKey(own.memberId());
+        // If the list has changed, its order no longer gives the ids.
+        boolean isFirst = first.containsKey(own.memberId())
+                && (address.equals(first.get(own.memberId())) || !first.containsValue(address));
         Map<Long, String> members = new TreeMap<>(isFirst ? first : addressesIn(round, own.clusterId()));
         members.putIfAbsent(own.memberId(), address);
         open(own, isFirst, members);
@@ -269,8 +276,9 @@ public final class Node {
     }
 
     private void open(WalIdentity identity, boolean bootstraps, Map<Long, String> members) throws IOException {
-        Started opened = surroundings.open(identity, bootstraps, members);
-        running = new Running(identity, opened.group, new Admission(opened.group, opened.transport));
+        NodeMembers list = new NodeMembers(members, first.values());
+        Started opened = surroundings.open(identity, bootstraps, list);
+        running = new Running(identity, opened.group, new Admission(opened.group, opened.transport, list));
     }
 
     // While the host runs
@@ -281,6 +289,20 @@ public final class Node {
         wasMember |= group.status().leader() != 0;
         if (!wasMember && !group.ended().isDone()) {
             surroundings.later(PAUSE_MILLIS, this::awaitLeader);
+        }
+    }
+
+    /*
+     * A group stores the address of a founder with the first command of that founder, and goes by the list until then. So a
+     * founder sends a command without an effect, and the list may change later.
+     */
+    private void storeAddress() {
+        Running own = requireNonNull(running);
+        if (own.identity.memberId() < FIRST_DRAWN && !own.group.ended().isDone()) {
+            var unused = own.group.closeSession(NO_SESSION).exceptionally(failure -> {
+                surroundings.later(PAUSE_MILLIS, this::storeAddress);
+                return null;
+            });
         }
     }
 
