@@ -82,6 +82,12 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <dependency>
+      <groupId>org.xerial</groupId>
+      <artifactId>sqlite-jdbc</artifactId>
+      <version>${sqlite.version}</version>
+      <scope>test</scope>
+    </dependency>
     <!-- The stores of the bank. -->
     <dependency>
       <groupId>com.h2database</groupId>
@@ -113,6 +119,8 @@
                 <source>src/example/java</source>
                 <!-- keel-simulator needs this module, and the fixtures here need its network. -->
                 <source>../simulator/src/main/java/dev/keelraft/simulator/internal</source>
+                <!-- So does keel-sqlite, which the simulations here use. -->
+                <source>../sqlite/src/main/java</source>
               </sources>
             </configuration>
           </execution>
@@ -194,14 +202,6 @@
         <!-- As in the figures of the pages. -->
         <protobuf.oldest.version>${protobuf.version}</protobuf.oldest.version>
       </properties>
-      <dependencies>
-        <dependency>
-          <groupId>org.xerial</groupId>
-          <artifactId>sqlite-jdbc</artifactId>
-          <version>${sqlite.version}</version>
-          <scope>test</scope>
-        </dependency>
-      </dependencies>
       <build>
         <directory>${project.basedir}/target/bench</directory>
         <plugins>
@@ -218,8 +218,6 @@
                 <configuration>
                   <sources>
                     <source>src/bench/java</source>
-                    <!-- keel-sqlite needs this module. -->
-                    <source>../sqlite/src/main/java</source>
                     <source>../sqlite/src/example/java</source>
                   </sources>
                 </configuration>

@@ -3,10 +3,13 @@ package dev.keelraft.host.availability;
 import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.host.GroupStatus;
+import dev.keelraft.host.ToolRequests;
+import dev.keelraft.host.fixtures.RealFiles;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.model.Message;
 import dev.keelraft.simulator.internal.VirtualNetwork;
 import dev.keelraft.testkit.Dice;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -49,6 +52,13 @@ final class AvailabilityRun {
     final Faults faults;
     final Operator operator;
     final long snapshotLogBytes;
+    final RealFiles files = new RealFiles();
+
+    /** Whether the groups on the disk are in keel-sqlite. */
+    final boolean usesSqlite;
+
+    /** Whether the operator sends the requests of keel-tool, where it has one, and does not call the API. */
+    final boolean usesTool;
 
     private final Set<Theme> themes = EnumSet.noneOf(Theme.class);
     private final Map<Long, Server> servers = new TreeMap<>();
@@ -71,6 +81,8 @@ final class AvailabilityRun {
         // The leader of an old release does not know that a member has no state, and a founder no older history.
         themes.removeIf(theme -> theme == Theme.OLD_RELEASE && (has(Theme.LOST_STORES) || has(Theme.SOLE_FOUNDER)));
         snapshotLogBytes = any(List.of(300, 1_500, 1 << 20));
+        usesSqlite = seed % 5 == 0 && !has(Theme.MANY_GROUPS);
+        usesTool = seed % 3 == 0;
         clients = new Clients(this);
         faults = new Faults(this);
         operator = new Operator(this);
@@ -78,7 +90,7 @@ final class AvailabilityRun {
 
     /** Runs, and returns the story. Throws at the first violation, with the story. */
     List<String> run() {
-        try {
+        try (files) {
             found();
             for (int steps = dice.between(2, 9); steps > 0 && servers.size() < MOST_SERVERS; steps--) {
                 step();
@@ -86,7 +98,7 @@ final class AvailabilityRun {
             }
             healOnlyCore();
             return story;
-        } catch (RuntimeException | AssertionError e) {
+        } catch (IOException | RuntimeException | AssertionError e) {
             throw new AssertionError(
                     e.getMessage() + "\nThe story, about " + themes + ":\n" + String.join("\n", story) + "\nAt "
                             + network.millis() + " ms:" + this,
@@ -161,7 +173,8 @@ final class AvailabilityRun {
             server.restart();
             server.group(history.group).ifPresent(group -> {
                 note("the operator asks " + server + " for version 2");
-                var unused = group.raiseVersion(2);
+                var unused =
+                        usesTool ? ToolRequests.send(server.host(), "raise", history.group, 2) : group.raiseVersion(2);
             });
         } else {
             operator.addWithOldCode(history);
@@ -202,6 +215,9 @@ final class AvailabilityRun {
         remoteService.run();
         note("all groups serve");
         demands.health();
+        if (usesTool) {
+            demands.members();
+        }
         pass(0);
     }
 

@@ -1,10 +1,12 @@
 package dev.keelraft.host.availability;
 
 import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.GroupMember;
 import dev.keelraft.host.Health;
 import dev.keelraft.host.RaftGroup;
+import dev.keelraft.host.ToolRequests;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -197,6 +199,36 @@ final class Demands {
                 "the health is not true",
                 requests,
                 run.network.millis() + MEMBER_TIMEOUTS * VirtualHosts.ELECTION_MILLIS);
+    }
+
+    /** Demands that keel-tool shows the truth about the members, at each member of the core. */
+    void members() {
+        Map<Repeated, BooleanSupplier> requests = new LinkedHashMap<>();
+        for (Place place : dueBut(Set.of())) {
+            requests.put(
+                    new Repeated(
+                            "" + place,
+                            () -> ToolRequests.send(place.server.host(), "members", place.history.group)
+                                    .thenAccept(rows -> checkMembers(place, rows))),
+                    () -> mustServe(place));
+        }
+        await(
+                "the tool shows wrong members",
+                requests,
+                run.network.millis() + MEMBER_TIMEOUTS * VirtualHosts.ELECTION_MILLIS);
+    }
+
+    private void checkMembers(Place asked, List<Map<String, String>> rows) {
+        assertThat(rows.stream().map(row -> Long.valueOf(row.get("id"))))
+                .containsExactlyElementsOf(run.history(asked.history.group).members());
+        for (Map<String, String> row : rows) {
+            Server server = run.server(Long.parseLong(row.get("id"))).orElseThrow();
+            if (mustServe(new Place(server, asked.history)) && !server.isOldRelease && !asked.server.isOldRelease) {
+                assertThat(row).containsEntry("condition", "SOUND").containsEntry("code", "" + server.codeVersion);
+            } else if (!server.isUp() && !unsteady.contains(server)) {
+                assertThat(row).containsEntry("condition", "NO_ANSWER");
+            }
+        }
     }
 
     private CompletableFuture<?> checkHealth(Place place) {

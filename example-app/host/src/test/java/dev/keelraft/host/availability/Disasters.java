@@ -1,6 +1,7 @@
 package dev.keelraft.host.availability;
 
 import dev.keelraft.host.Backup;
+import dev.keelraft.host.ToolRequests;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.host.internal.disk.StoreDirectories;
 import dev.keelraft.host.internal.state.LogEnds;
@@ -187,8 +188,10 @@ final class Disasters {
         Server source = run.any(run.membersOf(history).stream()
                 .filter(server -> server.canServe(history))
                 .toList());
-        CompletableFuture<Backup> backup =
-                source.group(history.group).orElseThrow().backup(directory.resolve("" + history.group));
+        Path file = directory.resolve("" + history.group);
+        CompletableFuture<Backup> backup = run.usesTool
+                ? ToolRequests.backup(source.host(), history.group, file)
+                : source.group(history.group).orElseThrow().backup(file);
         run.await(10_000, backup::isDone);
         run.require(
                 backup.isDone() && backup.join().isCurrent(),

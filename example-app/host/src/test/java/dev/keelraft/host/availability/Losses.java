@@ -1,7 +1,12 @@
 package dev.keelraft.host.availability;
 
+import dev.keelraft.host.Backup;
+import dev.keelraft.host.ToolRequests;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.testkit.Dice;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 
 /** Destroys data of single members, but never so much that no core is left. */
 final class Losses {
@@ -107,6 +112,7 @@ final class Losses {
             run.note(server + " has another digest");
             server.hasOtherDigest = true;
             run.pass(5 * VirtualHosts.ELECTION_MILLIS);
+            run.histories().forEach(history -> requireDistrust(server, history));
             Server next = run.operator.newcomer(run.histories());
             for (History history : run.histories()) {
                 run.operator.insist(history, Operator.Change.replace(server.id, next.id));
@@ -117,6 +123,22 @@ final class Losses {
             server.isSupervised = false;
             run.calm();
             server.hasOtherDigest = false;
+        }
+    }
+
+    /* A member that says that it differs must act on it. */
+    private void requireDistrust(Server server, History history) {
+        CompletableFuture<List<Map<String, String>>> health = ToolRequests.send(server.host(), "health", history.group);
+        run.await(5_000, health::isDone);
+        if (health.join().get(0).getOrDefault("reason", "").contains("differs")) {
+            run.note(server + " knows that it differs in group " + history.group);
+            CompletableFuture<Backup> backup = ToolRequests.backup(server.host(), history.group, run.files.next());
+            run.await(10_000, backup::isDone);
+            run.require(
+                    !"READY".equals(health.join().get(0).get("state"))
+                            && !backup.join().isCurrent(),
+                    "a member that differs is ready, or its backup is current",
+                    () -> server + " in " + history);
         }
     }
 }

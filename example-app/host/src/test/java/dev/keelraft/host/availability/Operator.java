@@ -3,13 +3,17 @@ package dev.keelraft.host.availability;
 import static dev.keelraft.host.fixtures.VirtualHosts.address;
 
 import dev.keelraft.host.RaftGroup;
+import dev.keelraft.host.ToolRequests;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.testkit.Dice;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Changes the members of groups, and checks the second invariant: a call that succeeds has made its change, and has not
@@ -18,6 +22,8 @@ import java.util.function.Supplier;
 final class Operator {
     /** Without faults, a change that can succeed does so within so many election timeouts. */
     private static final int CHANGE_TIMEOUTS = 15;
+
+    private static final Pattern OF_TOOL = Pattern.compile("(add|remove|transfer) (\\d+)");
 
     /**
      * A call of the operator.
@@ -30,6 +36,16 @@ final class Operator {
             Function<RaftGroup<?>, CompletableFuture<?>> call,
             Predicate<History> isMade,
             boolean mayWeaken) {
+        /** Returns the request of keel-tool for this change; empty if the tool has none. */
+        Optional<Object[]> request(long group) {
+            Matcher words = OF_TOOL.matcher(text);
+            return words.matches()
+                    ? Optional.of(
+                            new Object[] {words.group(1), group, words.group(2), address(Long.parseLong(words.group(2)))
+                            })
+                    : Optional.empty();
+        }
+
         static Change add(long id) {
             return new Change(
                     "add " + id,
@@ -113,7 +129,10 @@ final class Operator {
     CompletableFuture<?> checked(Server at, History history, Change change) {
         boolean wasMade = change.isMade.test(run.history(history.group));
         List<Long> before = history.voters();
-        CompletableFuture<?> done = change.call.apply(at.group(history.group).orElseThrow());
+        CompletableFuture<?> done = change.request(history.group)
+                .filter(any -> run.usesTool)
+                .<CompletableFuture<?>>map(words -> ToolRequests.send(at.host(), words))
+                .orElseGet(() -> change.call.apply(at.group(history.group).orElseThrow()));
         var unused = done.thenRun(() -> run.network.in(0, () -> {
             List<Long> after = run.history(history.group).voters();
             Supplier<String> what = () -> change.text + " at " + at + ", from the voters " + before + " to " + history;
@@ -207,7 +226,7 @@ final class Operator {
     }
 
     private Change transfer(long id) {
-        return new Change("let " + id + " lead", group -> group.transferLeadership(id), history -> true, false);
+        return new Change("transfer " + id, group -> group.transferLeadership(id), history -> true, false);
     }
 
     /** Tries to give a vote to a process that never starts, or never starts the group. */

@@ -87,6 +87,10 @@ final class Server {
         return host != null;
     }
 
+    RaftHost host() {
+        return requireNonNull(host);
+    }
+
     /** Returns what clients in other processes reach; null if they reach nothing. */
     @Nullable
     Service service() {
@@ -161,7 +165,7 @@ final class Server {
         History history = run.history(group);
         Start start = configuration.computeIfAbsent(group, any -> new Start(false, run.addressesFor(this, history)));
         try {
-            RaftGroup<? extends Ledger> started = open(requireNonNull(host), history, start);
+            RaftGroup<? extends Ledger> started = open(history, start);
             groups.put(group, started);
             requireNonNull(service).serve(started, (ledger, query) -> Ledger.bytesOf(ledger.count));
             var unused = started.ended()
@@ -175,16 +179,27 @@ final class Server {
         }
     }
 
-    private RaftGroup<? extends Ledger> open(RaftHost in, History history, Start start) throws IOException {
+    private RaftGroup<? extends Ledger> open(History history, Start start) throws IOException {
         long group = history.group;
         if (history.isOnDisk) {
-            DiskStateMachine.Opener<LedgerStore> opener = directory -> new LedgerStore(this, history, directory);
-            return start.founds
-                    ? in.groupOnDisk(group, opener, start.members)
-                    : in.joinOnDisk(group, opener, start.members);
+            return run.usesSqlite
+                    ? onDisk(
+                            group,
+                            start,
+                            directory -> new SqliteLedger(this, history, run.files.database(id, directory, false)))
+                    : onDisk(group, start, directory -> new LedgerStore(this, history, directory));
         }
         Supplier<Ledger> machines = () -> new Ledger(this, history);
-        return start.founds ? in.group(group, machines, start.members) : in.join(group, machines, start.members);
+        return start.founds
+                ? host().group(group, machines, start.members)
+                : host().join(group, machines, start.members);
+    }
+
+    private <M extends Ledger & DiskStateMachine> RaftGroup<M> onDisk(
+            long group, Start start, DiskStateMachine.Opener<M> opener) throws IOException {
+        return start.founds
+                ? host().groupOnDisk(group, opener, start.members)
+                : host().joinOnDisk(group, opener, start.members);
     }
 
     private void ended(History history, Throwable failure) {
@@ -267,6 +282,7 @@ final class Server {
             service = null;
             groups.clear();
             run.hosts.kill(id);
+            run.files.killed(id);
         }
     }
 

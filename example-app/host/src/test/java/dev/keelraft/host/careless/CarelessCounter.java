@@ -49,7 +49,7 @@ class CarelessCounter implements DigestingStateMachine, VersionedStateMachine {
         int highestVersion = 2;
 
         /** The stores of this start that are not closed. */
-        final Set<CarelessStore> open = new HashSet<>();
+        final Set<CarelessCounter> open = new HashSet<>();
 
         static void spring(Queue<Runnable> traps) {
             if (!traps.isEmpty()) {

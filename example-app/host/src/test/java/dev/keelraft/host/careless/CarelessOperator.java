@@ -145,6 +145,8 @@ final class CarelessOperator {
             case STARTS_GROUP_AGAIN -> startAgain(member, run.anyGroup());
             case RESTARTS_WITH_OTHER_LIST -> restartWithOtherList(member);
             case RAISES_UNKNOWN_VERSION -> raiseUnknownVersion(member.group(run.anyGroup()));
+            case MISTYPES_REQUEST, ABANDONS_BACKUP, BACKS_UP_FAILED_GROUP ->
+                new CarelessTool(run, member).make(mistake);
             case MOVES_ONE -> move(List.of(member));
             case MOVES_ALL -> move(List.copyOf(members.values()));
             case RESTORES_OLD_COPY -> restoreOldCopy(member);
@@ -230,6 +232,8 @@ final class CarelessOperator {
         member.close();
         SimulatedDisk copy = member.disk().copy();
         settle();
+        // The files of SQLite are not on the simulated disk, so the copy has none.
+        member.storeMistake = Optional.of(Mistake.DELETES_STORE).filter(any -> run.usesSqlite);
         forget(member, copy);
         replace(member);
     }

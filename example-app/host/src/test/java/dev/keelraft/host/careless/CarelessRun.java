@@ -2,10 +2,12 @@ package dev.keelraft.host.careless;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.host.fixtures.RealFiles;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.simulator.internal.Turns;
 import dev.keelraft.simulator.internal.VirtualNetwork;
 import dev.keelraft.testkit.Dice;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -32,6 +34,8 @@ final class CarelessRun {
     final VirtualNetwork network;
     final Set<Mistake> mistakes;
     final boolean requiresAllFounders;
+    final boolean usesSqlite;
+    final RealFiles files = new RealFiles();
     final Map<Long, VirtualMember> members = new TreeMap<>();
     final CarelessClients clients;
     boolean hasClients = true;
@@ -62,14 +66,15 @@ final class CarelessRun {
         mistakes = EnumSet.of(possible.get(dice.nextInt(possible.size())));
         possible.stream().filter(any -> dice.nextBoolean()).forEach(mistakes::add);
         requiresAllFounders = dice.chance(250);
+        usesSqlite = seed % 5 == 0;
         clients = new CarelessClients(this);
     }
 
     /** Runs, and returns what has happened. Throws at the first violation. */
     List<String> run() {
-        try {
+        try (files) {
             steps();
-        } catch (RuntimeException | Error e) {
+        } catch (IOException | RuntimeException | Error e) {
             throw new AssertionError("with " + mistakes + ", after " + story + ": " + e.getMessage(), e);
         } finally {
             Thread.interrupted();

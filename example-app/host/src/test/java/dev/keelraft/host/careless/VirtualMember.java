@@ -166,14 +166,19 @@ final class VirtualMember {
     /** Starts a group. A failure of the user's own code goes to the caller, who tries again. */
     void startGroup(long group, Map<Long, String> members, boolean joins) {
         Supplier<CarelessCounter> machines = () -> new CarelessCounter(run.history(group), run.mistakes, traps(group));
-        DiskStateMachine.Opener<CarelessStore> stores =
-                directory -> new CarelessStore(run.history(group), run.mistakes, traps(group), directory);
+
         Map<Long, String> given = new HashMap<>(members);
         try {
             if (group == ON_DISK) {
                 groups.put(
                         group,
-                        joins ? host().joinOnDisk(group, stores, given) : host().groupOnDisk(group, stores, given));
+                        run.usesSqlite
+                                ? startOnDisk(directory -> CarelessSql.open(run, this, group, directory), given, joins)
+                                : startOnDisk(
+                                        directory -> new CarelessStore(
+                                                run.history(group), run.mistakes, traps(group), directory),
+                                        given,
+                                        joins));
             } else {
                 groups.put(group, joins ? host().join(group, machines, given) : host().group(group, machines, given));
             }
@@ -186,7 +191,7 @@ final class VirtualMember {
             });
         } catch (Throwable thrown) {
             if (!CarelessRun.isCareless(thrown)) {
-                throw new AssertionError("group " + group + " does not start on member " + id, thrown);
+                throw new AssertionError("group " + group + " does not start on member " + id + ": " + thrown, thrown);
             }
             startGroup(group, members, joins);
         } finally {
@@ -195,6 +200,11 @@ final class VirtualMember {
         if (run.mistakes.contains(Mistake.CHANGES_MEMBER_MAP)) {
             given.replaceAll((member, old) -> "changed");
         }
+    }
+
+    private <M extends CarelessCounter & DiskStateMachine> RaftGroup<M> startOnDisk(
+            DiskStateMachine.Opener<M> stores, Map<Long, String> members, boolean joins) throws IOException {
+        return joins ? host().joinOnDisk(ON_DISK, stores, members) : host().groupOnDisk(ON_DISK, stores, members);
     }
 
     private void ended() {
@@ -234,6 +244,7 @@ final class VirtualMember {
             host = null;
             requests.clear();
             traps(ON_DISK).open.clear();
+            run.files.killed(id);
             traps.values().forEach(each -> each.highestVersion = 2);
             if (losesPower) {
                 run.hosts.losePower(id);
