@@ -75,7 +75,8 @@ public abstract class SqliteStateMachine implements DiskStateMachine, VersionedS
     }
 
     /**
-     * Executes a command, and returns its answer. All members must do the same: see {@link StateMachine#apply}.
+     * Executes a command, and returns its answer. All members must do the same: see
+     * {@link dev.keelraft.host.StateMachine#apply}.
      *
      * @param db has the schema of the present {@link #version}
      */
