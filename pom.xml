@@ -409,6 +409,15 @@
         <plugin>
           <artifactId>maven-javadoc-plugin</artifactId>
           <version>3.12.0</version>
+          <configuration>
+            <failOnWarnings>true</failOnWarnings>
+            <quiet>true</quiet>
+            <notimestamp>true</notimestamp>
+            <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+            <excludePackageNames>dev.keelraft.confchange:dev.keelraft.quorum:dev.keelraft.tracker:dev.keelraft.wal.files:dev.keelraft.host.internal.*:dev.keelraft.simulator.internal</excludePackageNames>
+            <!-- Tags that only repeat the sentence before them are left out. -->
+            <doclint>all,-missing</doclint>
+          </configuration>
         </plugin>
         <plugin>
           <artifactId>maven-shade-plugin</artifactId>
@@ -780,6 +789,135 @@
     </profile>
     <profile>
       <!--
+        The javadoc of all libraries as one site, in target/apidocs/index.html. It is made from the sources, so nothing is
+        compiled or installed first:
+        mvn -B -ntp -N -Pjavadoc
+      -->
+      <id>javadoc</id>
+      <build>
+        <defaultGoal>generate-sources</defaultGoal>
+        <plugins>
+          <plugin>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>earlier-javadoc</id>
+                <inherited>false</inherited>
+                <phase>validate</phase>
+                <goals>
+                  <goal>clean</goal>
+                </goals>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.build.directory}</directory>
+                      <includes>
+                        <include>*javadoc*/**</include>
+                        <include>apidocs/**</include>
+                      </includes>
+                    </fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <!-- One run of javadoc cannot mix libraries with and without module-info.java. So it reads a copy without these files. -->
+            <artifactId>maven-resources-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>javadoc-sources</id>
+                <inherited>false</inherited>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>copy-resources</goal>
+                </goals>
+                <configuration>
+                  <outputDirectory>${project.build.directory}/javadoc-sources/dev</outputDirectory>
+                  <resources>
+                    <resource><directory>kernel/src/main/java/dev</directory></resource>
+                    <resource><directory>kernel/src/testkit/java/dev</directory></resource>
+                    <resource><directory>wal/src/main/java/dev</directory></resource>
+                    <resource><directory>proto/src/main/java/dev</directory></resource>
+                    <resource><directory>example-app/host/src/main/java/dev</directory></resource>
+                    <resource><directory>example-app/sqlite/src/main/java/dev</directory></resource>
+                    <resource><directory>example-app/simulator/src/main/java/dev</directory></resource>
+                    <resource><directory>example-app/micrometer/src/main/java/dev</directory></resource>
+                  </resources>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>all-libraries</id>
+                <inherited>false</inherited>
+                <phase>generate-sources</phase>
+                <goals>
+                  <goal>javadoc-no-fork</goal>
+                </goals>
+                <configuration>
+                  <doctitle>Keel ${project.version}</doctitle>
+                  <windowtitle>Keel ${project.version}</windowtitle>
+                  <overview>kernel/src/javadoc/overview.html</overview>
+                  <groups>
+                    <group><title>keel-host</title><packages>dev.keelraft.host*</packages></group>
+                    <group><title>keel-sqlite</title><packages>dev.keelraft.sqlite</packages></group>
+                    <group><title>keel-simulator</title><packages>dev.keelraft.simulator</packages></group>
+                    <group><title>keel-micrometer</title><packages>dev.keelraft.micrometer</packages></group>
+                    <group><title>keel-kernel</title><packages>dev.keelraft:dev.keelraft.model</packages></group>
+                    <group><title>keel-kernel (testkit)</title><packages>dev.keelraft.testkit</packages></group>
+                    <group><title>keel-wal</title><packages>dev.keelraft.wal</packages></group>
+                    <group><title>keel-proto</title><packages>dev.keelraft.proto</packages></group>
+                  </groups>
+                  <outputDirectory>${project.build.directory}</outputDirectory>
+                  <sourcepath>${project.build.directory}/javadoc-sources</sourcepath>
+                  <!-- What the sources import. -->
+                  <additionalDependencies>
+                    <additionalDependency>
+                      <groupId>com.google.protobuf</groupId>
+                      <artifactId>protobuf-java</artifactId>
+                      <version>${protobuf.oldest.version}</version>
+                    </additionalDependency>
+                    <additionalDependency>
+                      <groupId>io.micrometer</groupId>
+                      <artifactId>micrometer-core</artifactId>
+                      <version>${micrometer.version}</version>
+                    </additionalDependency>
+                    <additionalDependency>
+                      <!-- The annotations of JUnit use it. -->
+                      <groupId>org.apiguardian</groupId>
+                      <artifactId>apiguardian-api</artifactId>
+                      <version>1.1.2</version>
+                    </additionalDependency>
+                    <additionalDependency>
+                      <groupId>org.jctools</groupId>
+                      <artifactId>jctools-core-jdk11</artifactId>
+                      <version>${jctools.version}</version>
+                    </additionalDependency>
+                    <additionalDependency>
+                      <groupId>org.junit.jupiter</groupId>
+                      <artifactId>junit-jupiter-api</artifactId>
+                      <version>${junit.version}</version>
+                    </additionalDependency>
+                    <additionalDependency>
+                      <groupId>org.xerial</groupId>
+                      <artifactId>sqlite-jdbc</artifactId>
+                      <version>${sqlite.version}</version>
+                    </additionalDependency>
+                  </additionalDependencies>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!--
         All that a release publishes, in target/release: what the directory has is what is uploaded. See kernel/docs/release.md.
         mvn -B -ntp -Prelease -DskipTests deploy
       -->
@@ -834,14 +972,6 @@
           </plugin>
           <plugin>
             <artifactId>maven-javadoc-plugin</artifactId>
-            <configuration>
-              <failOnWarnings>true</failOnWarnings>
-              <quiet>true</quiet>
-              <notimestamp>true</notimestamp>
-              <excludePackageNames>dev.keelraft.host.internal.*:dev.keelraft.simulator.internal:dev.keelraft.wal.files</excludePackageNames>
-              <!-- Tags that only repeat the sentence before them are left out. -->
-              <doclint>all,-missing</doclint>
-            </configuration>
             <executions>
               <execution>
                 <id>javadoc</id>

@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [short, long, benchmarks, releases]
+        stage: [short, long, javadoc, benchmarks, releases]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
