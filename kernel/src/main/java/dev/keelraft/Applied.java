@@ -4,8 +4,8 @@ import dev.keelraft.model.ConfState;
 import java.util.Objects;
 
 /**
- * The index up to which the state machine had applied the log when the node stopped, and the members at that index. One
- * value has both, so that a host cannot pass an index without the configuration that belongs to it.
+ * The index up to which the state machine had applied the log when the node stopped, and the members at that index.
+ * They form one value, so that a host cannot pass an index without the configuration that belongs to it.
  *
  * @param index the last index whose effects the state machine has; the index of its snapshot if it stores nothing else
  * @param confState the members after all configuration changes up to {@code index}

@@ -22,8 +22,8 @@ public enum CampaignResult {
      */
     DISK_STALLED,
     /**
-     * The node has promised not to campaign: less than an election time-out ago it has heard from a leader, or was
-     * restarted, and a leader may rely on that promise. Only with {@link RaftConfig.Builder#leaseReads}.
+     * The node has promised not to campaign: it has heard from a leader, or was restarted, within the last election
+     * timeout, and a leader's lease may rely on that promise. Only with {@link RaftConfig.Builder#leaseReads}.
      */
     LEASE_PROMISED
 }

@@ -14,10 +14,13 @@ import java.util.Optional;
  *     The host need not apply the entries that it was given before the snapshot, and must not apply them if the
  *     snapshot is already installed. Until the snapshot is installed, the host must not make a snapshot of its own, and
  *     must not store an applied index at this entry or after it. A host that applies each Ready before it steps another
- *     message never sees this
+ *     message never gets an outdated result
  */
 public record ConfChangeResult(ConfState confState, Optional<ConfChangeRefusal> refusal, boolean outdated) {
-    /** Returns whether the change was applied. False if a snapshot has passed the change: this node then does not know. */
+    /**
+     * Returns whether the change was applied. Returns false if the result is {@link #outdated}: this node then does not
+     * know.
+     */
     public boolean isApplied() {
         return refusal.isEmpty() && !outdated;
     }

@@ -77,7 +77,7 @@ enum Deviation {
     /** A member that the leader tells to campaign first applies the committed configuration changes. */
     ORDERED_CAMPAIGN_WAITS_FOR_CONF_CHANGE,
 
-    /** A leader checks its quorum once in every election time-out, also during a leadership transfer. */
+    /** A leader checks its quorum once in every election timeout, also during a leadership transfer. */
     TRANSFER_LEAVES_QUORUM_CHECK_ALONE,
 
     /** A leader acknowledges its own entries when the host confirms them, not with messages to itself. */

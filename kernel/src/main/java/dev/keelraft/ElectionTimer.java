@@ -7,7 +7,7 @@ import java.util.random.RandomGenerator;
  * vote that it has granted. The timer survives a change of role: when a node becomes a pre-candidate it continues to
  * count, because no election has started yet.
  *
- * <p>The node draws a new time-out whenever it becomes follower, candidate or leader, so that two candidates that have
+ * <p>The node draws a new timeout whenever it becomes follower, candidate or leader, so that two candidates that have
  * split the votes seldom do so again (paper, 5.2).
  */
 final class ElectionTimer {
@@ -27,7 +27,7 @@ final class ElectionTimer {
 
     /**
      * Returns the random numbers of one node. If hosts gave their members the same seed, and the members ticked at the
-     * same times, they would draw the same time-outs and split the votes in every term. So each number is mixed with
+     * same times, they would draw the same timeouts and split the votes in every term. So each number is mixed with
      * the id (by the finalizer of SplitMix64).
      */
     static RandomGenerator drawsOf(long id, RandomGenerator random) {
@@ -48,17 +48,17 @@ final class ElectionTimer {
         return (int) Math.max(0, Math.min(timeout - elapsed - 1, Integer.MAX_VALUE));
     }
 
-    /** Starts to count from zero; the time-out does not change. */
+    /** Starts to count from zero; the timeout does not change. */
     void restart() {
         elapsed = 0;
     }
 
-    /** Gives other members the shortest possible time-out to campaign first, and then starts to count. */
+    /** Gives other members the shortest possible timeout to campaign first, and then starts to count. */
     void giveWay() {
         elapsed = -electionTicks;
     }
 
-    /** Draws a time-out from {@code [electionTicks, 2 * electionTicks - 1]}, and starts to count from zero. */
+    /** Draws a timeout from {@code [electionTicks, 2 * electionTicks - 1]}, and starts to count from zero. */
     void redraw() {
         elapsed = 0;
         // Not nextInt(bound): how that maps bits to numbers may differ between versions of the JDK.
@@ -71,14 +71,14 @@ final class ElectionTimer {
     }
 
     /**
-     * Returns whether the shortest possible time-out has passed: a leader then checks its quorum, and a voter no longer
+     * Returns whether the shortest possible timeout has passed: a leader then checks its quorum, and a voter no longer
      * protects its leader.
      */
     boolean isPastElectionTicks() {
         return elapsed >= electionTicks;
     }
 
-    /* For scripts, which need exact time-outs. */
+    /* For scripts, which need exact timeouts. */
     void setTimeout(int ticks) {
         timeout = ticks;
     }

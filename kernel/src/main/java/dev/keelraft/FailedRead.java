@@ -15,7 +15,7 @@ public record FailedRead(byte[] context, Reason reason) {
         LEADERSHIP_LOST,
         /** The read was sent to a leader that this node no longer follows. */
         LEADER_CHANGED,
-        /** The read was sent to the leader, and no answer came within one election time-out. */
+        /** The read was sent to the leader, and no answer came within one election timeout. */
         TIMED_OUT
     }
 

@@ -8,8 +8,8 @@ public enum FailureCause {
      * Remove the member from the group, and let it join with an empty directory under a new id or incarnation.
      *
      * <p>If the log is long enough but has other entries, keep the directory. If this member's disk was never replaced
-     * or set back, then another member's disk was, and this directory may be the last one that has the acknowledged
-     * entries.
+     * or restored from an older copy, then another member's disk was, and this directory may be the last one that has
+     * the acknowledged entries.
      */
     LOG_LOSS,
     /**

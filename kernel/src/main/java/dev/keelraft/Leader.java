@@ -202,7 +202,7 @@ final class Leader extends Role implements LongFunction<VoteAnswer> {
      * <p>While the leader rests, it does not notice that time passes. So its lease ends now. The rest does not
      * count as silence of the members, because the leader asks them nothing. The members' silence before the rest
      * still counts. Otherwise a leader without a majority could rest again and again, and never step down. A member that
-     * has missed two heartbeats keeps the leader awake until an election time-out has passed: it may have stopped.
+     * has missed two heartbeats keeps the leader awake until an election timeout has passed: it may have stopped.
      */
     @Override
     boolean rest() {
@@ -617,7 +617,7 @@ final class Leader extends Role implements LongFunction<VoteAnswer> {
         return safe;
     }
 
-    /** Returns whether a member was heard from within the last election time-out, also across a check of the quorum. */
+    /** Returns whether a member was heard from within the last election timeout, also across a check of the quorum. */
     private boolean isLive(Progress progress) {
         return reads.now() - progress.heardTick() <= raft.config().electionTicks();
     }
@@ -922,7 +922,7 @@ final class Leader extends Role implements LongFunction<VoteAnswer> {
         if (target == raft.id()) {
             return TransferResult.ALREADY_LEADS;
         }
-        // The target has one election time-out from now on.
+        // The target has one election timeout from now on.
         transferTicks = 0;
         if (!raft.config().deviates(Deviation.TRANSFER_LEAVES_QUORUM_CHECK_ALONE)) {
             raft.timer().restart();

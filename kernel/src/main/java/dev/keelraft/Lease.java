@@ -5,7 +5,7 @@ import dev.keelraft.quorum.JointConfig;
 /**
  * The time for which a leader can be sure that no other node leads (thesis 6.4.1).
  *
- * <p>A node that hears from a leader votes for no other node for an election time-out, counted in its own ticks
+ * <p>A node that hears from a leader votes for no other node for an election timeout, counted in its own ticks
  * ({@link Raft#promiseLease}). Each heartbeat carries the tick in which it was made, and each answer returns this tick.
  * So for each voter the leader knows a tick after which the voter's promise began. The lease begins at the latest tick
  * that a quorum has reached: to win an election, a candidate needs the vote of at least one member of this quorum.

@@ -6,7 +6,7 @@ import dev.keelraft.model.Snapshot;
 import java.util.List;
 
 /**
- * A {@link Storage} on the heap: its contents are lost when the process ends. It is the reference for what a log must
+ * A {@link Storage} on the heap: its contents are lost when the process stops. It is the reference for what a log must
  * do with a {@link Ready}. Use it for tests, for simulations, and for groups whose members never restart with their old
  * data.
  *

@@ -10,8 +10,8 @@ import java.util.Optional;
  * <p>{@link Outcome#ACCEPTED} only means that the entry is in the leader's log, at {@code index}. The proposal is
  * decided when the host gets an entry at that index to apply. If that entry has the same {@code term}, it is this
  * proposal. If it has another term, another leader has overwritten the proposal, and the proposal will never take
- * effect. Until then the outcome is unknown, also after a change of the leader. If a snapshot passes the index first,
- * only the state machine can tell, if it remembers the proposals that it has applied.
+ * effect. Until then the outcome is unknown, even after a leader change. If the member installs a snapshot that covers
+ * the index first, only the state machine can tell the outcome, if it remembers the proposals that it has applied.
  *
  * @param outcome whether the proposal was accepted or forwarded, or why it was refused
  * @param term the term of the entry, if accepted; otherwise 0
@@ -34,7 +34,7 @@ public record ProposalResult(Outcome outcome, long term, long index, long leader
         NO_LEADER,
         /** Another node leads. Propose there. */
         NOT_LEADER,
-        /** The leader is handing leadership over. Try again after an election, or at most one election time-out later. */
+        /** A leadership transfer is in progress. Try again after an election, or at most one election timeout later. */
         LEADER_TRANSFER,
         /** Too many bytes wait to be applied, so the leader accepts no more. Try again later. */
         LOG_FULL,
@@ -53,7 +53,7 @@ public record ProposalResult(Outcome outcome, long term, long index, long leader
         NOT_MEMBER,
         /**
          * Another configuration change is in the log, and this leader has not applied it yet. Try again when it has.
-         * With two changes on their way, there could be two majorities without a common member (thesis 4.1).
+         * With two changes in progress, there could be two majorities without a common member (thesis 4.1).
          */
         CONF_CHANGE_PENDING,
         /** The configuration change does not fit the current members; {@link ProposalResult#refusal()} says why. */

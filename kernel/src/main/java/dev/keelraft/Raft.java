@@ -340,7 +340,7 @@ final class Raft {
 
     /**
      * Returns whether the message asks for a vote that this node must refuse, because it has heard from a leader within
-     * the shortest election time-out (thesis 4.2.3). This does not apply to a campaign that the leader itself has
+     * the shortest election timeout (thesis 4.2.3). This does not apply to a campaign that the leader itself has
      * ordered.
      */
     private boolean isCampaignAgainstActiveLeader(Message message) {
@@ -354,7 +354,7 @@ final class Raft {
     // Leases: the promises that this node gives to a leader
 
     /**
-     * Promises not to help another node win an election for an election time-out, unless the leader wants the election.
+     * Promises not to help another node win an election for an election timeout, unless the leader wants the election.
      * The node makes this promise when it hears from the leader, and after a restart, since it may have heard from a
      * leader before. The promise holds whatever leader the node knows in the meantime, and also if the node has
      * forgotten everything in a restart, because the leader relies on it.

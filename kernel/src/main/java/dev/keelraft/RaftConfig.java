@@ -19,7 +19,7 @@ import java.util.random.RandomGenerator;
  *
  * <p>Times are counted in ticks. The host chooses the length of a tick by how often it calls {@link RawNode#tick}. With
  * a tick of 100 ms the defaults elect a leader within 1 to 2 seconds. The heartbeat interval must be longer than a
- * round trip, and the election time-out about ten heartbeat intervals.
+ * round trip, and the election timeout about ten heartbeat intervals.
  */
 public final class RaftConfig {
     /** No limit, for settings that limit a number of bytes. */
@@ -28,7 +28,7 @@ public final class RaftConfig {
     private final long id;
     private final RandomGenerator random;
 
-    /** What the random source gives this node for its time-outs. */
+    /** What the random source gives this node for its timeouts. */
     private final RandomGenerator timeouts;
 
     private final int electionTicks;
@@ -92,11 +92,11 @@ public final class RaftConfig {
      * Returns a builder that has the default settings.
      *
      * @param id the node's own id, see {@link NodeId}
-     * @param random draws the election time-outs. Give it a new seed at each start: otherwise an answer to a read from
-     *     before the restart can pass for the answer to a new read. The kernel only calls {@link
-     *     RandomGenerator#nextLong()}. In tests, a {@code java.util.Random} with a fixed seed makes every run of the node
-     *     the same, if no other node uses it. The nodes of a process with many groups can share it, together with the
-     *     configuration, which saves memory. If they run on several threads, it must be safe for them
+     * @param random draws the election timeouts. Give it a new seed at each start: otherwise an answer to a read from
+     *     before the restart can be mistaken for the answer to a new read. The kernel only calls
+     *     {@link RandomGenerator#nextLong()}. In tests, a {@code java.util.Random} with a fixed seed makes every run of
+     *     the node the same, if no other node uses it. The nodes of a process with many groups can share it, together
+     *     with the configuration, which saves memory. If they run on several threads, the generator must be thread-safe
      */
     public static Builder builder(long id, RandomGenerator random) {
         return new Builder(NodeId.check(id), Objects.requireNonNull(random, "random"));
@@ -128,102 +128,111 @@ public final class RaftConfig {
         return heartbeatTicks;
     }
 
-    /** See {@link Builder#preVote}. */
+    /** Returns whether the node asks for pre-votes before it starts a new term; see {@link Builder#preVote}. */
     public boolean preVote() {
         return preVote;
     }
 
-    /** See {@link Builder#priority}. */
+    /** Returns the election priority of this member; see {@link Builder#priority}. */
     public int priority() {
         return priority;
     }
 
-    /** See {@link Builder#incarnation}. */
+    /** Returns the number that identifies this member's data directory, or 0; see {@link Builder#incarnation}. */
     public long incarnation() {
         return incarnation;
     }
 
-    /** See {@link Builder#checkQuorum}. */
+    /** Returns whether a leader steps down when it does not hear from a quorum; see {@link Builder#checkQuorum}. */
     public boolean checkQuorum() {
         return checkQuorum;
     }
 
-    /** See {@link Builder#stepDownOnRemoval}. */
+    /** Returns whether a leader steps down when it is removed or demoted; see {@link Builder#stepDownOnRemoval}. */
     public boolean stepDownOnRemoval() {
         return stepDownOnRemoval;
     }
 
-    /** See {@link Builder#forwardProposals}. */
+    /** Returns whether a follower forwards proposals to the leader; see {@link Builder#forwardProposals}. */
     public boolean forwardProposals() {
         return forwardProposals;
     }
 
-    /** See {@link Builder#announceCommits}. */
+    /** Returns whether a leader sends each new commit index at once; see {@link Builder#announceCommits}. */
     public boolean announceCommits() {
         return announceCommits;
     }
 
-    /** See {@link Builder#asyncStorageWrites}. */
+    /** Returns whether the host may have several unconfirmed Readys; see {@link Builder#asyncStorageWrites}. */
     public boolean asyncStorageWrites() {
         return asyncStorageWrites;
     }
 
-    /** See {@link Builder#maxEntryBytes}. */
+    /** Returns the largest payload of a proposal, in bytes; see {@link Builder#maxEntryBytes}. */
     public int maxEntryBytes() {
         return maxEntryBytes;
     }
 
-    /** See {@link Builder#maxMessageBytes}. */
+    /** Returns the limit on the bytes of entries in one append; see {@link Builder#maxMessageBytes}. */
     public long maxMessageBytes() {
         return maxMessageBytes;
     }
 
-    /** See {@link Builder#maxReadyBytes}. */
+    /** Returns the limit on the bytes of entries to store in one Ready; see {@link Builder#maxReadyBytes}. */
     public long maxReadyBytes() {
         return maxReadyBytes;
     }
 
-    /** See {@link Builder#maxCommittedBytes}. */
+    /**
+     * Returns the limit on the bytes of entries that the host has to apply at a time; see
+     * {@link Builder#maxCommittedBytes}.
+     */
     public long maxCommittedBytes() {
         return maxCommittedBytes;
     }
 
-    /** See {@link Builder#maxUncommittedBytes}. */
+    /**
+     * Returns the limit on the bytes that a leader accepts beyond the applied entries; see
+     * {@link Builder#maxUncommittedBytes}.
+     */
     public long maxUncommittedBytes() {
         return maxUncommittedBytes;
     }
 
-    /** See {@link Builder#maxInflightMessages}. */
+    /** Returns the limit on the appends in flight to one peer; see {@link Builder#maxInflightMessages}. */
     public int maxInflightMessages() {
         return maxInflightMessages;
     }
 
-    /** See {@link Builder#maxInflightBytes}. */
+    /** Returns the limit on the bytes of payload in flight to one peer; see {@link Builder#maxInflightBytes}. */
     public long maxInflightBytes() {
         return maxInflightBytes;
     }
 
-    /** See {@link Builder#diskStallTicks}. */
+    /** Returns after how many ticks the disk counts as stalled; see {@link Builder#diskStallTicks}. */
     public long diskStallTicks() {
         return diskStallTicks;
     }
 
-    /** See {@link Builder#snapshotTimeoutTicks}. */
+    /**
+     * Returns after how many ticks a leader stops waiting for a snapshot transfer; see
+     * {@link Builder#snapshotTimeoutTicks}.
+     */
     public long snapshotTimeoutTicks() {
         return snapshotTimeoutTicks;
     }
 
-    /** See {@link Builder#maxPendingReads}. */
+    /** Returns how many reads may wait for an answer at once; see {@link Builder#maxPendingReads}. */
     public int maxPendingReads() {
         return maxPendingReads;
     }
 
-    /** See {@link Builder#leaseReads}. */
+    /** Returns whether a leader may serve reads under a lease; see {@link Builder#leaseReads}. */
     public boolean leaseReads() {
         return leaseReads;
     }
 
-    /** See {@link Builder#leaseDriftTicks}. */
+    /** Returns the allowance for clock drift, in ticks; see {@link Builder#leaseDriftTicks}. */
     public int leaseDriftTicks() {
         return leaseDriftTicks;
     }
@@ -290,7 +299,7 @@ public final class RaftConfig {
         }
 
         /**
-         * Sets the shortest election time-out, in ticks. For each time-out a node draws a new random length, from this
+         * Sets the shortest election timeout, in ticks. For each timeout a node draws a new random length, from this
          * value up to one less than twice this value, so that two elections seldom collide (paper, 5.2). The value must
          * be more than {@link #heartbeatTicks}. Default: 10.
          */
@@ -306,8 +315,9 @@ public final class RaftConfig {
         }
 
         /**
-         * Sets whether a node asks the other members if it could win before it starts a new term (thesis 9.6). Default:
-         * on. If this is off, a node that was cut off deposes a healthy leader when it comes back.
+         * Sets whether to use pre-votes: a node then asks the other members if it could win before it starts a new term
+         * (thesis 9.6). Default: on. If this is off, a node that was cut off deposes a healthy leader when it comes
+         * back.
          */
         public Builder preVote(boolean on) {
             preVote = on;
@@ -315,24 +325,25 @@ public final class RaftConfig {
         }
 
         /**
-         * Sets how much this member should lead, compared with the other members. At least 0. Default: 0, so all
-         * members are equal. Each member has its own priority, which may change with every start.
+         * Sets the election priority of this member: elections prefer members with a higher priority. At least 0.
+         * Default: 0, so all members are equal. Each member has its own priority, which may change with every start.
          *
          * <p>A candidate's requests carry its priority. A member that could be elected itself at that moment refuses a
-         * candidate of lower priority whose log is exactly as good as its own. A longer log always wins. Members do not
-         * refuse a campaign for this reason if the leader has ordered it ({@link RawNode#transferLeadership}).
+         * candidate of lower priority whose log is exactly as up to date as its own. A longer log always wins. Members
+         * do not refuse a campaign for this reason if the leader has ordered it ({@link RawNode#transferLeadership}).
          *
          * <p>The priority is a preference, not a guarantee. A candidate needs only a majority, so it wins if it does
          * not need the votes of the members with a higher priority. When a member with a higher priority returns, the
-         * leader does not hand over by itself: the host asks for that with {@link RawNode#transferLeadership}.
+         * leader does not transfer leadership by itself: the host asks for that with
+         * {@link RawNode#transferLeadership}.
          *
          * <p>Priorities must not leave the group without a leader. If a member does not receive the candidate's
          * requests, it refuses nothing; if its refusals are lost, they have no effect. But a member may receive the
          * requests of a candidate that it could elect, and reach too few members to be elected itself. Or its host
          * never lets it campaign, because the host does not call {@link RawNode#tick}. So a member refuses for this
          * reason at most as many times in a row as the group has members, which is enough time for its own election
-         * time-out. After that it votes for any candidate, until it has heard from a leader or has led. The price is
-         * these rounds without a leader.
+         * timeout. After that it votes for any candidate, until it has heard from a leader or has led. The cost is that
+         * the group has no leader during these rounds.
          *
          * <p>A member that runs etcd's library sends priority 0, and refuses no candidate for this reason.
          */
@@ -354,24 +365,24 @@ public final class RaftConfig {
          *   <li>The host draws a random number other than 0 when it creates the data directory, stores the number
          *       there, and sets it here at every start. (The {@code wal} module draws a number of 128 bits; use either
          *       half.) A disk that was wiped or replaced has another number. Never copy a directory to a second member.
-         *   <li>Every message in which this member speaks for itself carries the number.
+         *   <li>Every message of this member carries the number, except for the types that can be forwarded.
          *   <li>A configuration change tells the group the number ({@link ConfChange.Change#incarnation}): the change
          *       that adds the member, or, for the first members of a group, an {@code UPDATE} of each member once the
          *       group runs. (If a member without a number is added again with a number, this counts as a new disk.)
          *       Until the configuration has the number, nothing is checked. The number is part of {@link ConfState}, so
-         *       hosts must store all of that.
+         *       hosts must store the whole {@code ConfState}.
          *   <li>From then on the other members drop votes, acknowledgements and requests for votes of any other
          *       incarnation, and count them as {@link StepResult#WRONG_INCARNATION}. A node does not campaign if the
          *       configuration has another incarnation for it.
          *   <li>To give a member a new disk, the host proposes {@code ADD_LEARNER} for the member with the new
-         *       incarnation, in a change of its own. This change also takes the member's vote. When the change is
-         *       applied, the member {@linkplain RawNode#join joins}. When the member has caught up, the host proposes
-         *       {@code ADD_VOTER}. Another way is to remove the member and to add it again. A change that exchanges a
-         *       voter in one step is refused ({@code REPLACES_VOTER}).
+         *       incarnation, in a change of its own. This change also demotes the member to a learner. When the change
+         *       is applied, the member {@linkplain RawNode#join joins}. When the member has caught up, the host
+         *       proposes {@code ADD_VOTER}. Another way is to remove the member and to add it again. A change that
+         *       replaces a voter in one step is refused ({@code REPLACES_VOTER}).
          *   <li>If the member starts before the leader has applied its new incarnation, it fails with
          *       {@link FailureCause#LOG_LOSS}, because the leader still relies on the old disk. A late message from
-         *       before the change can have the same effect. Then exchange the member once more, with an empty disk and
-         *       a new incarnation.
+         *       before the change can have the same effect. Then replace the member once more, with an empty disk and a
+         *       new incarnation.
          * </ul>
          *
          * <p>As with every configuration change, a member that has not applied the change yet still uses the old
@@ -385,7 +396,7 @@ public final class RaftConfig {
         }
 
         /**
-         * Sets whether a leader steps down if it has not heard from a quorum for an election time-out, and whether
+         * Sets whether a leader steps down if it has not heard from a quorum for an election timeout, and whether
          * followers that hear from a leader refuse to vote (thesis 6.2 and 4.2.3). Default: on. If this is off, a
          * leader that was cut off continues to lead, without followers.
          */
@@ -396,7 +407,7 @@ public final class RaftConfig {
 
         /**
          * Sets whether a leader that is removed from the group, or becomes a learner, steps down when it applies that
-         * change. Default: on. If this is off, it continues to lead until its host hands leadership over. As a learner
+         * change. Default: on. If this is off, it continues to lead until its host transfers leadership. As a learner
          * it accepts proposals as before. If it was removed, it only replicates the entries that it has, and accepts no
          * proposal except the one that leaves a joint configuration.
          */
@@ -416,11 +427,11 @@ public final class RaftConfig {
         }
 
         /**
-         * Sets whether a leader tells each new commit index to its followers at once. Default: on. If this is off, the
+         * Sets whether a leader sends each new commit index to its followers at once. Default: on. If this is off, the
          * index travels with the next append or heartbeat. A single proposal then needs half as many messages, and
-         * followers apply it up to {@link #heartbeatTicks} later. The leader still tells the index at once to a follower
-         * that has sent it a read or a proposal, and to all followers while the members change. Members may differ in
-         * this setting.
+         * followers apply it up to {@link #heartbeatTicks} later. The leader still sends the index at once to a
+         * follower that has sent it a read or a proposal, and to all followers during a configuration change. Members
+         * may differ in this setting.
          */
         public Builder announceCommits(boolean on) {
             announceCommits = on;
@@ -428,10 +439,10 @@ public final class RaftConfig {
         }
 
         /**
-         * Sets whether several Readys may be out at once. The host then confirms each with {@link RawNode#persisted}
-         * and {@link RawNode#applied} instead of {@link RawNode#advance}. Default: off. If this is on, a slow disk
-         * delays neither ticks nor heartbeats, and the host gets committed entries only when they are durable on this
-         * node too.
+         * Sets whether the host may take another Ready before it has confirmed the previous one. The host then confirms
+         * each with {@link RawNode#persisted} and {@link RawNode#applied} instead of {@link RawNode#advance}. Default:
+         * off. If this is on, a slow disk delays neither ticks nor heartbeats, and the host gets committed entries only
+         * when they are durable on this node too.
          */
         public Builder asyncStorageWrites(boolean on) {
             asyncStorageWrites = on;
@@ -464,7 +475,7 @@ public final class RaftConfig {
 
         /**
          * Sets how many bytes of committed entries, in their encoded size, the host may have to apply at a time, over
-         * all Readys that are out. One entry is always allowed. At least 1. Default: 16 MiB.
+         * all unconfirmed Readys. One entry is always allowed. At least 1. Default: 16 MiB.
          */
         public Builder maxCommittedBytes(long bytes) {
             maxCommittedBytes = bytes;
@@ -481,14 +492,14 @@ public final class RaftConfig {
             return this;
         }
 
-        /** Sets how many appends may be on their way to one peer. At least 1. Default: 256. */
+        /** Sets how many appends may be in flight to one peer. At least 1. Default: 256. */
         public Builder maxInflightMessages(int count) {
             maxInflightMessages = count;
             return this;
         }
 
         /**
-         * Sets how many bytes of payload may be on their way to one peer. One append may exceed the limit. At least
+         * Sets how many bytes of payload may be in flight to one peer. One append may exceed the limit. At least
          * {@link #maxMessageBytes}. Default: 64 MiB.
          */
         public Builder maxInflightBytes(long bytes) {
@@ -497,13 +508,13 @@ public final class RaftConfig {
         }
 
         /**
-         * Sets after how many ticks a node considers its disk stalled: {@link Ready}s are out, and none of them has
-         * become durable in this time. A slow disk that still completes writes is not stalled.
+         * Sets after how many ticks a node considers its disk stalled: the host has unconfirmed {@link Ready}s, and
+         * none of them has become durable in this time. A slow disk that still completes writes is not stalled.
          *
-         * <p>A leader whose disk has stalled hands over to the best of its followers and steps down, because it can
-         * neither commit by itself nor apply entries. A follower whose disk has stalled does not campaign, because it
-         * could not even store its own vote. The node needs ticks while the disk hangs: a host that writes to the disk
-         * on the thread of the kernel cannot provide them.
+         * <p>A leader whose disk has stalled transfers leadership to the best of its followers and steps down, because
+         * it can neither commit by itself nor apply entries. A follower whose disk has stalled does not campaign,
+         * because it could not even store its own vote. The node needs ticks while the disk hangs: a host that writes
+         * to the disk on the thread of the kernel cannot provide them.
          *
          * <p>Default: 0, which means twice {@link #electionTicks}.
          */
@@ -533,10 +544,10 @@ public final class RaftConfig {
         }
 
         /**
-         * Sets whether a leader may hold a lease, for reads with {@link ReadPolicy#LEASE}. Default: off. A lease rests
-         * on a promise of every member, so turn this on for all members or for none. A member that hears from a leader,
-         * or was just restarted, neither campaigns nor votes for an election time-out, unless the leader asks for it.
-         * If the whole group restarts, this costs up to one more election time-out.
+         * Sets whether a leader may hold a lease, for reads with {@link ReadPolicy#LEASE}. Default: off. A lease
+         * depends on a promise of every member, so turn this on for all members or for none. A member that hears from a
+         * leader, or was just restarted, neither campaigns nor votes for an election timeout, unless the leader asks
+         * for it. If the whole group restarts, this costs up to one more election timeout.
          *
          * <p>A lease is counted in ticks, so the host has two more duties. The members' clocks must not drift more than
          * {@link #leaseDriftTicks} allows. After a pause (of the process, the machine, or the garbage collector) the
@@ -549,9 +560,9 @@ public final class RaftConfig {
         }
 
         /**
-         * Sets by how many ticks a lease ends before the promise that it rests on, to allow for clocks that do not
-         * agree. With the default and an election time-out of 10 ticks, a member's clock may run faster than the
-         * leader's by one part in eight. At least 0, and at most {@link #electionTicks} - 2. Default: 1.
+         * Sets the allowance for clock drift: a lease expires this many ticks before the followers' promise not to vote
+         * does. With the default and an election timeout of 10 ticks, a member's clock may run faster than the leader's
+         * by one part in eight. At least 0, and at most {@link #electionTicks} - 2. Default: 1.
          */
         public Builder leaseDriftTicks(int ticks) {
             leaseDriftTicks = ticks;

@@ -164,8 +164,8 @@ public final class RawNode {
     }
 
     /**
-     * Returns what a member must store to go on after its group has permanently lost a majority. This is a last resort.
-     * The member must not be running.
+     * Returns what a member must store to continue after its group has permanently lost a majority. This is a last
+     * resort. The member must not be running.
      *
      * <pre>
      *   ForcedConfiguration forced = RawNode.forceConfiguration(id, storage, applied, lost);
@@ -174,13 +174,14 @@ public final class RawNode {
      * </pre>
      *
      * <p>The result declares everything in this member's log committed. It then adds entries that remove the lost
-     * members, in a term far above the member's own. <b>The price:</b>
+     * members, in a term far above the member's own. <b>The risks:</b>
      *
      * <ul>
      *   <li>Acknowledged writes that are not in this member's log are gone. Choose the member with the longest log
      *       (highest last term, then highest last index).
      *   <li>Writes that were never acknowledged take effect if they are in this member's log.
-     *   <li>A lost member that comes back makes two groups out of one. Destroy its disk, and never use its id again.
+     *   <li>A lost member that comes back splits the group in two (split brain). Destroy its disk, and never use its id
+     *       again.
      *   <li>The other remaining members follow this member by themselves, if their logs are no longer than its log.
      *       Make the call on one member only.
      * </ul>
@@ -264,8 +265,8 @@ public final class RawNode {
     // Input
 
     /**
-     * Tells the node that one tick has passed. Call this at regular intervals, also while a Ready is out. For a node with
-     * nothing to do, {@link #quietTicks} and {@link #rest} say when the calls may be left out.
+     * Tells the node that one tick has passed. Call this at regular intervals, even while a Ready is unconfirmed. For a
+     * node with nothing to do, {@link #quietTicks} and {@link #rest} say when the calls may be left out.
      */
     public void tick() {
         if (skippedTicks < quietTicks) { // Then no other call runs, and none has failed.
@@ -287,7 +288,8 @@ public final class RawNode {
     }
 
     /**
-     * Does the same as so many calls of {@link #tick()}. If the node is quiet, this takes no longer than one call.
+     * Does the same as {@code count} calls of {@link #tick()}. Within {@link #quietTicks}, this takes no longer than
+     * one call.
      *
      * @param count 0 or more
      */
@@ -332,19 +334,19 @@ public final class RawNode {
     }
 
     /**
-     * Prepares this node for a time without ticks, if it has nothing to do. A leader has nothing to do if all members have
-     * its whole log and know that it is committed, except for members that have been silent for an election time-out, or
-     * that the host could not reach ({@link #reportUnreachable}); a follower, if it has applied its whole log, and knows the
-     * leader.
+     * Makes this node quiescent, if it has nothing to do: a quiescent node needs no ticks. A leader has nothing to do
+     * if all members have its whole log and know that it is committed, except for members that have been silent for an
+     * election timeout, or that the host could not reach ({@link #reportUnreachable}); a follower, if it has applied
+     * its whole log, and knows the leader.
      *
      * <p>If the result is true, the host need not call {@link #tick()} until it calls another method that gives the node
      * something to do: a message, a proposal, a read, a report. So a group without work costs nothing. No member then
-     * notices by itself that another one has stopped, so the hosts must. {@code kernel/docs/host.md} says what they agree
-     * on first, and when a node must get ticks again.
+     * notices by itself that another member has stopped, so the hosts must detect failures. {@code kernel/docs/host.md}
+     * says what the hosts must agree on first, and when a node must get ticks again.
      *
-     * <p>A rest is safe in any case: a leader that has rested has no lease, until its members have answered it again, and a
-     * follower that rests goes on to protect its leader. Without the hosts' agreement, a group only loses time: its members
-     * elect another leader.
+     * <p>Quiescence is always safe: a leader that was quiescent has no lease until its members have answered it again,
+     * and a quiescent follower continues to protect its leader. Without the hosts' agreement, a group only loses time:
+     * its members elect another leader.
      *
      * @return false if the node has something to do; then nothing has changed
      */
@@ -443,9 +445,9 @@ public final class RawNode {
     }
 
     /**
-     * Proposes a change of the members. Each member adopts the change when its host applies it, see
-     * {@link #applyConfChange}. At most one change may be on its way at a time. The leader refuses an impossible change
-     * with the reason, and appends nothing to the log. If another leader has let such a change pass,
+     * Proposes a configuration change. Each member adopts the change when its host applies it, see
+     * {@link #applyConfChange}. At most one change may be in progress at a time. The leader refuses an impossible
+     * change with the reason, and appends nothing to the log. If another leader has appended such a change,
      * {@link #applyConfChange} returns the reason instead, on every member alike.
      *
      * <p>Stop a removed member permanently only when its {@link #isRemoved} is true. If the member cannot be asked,
@@ -454,7 +456,7 @@ public final class RawNode {
      *
      * <p>A leader that removes or demotes itself gets this change to apply when a majority of the next voters has
      * stored that the change is committed. If that majority cannot be reached, the leader applies nothing more until it
-     * can, or until it has handed over ({@link #transferLeadership}).
+     * can, or until it has transferred leadership ({@link #transferLeadership}).
      */
     public ProposalResult proposeConfChange(ConfChange change) {
         return propose(change.entryType(), change.encode());
@@ -487,7 +489,7 @@ public final class RawNode {
      * Requests the index that the state machine must have applied before the host serves a read. A later {@link Ready}
      * answers each accepted read: with a {@link ReadState}, or with a {@link FailedRead}. A read fails if this node
      * loses its leadership, or if the read was sent to a leader that changes or does not answer for an election
-     * time-out. A read that the leader's own host requests waits for as long as the node leads; with
+     * timeout. A read that the leader's own host requests waits for as long as the node leads; with
      * {@link RaftConfig#checkQuorum()} the leadership ends when the peers stop responding.
      *
      * @param context the host's name for the read, which comes back with the answer. The name need not be unique. The
@@ -510,14 +512,14 @@ public final class RawNode {
 
     /**
      * Requests that another voter becomes the leader. The leader first brings the target up to date. It accepts no
-     * proposals until the target leads, or until an election time-out has passed.
+     * proposals until the target leads, or until an election timeout has passed.
      */
     public TransferResult transferLeadership(long target) {
         return guarded(() -> raft.role().transferLeadership(target));
     }
 
     /**
-     * Starts a campaign without waiting for the election time-out. With {@link RaftConfig#preVote()} the node asks for
+     * Starts a campaign without waiting for the election timeout. With {@link RaftConfig#preVote()} the node asks for
      * pre-votes first.
      */
     public CampaignResult campaign() {
@@ -526,7 +528,7 @@ public final class RawNode {
 
     /**
      * Makes a follower forget its leader, for instance because the host knows that the leader has stopped. The node
-     * then votes for the next candidate, instead of protecting the old leader until the time-out. If the old leader
+     * then votes for the next candidate, instead of protecting the old leader until the timeout. If the old leader
      * sends another message, the node follows it again. With {@link RaftConfig#leaseReads()} the call has no effect.
      *
      * @return whether the node has forgotten a leader
@@ -536,9 +538,9 @@ public final class RawNode {
     }
 
     /**
-     * Makes a leader tell its followers at once when an index is committed, or now if it is. This is for a host that
-     * has turned {@link RaftConfig.Builder#announceCommits} off, when no further proposal is about to take the news
-     * along. On another node than the leader, the call has no effect.
+     * Makes a leader notify its followers as soon as an index is committed, or now if it already is. This is for a host
+     * that has turned {@link RaftConfig.Builder#announceCommits} off, when no further proposal is about to carry the
+     * commit index to them. On a node that does not lead, the call has no effect.
      *
      * @since 0.4.0
      */
@@ -547,8 +549,8 @@ public final class RawNode {
     }
 
     /**
-     * Reports that messages to a peer were lost, for instance because the connection broke. A leader stops sending
-     * ahead until the peer answers. It also no longer relies on a snapshot that the peer has received but not
+     * Reports that messages to a peer were lost, for instance because the connection broke. A leader stops pipelining
+     * appends until the peer answers. It also no longer relies on a snapshot that the peer has received but not
      * installed.
      */
     public void reportUnreachable(long peer) {
@@ -556,10 +558,10 @@ public final class RawNode {
     }
 
     /**
-     * Tells a leader that a peer counts as answering, although its answers are late. This is for a slow line, on which
+     * Tells a leader that a peer counts as answering, although its answers are late. This is for a slow link, on which
      * heartbeats or their answers wait behind a large message that is still arriving. Without the call, the leader
-     * would step down ({@link RaftConfig#checkQuorum()}). It confirms no read. On another node than the leader, and
-     * with {@link RaftConfig#leaseReads()}, the call has no effect.
+     * would step down ({@link RaftConfig#checkQuorum()}). The call does not confirm any read. On a node that does not
+     * lead, and with {@link RaftConfig#leaseReads()}, the call has no effect.
      *
      * @since 0.4.0
      */
@@ -570,8 +572,8 @@ public final class RawNode {
     /**
      * Reports whether a snapshot that a leader gave to the host has arrived. Call this for each
      * {@code INSTALL_SNAPSHOT}: the leader sends that peer nothing else until the call, or until the peer acknowledges.
-     * A leader never has two snapshots on their way to one peer. After a failure it waits for an election time-out
-     * before it sends the next one.
+     * A leader never has two snapshots in flight to one peer. After a failure it waits for an election timeout before
+     * it sends the next one.
      *
      * @param peer the receiver
      * @param arrived whether the peer has received the whole snapshot, installed or not; false if the host has given up
@@ -596,8 +598,8 @@ public final class RawNode {
 
     /**
      * Returns whether {@link #ready()} has something for the host to do. Without asynchronous storage writes this is
-     * false while a Ready is out. If {@link Storage#entries} does not have the needed entries at hand, the next Ready
-     * may be empty.
+     * false while a Ready is unconfirmed. If {@link Storage#entries} cannot return the needed entries at once, the next
+     * Ready may be empty.
      */
     public boolean hasReady() {
         checkDoor();
@@ -749,7 +751,7 @@ public final class RawNode {
      * Confirms that everything in a Ready is done: it is stored (and synced, if {@link Ready#mustSync()}), the snapshot
      * is installed, the entries are applied, and the messages are sent.
      *
-     * @throws IllegalStateException if this is not the Ready that is out, if one of its configuration changes was
+     * @throws IllegalStateException if this is not the unconfirmed Ready, if one of its configuration changes was
      *     neither applied nor rejected, or with asynchronous storage writes
      */
     public void advance(Ready ready) {
@@ -930,7 +932,7 @@ public final class RawNode {
     /**
      * Returns whether this member was removed from its group, and its host has applied the removal. The host may then
      * stop the member permanently: the other members know about the removal, and elect their leaders without it. (A
-     * leader that was removed has one more {@link Ready}, with which it hands leadership over.)
+     * leader that was removed has one more {@link Ready}, with which it transfers leadership.)
      *
      * <p>The result is true from the moment when {@link #applyConfChange} removes the member until the node stops. A
      * restarted node does not remember the removal. A host that must not start a removed member again stores the
@@ -967,9 +969,10 @@ public final class RawNode {
      * <ul>
      *   <li>the index up to which this node has applied the log;
      *   <li>on a leader, the last index that is acknowledged by every member heard from within the last election
-     *       time-out;
-     *   <li>on a leader, the index of every snapshot that is on its way to a member. If the log were compacted beyond
-     *       that index, the member would need another snapshot after this one, and so on without end (etcd issue 8059).
+     *       timeout;
+     *   <li>on a leader, the index of every snapshot that is in flight to a member. If the log were compacted beyond
+     *       that index, the member would need another snapshot after this one, and might never catch up (etcd issue
+     *       8059).
      * </ul>
      *
      * <p>The index is advice. A member that stays slow holds it back for as long as it is slow. A host with a limit

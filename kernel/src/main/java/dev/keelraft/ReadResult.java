@@ -7,7 +7,7 @@ package dev.keelraft;
 public enum ReadResult {
     /** This node leads. It asks its peers whether it still does, if it needs to. */
     ACCEPTED,
-    /** The read was sent to the leader. It fails if no answer comes within an election time-out. */
+    /** The read was sent to the leader. It fails if no answer comes within an election timeout. */
     FORWARDED,
     /**
      * The maximum number of reads is already waiting ({@link RaftConfig.Builder#maxPendingReads}). Ask again when some

@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The next work of the host. The host takes a Ready from {@link RawNode#ready()}, and confirms it with
+ * The work that the host must do next. The host takes a Ready from {@link RawNode#ready()}, and confirms it with
  * {@link RawNode#advance}, or, with asynchronous storage writes, with {@link RawNode#persisted} and
  * {@link RawNode#applied}.
  *
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <tr><td>{@link #messages()}</td><td>send</td><td>at any time, also before or while the disk writes (thesis 10.2.1)</td></tr>
  * <tr><td>{@link #hardState()}, {@link #entries()}, {@link #snapshot()}</td><td>make durable, as one batch</td>
  *     <td>in the order of the Readys; with a sync if {@link #mustSync()}</td></tr>
- * <tr><td>{@link #messagesAfterPersist()}</td><td>send</td><td>when this Ready and all before it are durable, also if
+ * <tr><td>{@link #messagesAfterPersist()}</td><td>send</td><td>when this Ready and all before it are durable, even if
  *     {@code mustSync} is false for this one: these messages promise what was written</td></tr>
  * <tr><td>{@link #snapshot()}</td><td>install in the state machine</td><td>before committed entries of any later Ready</td></tr>
  * <tr><td>{@link #committedEntries()}</td><td>apply, in order</td><td>for configuration changes call {@link

@@ -45,7 +45,7 @@ abstract sealed class Role permits Follower, Candidate, Leader {
     /** Handles the request that a member should lead. */
     abstract TransferResult transferLeadership(long target);
 
-    /** Handles one tick of a node that does not lead: it campaigns when the election time-out has passed. */
+    /** Handles one tick of a node that does not lead: it campaigns when the election timeout has passed. */
     protected final void tickTowardsElection() {
         raft.tickFollowing();
         if (raft.isPromotable() && raft.timer().isPastTimeout()) {

@@ -21,11 +21,11 @@ import java.util.Map;
  * @param applied the index up to which the host has applied the log
  * @param firstIndex the index of the first entry of the log
  * @param lastIndex the index of the last entry of the log, durable or not
- * @param transferTarget the member to which this leader is handing leadership over, or 0
+ * @param transferTarget the member to which this leader is transferring leadership, or 0
  * @param confState the members
  * @param pendingReads how many reads wait for an answer, on a leader or from it
- * @param diskStallTicks the number of ticks for which Readys have been out without any of them becoming durable; see
- *     {@link RaftConfig.Builder#diskStallTicks}
+ * @param diskStallTicks the number of ticks for which the host has had unconfirmed Readys without any of them becoming
+ *     durable; see {@link RaftConfig.Builder#diskStallTicks}
  * @param peers what a leader knows about each member, including itself, by ascending id; empty on other nodes
  * @param dropped how many messages were dropped, by reason. Reasons that never occurred are left out
  */
@@ -53,8 +53,8 @@ public record Status(
      * @param paused whether the leader sends nothing until the member answers
      * @param recentlyActive whether the member has answered since the last check of the quorum
      * @param pendingSnapshot the index of the snapshot that was sent to the member, or 0
-     * @param inflightMessages how many appends are on their way
-     * @param inflightBytes how many bytes of payload are on their way
+     * @param inflightMessages how many appends are in flight
+     * @param inflightBytes how many bytes of payload are in flight
      * @param inflightFull whether one of these two numbers has reached its limit
      * @param learner whether the member receives the log without voting
      */

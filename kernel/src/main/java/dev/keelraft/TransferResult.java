@@ -1,15 +1,15 @@
 package dev.keelraft;
 
-/** The result of a request to hand leadership over. */
+/** The result of a request to transfer leadership. */
 public enum TransferResult {
     /**
      * The leader brings the target up to date, and then tells it to campaign. The leader gives up after one election
-     * time-out.
+     * timeout.
      */
     STARTED,
     /** The request was sent to the leader, and no answer will come. */
     FORWARDED,
-    /** The leader is already handing over to this target. The deadline does not change. */
+    /** The leader is already transferring leadership to this target. The deadline does not change. */
     IN_PROGRESS,
     /** The target is already the leader. A transfer to another node, if there was one, is cancelled. */
     ALREADY_LEADS,

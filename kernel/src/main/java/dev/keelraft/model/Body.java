@@ -69,7 +69,7 @@ public sealed interface Body {
      *     (thesis 4.2.3)
      * @param commit the candidate's commit index; 0 if the candidate does not send it
      * @param commitTerm the term of the candidate's entry at {@code commit}
-     * @param priority how much the candidate should lead, see {@code RaftConfig}; 0 if the candidate does not send it
+     * @param priority the candidate's election priority, see {@code RaftConfig}; 0 if the candidate does not send it
      */
     record Vote(long lastIndex, long lastTerm, boolean transfer, long commit, long commitTerm, long priority)
             implements Body {
@@ -299,7 +299,7 @@ public sealed interface Body {
     /** The leader's order to campaign at once. */
     record TimeoutNow() implements Body {}
 
-    /** A request to hand leadership over to the member in the message's {@code from}. */
+    /** A request to transfer leadership to the member in the message's {@code from}. */
     record TransferLeader() implements Body {}
 
     private static void notNegative(long a, long b) {

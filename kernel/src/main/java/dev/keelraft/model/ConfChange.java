@@ -57,8 +57,8 @@ public record ConfChange(Form form, long id, Transition transition, List<Change>
         /** The member leaves the group. Its id must never be used again, except with another incarnation. */
         REMOVE(1),
         /**
-         * Only the member's incarnation changes, if the change has one. The context may have news about the member,
-         * such as a new address.
+         * Only the member's incarnation changes, if the change has one. The context may carry new information about the
+         * member, such as a new address.
          */
         UPDATE(2),
         /** The node becomes a learner: it receives the log and does not vote. */

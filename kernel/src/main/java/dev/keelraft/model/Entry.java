@@ -45,8 +45,8 @@ public record Entry(long term, long index, EntryType type, byte[] data) {
     }
 
     /**
-     * Returns the length of the payload in bytes. The limit on bytes that are on their way to a peer and the limit on
-     * uncommitted entries count this length.
+     * Returns the length of the payload in bytes. The limit on bytes in flight to a peer and the limit on uncommitted
+     * entries count this length.
      */
     public int payloadBytes() {
         return data.length;

@@ -3,10 +3,10 @@ package dev.keelraft.model;
 /**
  * The state that a node must still have after a crash, in addition to its log (paper, figure 2, "persistent state").
  *
- * @param term the latest term that the node has seen; it never falls
+ * @param term the latest term that the node has seen; it never decreases
  * @param vote the node that this node has voted for in that term, or {@link NodeId#NONE}; within a term a vote never
  *     changes once it is given
- * @param commit the highest index that the node knows to be committed; it never falls. It may be written without a
+ * @param commit the highest index that the node knows to be committed; it never decreases. It may be written without a
  *     sync: after a crash the leader sends it again
  */
 public record HardState(long term, long vote, long commit) {

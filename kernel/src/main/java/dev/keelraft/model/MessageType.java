@@ -42,7 +42,7 @@ public enum MessageType {
     PROPOSE(Body.Propose.class, false),
     /** Leader to follower: the follower must campaign at once, to take over leadership (thesis 3.10). */
     TIMEOUT_NOW(Body.TimeoutNow.class, false),
-    /** Follower to leader: requests that the leader hands leadership over to the member in {@code from}. */
+    /** Follower to leader: requests that the leader transfers leadership to the member in {@code from}. */
     TRANSFER_LEADER(Body.TransferLeader.class, false);
 
     private final Class<? extends Body> bodyType;
@@ -59,8 +59,8 @@ public enum MessageType {
     }
 
     /**
-     * Returns whether {@code from} is the node that such a message is about. Another node may have sent the message on.
-     * In all other types {@code from} is the sender, and the message carries the sender's incarnation.
+     * Returns whether {@code from} is the node that such a message is about. Another node may have forwarded the
+     * message. In all other types {@code from} is the sender, and the message carries the sender's incarnation.
      */
     public boolean namesOrigin() {
         return this == PROPOSE || this == READ_INDEX || this == TRANSFER_LEADER;

@@ -26,7 +26,7 @@ final class ElectionChecker {
 
     /**
      * The last heartbeat response of each member. By sending it, the member agrees not to vote for another candidate
-     * for an election time-out.
+     * for an election timeout.
      */
     private final Map<Long, HeartbeatResponse> heartbeatResponses = new HashMap<>();
 

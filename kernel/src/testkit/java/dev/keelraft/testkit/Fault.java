@@ -22,7 +22,7 @@ public record Fault(long at, Kind kind, int member, int other, int amount, long 
         DUPLICATION,
         /** Messages are delayed, and overtake each other. */
         DELAY,
-        /** Old messages arrive again, also after the receiver has restarted. */
+        /** Old messages arrive again, even after the receiver has restarted. */
         REPLAY,
         /** The network is split into two parts. */
         PARTITION,
@@ -72,7 +72,7 @@ public record Fault(long at, Kind kind, int member, int other, int amount, long 
         JOINT_CHANGE,
         /** Snapshots are saved and the log is compacted after very few entries. */
         COMPACTION,
-        /** A disk operation fails, and with it the log: the process ends and restarts. */
+        /** A disk operation fails, and with it the log: the process fails and restarts. */
         DISK_ERROR,
         /** A disk is full for a while. */
         DISK_FULL;

@@ -28,7 +28,7 @@ public interface Host {
     void submit(byte[] command, Reply reply);
 
     /**
-     * Answers a linearizable read of a client.
+     * Serves a linearizable read of a client.
      *
      * @param lease whether the leader may answer by its lease
      */
@@ -39,7 +39,7 @@ public interface Host {
 
     /**
      * Returns the status of the node for the picture of a run. Unlike {@link #tell}, this must not have any effect on
-     * the host. Without it, the picture shows what the log and the messages tell.
+     * the host. If the result is empty, the picture shows what can be derived from the log and the messages.
      */
     default Optional<Status> status() {
         return Optional.empty();

@@ -9,7 +9,7 @@ import java.util.List;
  * @param snapshotAfterChange whether the host saves a snapshot directly after each membership change, not only after
  *     enough applied entries
  * @param snapshotMillis how long the host writes the file of a snapshot; it continues to apply entries meanwhile
- * @param keptIntervals how many {@link Site#snapshotEntries()} the log keeps at most before the applied index, also if
+ * @param keptIntervals how many {@link Site#snapshotEntries()} the log keeps at most before the applied index, even if
  *     a member still needs more; {@link #NO_LIMIT} for a host that only compacts up to {@code safeCompactIndex()}
  * @param compactsBetweenSnapshots whether the host also compacts its log whenever {@code safeCompactIndex()} has grown,
  *     up to the newest snapshot

@@ -131,7 +131,7 @@ final class LeaderChecker {
     }
 
     /**
-     * Records a transfer request. The leader gets a new election time-out with it, so it may notice later that no
+     * Records a transfer request. The leader gets a new election timeout with it, so it may notice later that no
      * majority answers.
      */
     void transferAsked(SimulatedMember member) {
@@ -255,12 +255,12 @@ final class LeaderChecker {
         }
     }
 
-    /* Once in an election time-out a leader checks which members have answered since the last check. */
+    /* Once in an election timeout a leader checks which members have answered since the last check. */
     private void checkIsHeard(SimulatedMember member, RaftConfig config, Status status, Seen of) {
         Ticks heard = id -> Math.max(of.lastOf(id, of.heardThen), of.lastOf(id, of.heardWhileResting));
         long last = quorum(status, heard, member.ticks());
         long since = Math.max(Math.max(last, of.ledSince), of.configuredAt);
-        // Transfer requests extend this by one election time-out, no matter how many there are.
+        // Transfer requests extend this by one election timeout, no matter how many there are.
         int timeouts = of.transferAskedAt > since ? 3 : 2;
         if (member.ticks() - since > (long) timeouts * config.electionTicks() + 1) {
             throw new Violation(

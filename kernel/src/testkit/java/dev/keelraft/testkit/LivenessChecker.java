@@ -50,7 +50,7 @@ final class LivenessChecker {
 
     /**
      * Adds so many voters that the old ones are no longer a majority, and starts the new ones a moment later. New
-     * members have an election time-out to answer, so the leader must stay.
+     * members have an election timeout to answer, so the leader must stay.
      */
     void grow() {
         ConfState before = members();

@@ -34,7 +34,7 @@ public final class Report {
         return setup.toString();
     }
 
-    /** Returns the first violated rule, if any; the run ended there. */
+    /** Returns the first violated rule, if any; the run stopped there. */
     public Optional<Violation> violation() {
         return violation;
     }

@@ -14,8 +14,8 @@ import java.util.function.BiPredicate;
 import java.util.function.LongFunction;
 
 /**
- * The page of the playground for one run of any simulator: tell it what happens, in the order of the time. Times are in milliseconds. Each record
- * is one line of JSON; {@code recording.js} reads them.
+ * Builds the playground's page for one run of any simulator. Report the events to it in chronological order. Times are
+ * in milliseconds. Each record is one line of JSON; {@code recording.js} reads them.
  */
 public final class RunPage {
     /** The most records that are kept; a violation is recorded all the same. */
@@ -214,7 +214,7 @@ public final class RunPage {
         }
     }
 
-    /** Records that a member is gone for good. */
+    /** Records that a member is permanently gone. */
     public void gone(long at, long member) {
         shown.remove(member);
         begin("GONE", at);

@@ -16,10 +16,10 @@ import java.util.stream.Collectors;
 
 /** One run: the members, the network, the clients, the operator, and the checkers. */
 final class SimulatedCluster {
-    /** The time limit of a healed group to elect a leader and to commit, in election time-outs. */
+    /** The time limit of a healed group to elect a leader and to commit, in election timeouts. */
     private static final int RECOVERY_TIMEOUTS = 10;
 
-    /** The time limit for all members to catch up and all open work to finish, in election time-outs. */
+    /** The time limit for all members to catch up and all open work to finish, in election timeouts. */
     private static final int SETTLING_TIMEOUTS = 60;
 
     private final SimulationOptions options;

@@ -1,6 +1,6 @@
 package dev.keelraft.testkit;
 
-/** A member's disk; it stays when the process ends. */
+/** A member's disk; it keeps its data when the process stops. */
 public interface SimulatedDisk {
     /**
      * Opens the log, as a starting process does; creates it if there is none. Everything that the log shows now is
@@ -8,7 +8,7 @@ public interface SimulatedDisk {
      */
     HostLog open() throws Exception;
 
-    /** Handles the end of the process. What was written stays; what was not synced may have been only in memory. */
+    /** Handles a crash of the process. What was written stays; what was not synced may have been only in memory. */
     void kill();
 
     /** Handles a power loss. What was not synced is lost, torn or reordered, as the random numbers decide. */

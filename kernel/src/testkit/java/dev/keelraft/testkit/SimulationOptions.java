@@ -88,7 +88,7 @@ public final class SimulationOptions implements Cloneable {
         return with(options -> options.kinds = copy);
     }
 
-    /** Sets the number of founding members; 0, the default, draws 1 to 5. */
+    /** Sets the number of initial members; 0, the default, draws 1 to 5. */
     public SimulationOptions withMembers(int count) {
         return with(options -> options.members = count);
     }

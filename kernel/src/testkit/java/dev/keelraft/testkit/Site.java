@@ -24,8 +24,8 @@ public interface Site {
     StateMachine machine();
 
     /**
-     * Returns the founders of the group, including this member; empty for a member that joins later. Needed only at the
-     * first start.
+     * Returns the initial members with which the group is bootstrapped, including this member; empty for a member that
+     * joins later. Needed only at the first start.
      */
     List<Long> founders();
 
@@ -55,8 +55,9 @@ public interface Site {
     }
 
     /**
-     * Reports that the host has heard the process of another member during a {@linkplain dev.keelraft.RawNode#rest rest}
-     * that the members have agreed on. A leader that rests gets no answers, so the simulator counts these reports instead.
+     * Reports that the host has heard from the process of another member while the group is
+     * {@linkplain dev.keelraft.RawNode#rest quiescent} by agreement of its members. A quiescent leader gets no answers,
+     * so the simulator counts these reports instead.
      */
     default void heardWhileResting(long member) {}
 

@@ -16,7 +16,7 @@ import java.util.Map;
  */
 final class SnapshotChecker {
     /**
-     * How often a leader may send the same snapshot within an election time-out. Crashes of the receiver can explain
+     * How often a leader may send the same snapshot within an election timeout. Crashes of the receiver can explain
      * two.
      */
     private static final int SAME_SNAPSHOT = 3;

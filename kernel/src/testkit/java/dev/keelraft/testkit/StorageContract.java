@@ -289,7 +289,7 @@ public abstract class StorageContract {
         assertEquals(then, given);
     }
 
-    /** Repeated reads return the same result, also after reads of all other entries, forwards and backwards. */
+    /** Repeated reads return the same result, even after reads of all other entries, forwards and backwards. */
     @Test
     public void reading_changes_nothing() throws Exception {
         feed.entries(1, 1, 60);

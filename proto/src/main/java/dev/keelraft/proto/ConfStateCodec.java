@@ -45,8 +45,8 @@ public final class ConfStateCodec {
      * Decodes a configuration.
      *
      * @param bytes exactly one encoded configuration, from the first byte to the last. The array is only read
-     * @throws MalformedMessageException if the bytes are not exactly one valid configuration, or exceed a limit; also if an
-     *     id occurs twice in a list, or is not a valid node id
+     * @throws MalformedMessageException if the bytes are not exactly one valid configuration, or exceed a limit, or if
+     *     an id occurs twice in a list, or is not a valid node id
      */
     public static ConfState decode(byte[] bytes, DecodeLimits limits) throws MalformedMessageException {
         return WireInput.parse(bytes, limits, ConfStateCodec::read);

@@ -23,7 +23,7 @@ public record SpareStatus(State state, String failure) {
         PREPARING,
         /** The next segment is ready. */
         READY,
-        /** There is no room, or the disk or the executor has failed. */
+        /** There is no disk space, or the disk or the executor has failed. */
         FAILED
     }
 

@@ -99,7 +99,7 @@ public final class Wal implements AutoCloseable {
     }
 
     /**
-     * Returns whose log a directory has, without opening the log; empty if the directory has none.
+     * Returns the identity of the log in a directory, without opening the log; empty if the directory has none.
      *
      * @throws IOException if the file {@code IDENTITY} of the log cannot be read
      * @throws WalCorrupt if that file is damaged
@@ -121,7 +121,7 @@ public final class Wal implements AutoCloseable {
      *     exist, it is created; its parent must exist
      * @param identity the member that the log belongs to
      * @throws WalAlreadyExists if the directory already has a log
-     * @throws WalSpaceExhausted if there is no room
+     * @throws WalSpaceExhausted if there is no disk space
      * @throws WalFailed if the log cannot be created
      */
     public static Wal create(Path directory, WalIdentity identity, WalOptions options) {
@@ -140,7 +140,7 @@ public final class Wal implements AutoCloseable {
      * @throws WalCorrupt if durable data is damaged or missing
      * @throws WalMustRejoin if {@link WalRepair} has dropped durable data
      * @throws WalUnsupportedVersion if a newer version of this library has written the log
-     * @throws WalSpaceExhausted if there is not even room to record that the log was opened
+     * @throws WalSpaceExhausted if there is not even enough disk space to record that the log was opened
      * @throws WalFailed if the log cannot be read or written
      */
     public static Wal open(Path directory, WalIdentity identity, WalOptions options) {
@@ -157,14 +157,14 @@ public final class Wal implements AutoCloseable {
         return ownThread;
     }
 
-    /** Returns what the open has found for group 0. */
+    /** Returns what was recovered for group 0 when the log was opened. */
     public Recovered recovered() {
         return recovered(Groups.FIRST);
     }
 
     /**
-     * Returns what the open has found for a group. For a group that had stored nothing, the entries, hard state and
-     * snapshots are those of a new log.
+     * Returns what was recovered for a group when the log was opened. For a group that had stored nothing, the entries,
+     * hard state and snapshots are those of a new log.
      */
     public Recovered recovered(long group) {
         Recovered known = recovered.get(group);
@@ -277,7 +277,7 @@ public final class Wal implements AutoCloseable {
      * too.
      *
      * @throws WalAppendRefused if the Ready contradicts the log, or has a snapshot; nothing has changed
-     * @throws WalSpaceExhausted if there is no room; nothing has changed
+     * @throws WalSpaceExhausted if there is no disk space; nothing has changed
      * @throws WalFailed if this or an earlier call has failed
      */
     public void append(Ready ready) {
@@ -307,7 +307,7 @@ public final class Wal implements AutoCloseable {
      * @param snapshotFile the file, if the Ready has a snapshot; otherwise {@link SnapshotFile#NONE}
      * @throws WalAppendRefused if the batch contradicts the log, or the file does not match its description; nothing
      *     has changed
-     * @throws WalSpaceExhausted if there is no room; nothing has changed
+     * @throws WalSpaceExhausted if there is no disk space; nothing has changed
      * @throws WalFailed if this or an earlier call has failed
      */
     public void append(Ready ready, SnapshotFile snapshotFile) {
@@ -404,7 +404,7 @@ public final class Wal implements AutoCloseable {
      * @param snapshot names the members, and the index and term that the log continues from; both at least 1
      * @param prepared the file of the snapshot; no two groups may use the same file name
      * @throws WalAppendRefused if the group has a log, or the file was changed after it was prepared; nothing has changed
-     * @throws WalSpaceExhausted if there is no room; nothing has changed
+     * @throws WalSpaceExhausted if there is no disk space; nothing has changed
      * @throws WalFailed if this or an earlier call has failed
      */
     public void begin(long group, Snapshot snapshot, PreparedSnapshot prepared) {
@@ -425,7 +425,7 @@ public final class Wal implements AutoCloseable {
      *
      * @throws WalAppendRefused if the result contradicts the log, for example in a second call with the same
      *     configuration; nothing has changed
-     * @throws WalSpaceExhausted if there is no room; nothing has changed
+     * @throws WalSpaceExhausted if there is no disk space; nothing has changed
      * @throws WalFailed if this or an earlier call has failed
      */
     public void forceConfiguration(ForcedConfiguration forced) {
@@ -479,7 +479,7 @@ public final class Wal implements AutoCloseable {
      *     {@link #append(Ready, SnapshotFile)} does
      * @throws WalAppendRefused if the snapshot contradicts the log, or the file does not match its description; nothing
      *     has changed
-     * @throws WalSpaceExhausted if there is no room; nothing has changed
+     * @throws WalSpaceExhausted if there is no disk space; nothing has changed
      * @throws WalFailed if this or an earlier call has failed
      */
     public void saveSnapshot(Snapshot snapshot, SnapshotFile snapshotFile) {
@@ -542,8 +542,8 @@ public final class Wal implements AutoCloseable {
      * @param index at most the index of the newest snapshot. If the log already starts after this index, for example
      *     after an installed snapshot, this method only deletes segments
      * @throws WalAppendRefused if no snapshot covers the index; nothing has changed
-     * @throws WalSpaceExhausted if there is no room, not even in the room that is reserved for this call; nothing has
-     *     changed
+     * @throws WalSpaceExhausted if there is no disk space, not even the space that is reserved for this call; nothing
+     *     has changed
      * @throws WalFailed if this or an earlier call has failed
      */
     public void release(long index) {
@@ -596,14 +596,15 @@ public final class Wal implements AutoCloseable {
     }
 
     /**
-     * Removes a group for good, and syncs: its entries, its hard state and its snapshots. Its disk space is free when the
-     * other groups need the same segments no longer, and after {@link #deleteUnusedSnapshots}. No node may be running on
-     * the group. After a crash, either the whole group is there, or nothing of it.
+     * Removes a group permanently, and syncs: its entries, its hard state and its snapshots. Its disk space is free
+     * when the other groups no longer need the same segments, and after {@link #deleteUnusedSnapshots}. No node may be
+     * running on the group. After a crash, either the whole group is there, or nothing of it.
      *
      * <p>The log remembers the removal: a member that forgets its vote, and comes back with the same identity, could vote
-     * twice. So the log refuses to store anything for this group, also after an open, until {@link #recreate} is called.
+     * twice. So the log refuses to store anything for this group, even after the log is opened again, until
+     * {@link #recreate} is called.
      *
-     * @throws WalSpaceExhausted if there is no room; nothing has changed
+     * @throws WalSpaceExhausted if there is no disk space; nothing has changed
      * @throws WalFailed if this or an earlier call has failed
      */
     public void remove(long group) {
@@ -619,7 +620,10 @@ public final class Wal implements AutoCloseable {
         writer.drop();
     }
 
-    /** Returns whether a group was {@linkplain #remove removed}, and has stored nothing since. Any thread. */
+    /**
+     * Returns whether a group was {@linkplain #remove removed}, and has stored nothing since. May be called on any
+     * thread.
+     */
     public boolean isRemoved(long group) {
         Group known = groups.of(group);
         return known.removals() > 0 && known.state().isEmpty();
@@ -627,8 +631,8 @@ public final class Wal implements AutoCloseable {
 
     /**
      * Allows a new member to use the id of a group that was {@linkplain #remove removed}. The member must join the group
-     * as a new one: {@link Recovered#incarnation} of the group is another number than before the removal. If the process
-     * ends before the group has stored anything, this method must be called again.
+     * as a new one: {@link Recovered#incarnation} of the group differs from the one before the removal. If the process
+     * stops before the group has stored anything, this method must be called again.
      */
     public void recreate(long group) {
         groups.of(group).recreate();
@@ -645,7 +649,7 @@ public final class Wal implements AutoCloseable {
     }
 
     /**
-     * Returns how many bytes still fit into the last segment. If there is no room for the next segment
+     * Returns how many bytes still fit into the last segment. If there is no disk space for the next segment
      * ({@link #spareStatus}), the log cannot store more than that. Each batch takes some tens of bytes in addition to
      * its entries.
      */

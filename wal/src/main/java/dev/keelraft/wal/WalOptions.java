@@ -37,8 +37,8 @@ public record WalOptions(
         RandomGenerator random,
         InstantSource clock) {
     /**
-     * The smallest length of a segment: it has room for the header, the state of the groups, the reserved room, and a
-     * few entries.
+     * The smallest length of a segment: it holds the header, the state of the groups, the reserved space, and a few
+     * entries.
      */
     public static final int MIN_SEGMENT_BYTES = 16 << 10;
 

@@ -1,6 +1,6 @@
 package dev.keelraft.wal;
 
-/** Receives the progress of a long reading. */
+/** Receives the progress of a long read of the log. */
 @FunctionalInterface
 public interface WalProgress {
     /** Ignores the progress. */

@@ -97,7 +97,7 @@ public final class WalRepair {
      *
      * @throws WalNotFound if there is no log
      * @throws WalLocked if the log is open, in this process or in another one
-     * @throws WalSpaceExhausted if there is no room; the log is as it was
+     * @throws WalSpaceExhausted if there is no disk space; the log is as it was
      * @throws WalFailed if the log cannot be read or written; the repair can be run again
      */
     public Outcome mend() {
@@ -113,7 +113,7 @@ public final class WalRepair {
      *     position; nothing was changed
      * @throws WalNotFound if there is no log
      * @throws WalLocked if the log is open, in this process or in another one
-     * @throws WalSpaceExhausted if there is no room; the repair can be run again
+     * @throws WalSpaceExhausted if there is no disk space; the repair can be run again
      * @throws WalFailed if the log cannot be read or written; the repair can be run again
      */
     public Outcome cut(long position) {

@@ -1,11 +1,11 @@
 package dev.keelraft.wal;
 
 /**
- * There is no space for what was to be stored, or no file descriptor for a file that must be opened. The call that
+ * There is no disk space for what was to be stored, or no file descriptor for a file that must be opened. The call that
  * threw this exception has changed nothing. The log is whole and stays usable.
  *
  * <p>Until the Ready is stored, the host must not advance it. Free space or file descriptors, and append the same Ready
- * again. {@link Wal#release} and {@link Wal#close} still work, because they use reserved room.
+ * again. {@link Wal#release} and {@link Wal#close} still work, because they use reserved space.
  *
  * <p>A file system that copies on write, such as btrfs, needs new space to overwrite as well. On a full one every
  * append may throw this exception. {@link Wal#release} may throw it too, unless a next segment is prepared: the log

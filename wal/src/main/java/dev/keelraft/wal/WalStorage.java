@@ -279,8 +279,8 @@ public final class WalStorage implements Storage {
     }
 
     /**
-     * Gives back the memory for entries that can be read from the files again. A host with many groups calls this for a
-     * group that has nothing to do. Otherwise such a group keeps its last entries until it gets new ones.
+     * Frees the memory of entries that can be read from the files again. A host with many groups calls this for a group
+     * that has nothing to do. Otherwise such a group keeps its last entries until it gets new ones.
      */
     public void trim() {
         catchUp();
@@ -293,9 +293,10 @@ public final class WalStorage implements Storage {
     }
 
     /**
-     * Gives back the memory for entries up to an index, which the host does not expect to need again. They can still be
-     * read from the files, and a cache of up to 256 KiB stays as it is. A busy host calls this with {@link
-     * dev.keelraft.RawNode#safeCompactIndex}: each entry in the cache makes the pauses of the garbage collector longer.
+     * Frees the memory of entries up to an index, which the host does not expect to need again. They can still be read
+     * from the files, and a cache of up to 256 KiB stays as it is. A busy host calls this with
+     * {@link dev.keelraft.RawNode#safeCompactIndex}: each entry in the cache makes the pauses of the garbage collector
+     * longer.
      */
     public void trim(long index) {
         while (cache.hasRecent() && cache.recentBytes() > KEPT_BYTES && cache.oldestRecent() <= index) {

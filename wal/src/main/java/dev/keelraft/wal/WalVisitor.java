@@ -4,7 +4,7 @@ package dev.keelraft.wal;
 @FunctionalInterface
 public interface WalVisitor {
     /**
-     * Receives the next record. An exception that this method throws ends the reading.
+     * Receives the next record. An exception that this method throws stops the inspection.
      *
      * @param record the record; the visitor may keep it, because nothing else uses it
      */
