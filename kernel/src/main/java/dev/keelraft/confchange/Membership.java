@@ -72,13 +72,22 @@ public final class Membership {
         require(disjoint(learners, confState.votersOutgoing()), "a learner is an outgoing voter", confState);
         require(
                 confState.votersOutgoing().containsAll(confState.learnersNext()),
-                "a learner to be is no outgoing voter",
+                "a member of learnersNext is not an outgoing voter",
                 confState);
-        require(disjoint(confState.learnersNext(), confState.voters()), "a learner to be is a voter", confState);
-        require(confState.isJoint() || !confState.autoLeave(), "there is nothing to leave", confState);
+        require(
+                disjoint(confState.learnersNext(), confState.voters()),
+                "a member of learnersNext is a voter",
+                confState);
+        require(
+                confState.isJoint() || !confState.autoLeave(),
+                "autoLeave is set, but the configuration is not joint",
+                confState);
         Membership membership = confState.isEmpty() ? EMPTY : new Membership(confState);
         for (ConfState.Incarnation named : confState.incarnations()) {
-            require(membership.contains(named.id()), "an incarnation is of no member", confState);
+            require(
+                    membership.contains(named.id()),
+                    "an incarnation belongs to a node that is not a member",
+                    confState);
         }
         return membership;
     }

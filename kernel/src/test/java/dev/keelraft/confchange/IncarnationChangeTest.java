@@ -164,7 +164,7 @@ class IncarnationChangeTest {
         ConfState wrong = new ConfState(NAMED.voters(), List.of(), NAMED.learners(), List.of(), false, names);
         assertThat(Membership.isValid(NAMED)).isTrue();
         assertThat(Membership.isValid(wrong)).isFalse();
-        assertThatThrownBy(() -> Membership.of(wrong)).hasMessageContaining("no member");
+        assertThatThrownBy(() -> Membership.of(wrong)).hasMessageContaining("not a member");
     }
 
     @Example

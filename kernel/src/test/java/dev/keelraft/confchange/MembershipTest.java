@@ -118,10 +118,11 @@ class MembershipTest {
         List<Long> both = List.of(1L, 2L);
         assertRefused(new ConfState(one, none, one, none, false), "a learner is a voter");
         assertRefused(new ConfState(two, one, one, none, false), "a learner is an outgoing voter");
-        assertRefused(new ConfState(one, one, none, two, false), "a learner to be is no outgoing voter");
-        assertRefused(new ConfState(one, none, none, two, false), "a learner to be is no outgoing voter");
-        assertRefused(new ConfState(both, both, none, two, false), "a learner to be is a voter");
-        assertRefused(new ConfState(one, none, none, none, true), "there is nothing to leave");
+        assertRefused(new ConfState(one, one, none, two, false), "a member of learnersNext is not an outgoing voter");
+        assertRefused(new ConfState(one, none, none, two, false), "a member of learnersNext is not an outgoing voter");
+        assertRefused(new ConfState(both, both, none, two, false), "a member of learnersNext is a voter");
+        assertRefused(
+                new ConfState(one, none, none, none, true), "autoLeave is set, but the configuration is not joint");
     }
 
     private static void assertRefused(ConfState confState, String why) {

@@ -222,7 +222,7 @@ final class SimulatedProcess implements Site {
     /* Stops a host that writes its log itself: the exception interrupts its write. */
     private void checkAlive() {
         if (isOver()) {
-            throw new IllegalStateException("the simulated process has ended");
+            throw new IllegalStateException("the simulated process has stopped");
         }
     }
 

@@ -40,7 +40,7 @@ public final class SimulationMain {
           --picture FILE    write a page that shows the run, in one HTML file
 
         Both:
-          --members N       number of founding members (default: drawn for each run)
+          --members N       number of initial members (default: drawn for each run)
           --clients N       number of clients (default: drawn for each run)
           --millis N        how long faults occur, in milliseconds of virtual time (default 30000)
           --faults N        average number of faults per minute of virtual time (default 60)

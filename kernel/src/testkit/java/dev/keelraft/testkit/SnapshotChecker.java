@@ -84,7 +84,7 @@ final class SnapshotChecker {
             throw new Violation(
                     Rule.BOUNDED_FLOW,
                     "node " + leader.id() + " sends node " + message.to() + " the snapshot at index " + index
-                            + " again; it has sent it " + same + " times within an election time-out");
+                            + " again; it has sent it " + same + " times within an election timeout");
         }
         Sent sent = new Sent(
                 leader.startedAt(), message.term(), index, now, cluster.queue().now());

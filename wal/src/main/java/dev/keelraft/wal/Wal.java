@@ -409,7 +409,7 @@ public final class Wal implements AutoCloseable {
      */
     public void begin(long group, Snapshot snapshot, PreparedSnapshot prepared) {
         if (!groups.of(group).state().isEmpty()) {
-            throw new WalAppendRefused("group " + Long.toUnsignedString(group) + " has a log already");
+            throw new WalAppendRefused("group " + Long.toUnsignedString(group) + " already has a log");
         }
         HardState hardState = new HardState(snapshot.term(), NodeId.NONE, snapshot.index());
         append(group, hardState, snapshot, prepared.file(), prepared, List.of());

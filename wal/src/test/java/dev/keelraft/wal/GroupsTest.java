@@ -86,7 +86,7 @@ class GroupsTest {
 
         assertThatThrownBy(() -> host.begin(50, 4))
                 .isInstanceOf(WalAppendRefused.class)
-                .hasMessageContaining("group 5 has a log already");
+                .hasMessageContaining("group 5 already has a log");
         files.crash(new Random(1), Damage.GARBAGE);
 
         Wal opened = Driver.open(files, Driver.smallOptions(2));

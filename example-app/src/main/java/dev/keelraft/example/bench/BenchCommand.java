@@ -75,7 +75,7 @@ public final class BenchCommand implements Callable<Integer> {
             names = "--warm-up",
             paramLabel = "N",
             defaultValue = "2",
-            description = "how many seconds of load come before (default: ${DEFAULT-VALUE})")
+            description = "seconds of load before the measurement starts (default: ${DEFAULT-VALUE})")
     private int warmUpSeconds;
 
     @Option(

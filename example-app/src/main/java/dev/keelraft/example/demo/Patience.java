@@ -43,6 +43,6 @@ public final class Patience {
 
     /** Returns the text for a wait that has failed. */
     public static String failed(String what) {
-        return what + ", and nothing has got further for " + LIMIT.toSeconds() + " s";
+        return what + ", and there was no progress for " + LIMIT.toSeconds() + " s";
     }
 }

@@ -166,7 +166,7 @@ final class Servers {
         for (ServerProcess process : processes) {
             if (process.hasEndedByItself()) {
                 throw new DemoFailedException(process.name() + " (pid " + process.pid()
-                        + ") has ended by itself. The end of its log:\n"
+                        + ") has exited unexpectedly. The end of its log:\n"
                         + process.logTail(12).stream()
                                 .map(line -> "    " + line)
                                 .collect(Collectors.joining("\n")));

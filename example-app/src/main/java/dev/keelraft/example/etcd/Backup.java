@@ -120,7 +120,7 @@ final class Backup implements Runnable {
                 }
             }
             if (client.isCancelled()) {
-                throw new IOException("the client has gone");
+                throw new IOException("the client has disconnected");
             }
         }
     }

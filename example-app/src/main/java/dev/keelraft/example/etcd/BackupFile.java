@@ -91,7 +91,7 @@ public record BackupFile(Position position, KeyValueState state, long snapshotBy
         Loaded loaded = SnapshotFormat.read(new Part(hashed, snapshotBytes));
         hashed.readNBytes(paddingAfter(snapshotBytes));
         if (!Arrays.equals(hashed.getMessageDigest().digest(), stream.readNBytes(HASH_BYTES))) {
-            throw new SnapshotFormatException(Reason.CHECKSUM, "its SHA-256 is not that of its content");
+            throw new SnapshotFormatException(Reason.CHECKSUM, "its SHA-256 checksum does not match its content");
         }
         return loaded;
     }

@@ -71,7 +71,7 @@ final class KvService {
         List<String> old = services.backend().currentState().membersBefore(KeyValueState.VERSION_WITH_UPKEEP);
         if (!old.isEmpty()) {
             throw Status.FAILED_PRECONDITION
-                    .withDescription("keel: commands with numbers work when these members have been upgraded: " + old)
+                    .withDescription("keel: numbered commands need an upgrade of these members: " + old)
                     .asRuntimeException();
         }
         return command.setOnce(once);

@@ -91,7 +91,7 @@ final class LeaseService {
         List<String> old = state.membersBefore(KeyValueState.VERSION_WITH_LEASES);
         if (!old.isEmpty()) {
             return CompletableFuture.failedFuture(Status.FAILED_PRECONDITION
-                    .withDescription("keel: there can be leases when these members have been upgraded: " + old)
+                    .withDescription("keel: leases need an upgrade of these members: " + old)
                     .asException());
         }
         LeaseGrantRequest.Builder whole = request.toBuilder().setTTL(Math.max(MIN_TTL_SECONDS, request.getTTL()));

@@ -13,7 +13,7 @@ final class MissingMethods extends HandlerRegistry {
     /** The reasons, by what the names of the methods begin with. */
     private static final Map<String, String> REASONS = Map.of(
             "etcdserverpb.Auth/",
-            "keel-kv has no users and roles. Let in only clients with a certificate: --trusted-ca-file",
+            "keel-kv has no users and roles. To admit only clients with a certificate, use --trusted-ca-file",
             "etcdserverpb.Maintenance/Downgrade",
             "keel-kv needs no command for a downgrade. Start the older release, unless you have used something that it lacks",
             "etcdserverpb.Maintenance/Hash",

@@ -63,6 +63,6 @@ final class OnceHeaders implements ServerInterceptor {
             // Reported below.
         }
         throw new IllegalArgumentException("keel: the metadata " + name.originalName()
-                + " must be a decimal number from 1 on; keel-lease and keel-command belong together");
+                + " must be a decimal number of at least 1; keel-lease and keel-command must be used together");
     }
 }

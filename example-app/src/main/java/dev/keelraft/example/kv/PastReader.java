@@ -46,7 +46,7 @@ final class PastReader {
         }
         if (revision != number) {
             if (revision != number - 1 || changes.isEmpty()) {
-                throw new SnapshotFormatException(Reason.MALFORMED, "the past has a gap at revision " + number);
+                throw new SnapshotFormatException(Reason.MALFORMED, "the history has a gap at revision " + number);
             }
             endRevision();
         }

@@ -71,7 +71,7 @@ final class SnapshotReader {
         readHeader();
         while (nextRecord() != SnapshotFormat.TRAILER) {
             if (past != null && kind != SnapshotFormat.CHANGE) {
-                throw malformed("a record of kind " + kind + " after the past");
+                throw malformed("a record of kind " + kind + " after the history");
             }
             switch (kind) {
                 case SnapshotFormat.CHANGE -> addChange(parse(SnapshotChange.parser()));

@@ -86,7 +86,7 @@ public final class Entrance implements InternalProtocolNegotiator.ProtocolNegoti
                 && nextWarning.compareAndSet(due, now + NANOS_BETWEEN_WARNINGS)) {
             String reason = String.valueOf(cause.getMessage()).replaceAll("\\p{Cntrl}", "?");
             LOG.warn(
-                    "TLS with {} has failed: {}. A caller's key must be of the kind RSA, P-256 or P-384",
+                    "TLS with {} has failed: {}. A caller's key must be of type RSA, P-256 or P-384",
                     context.channel().remoteAddress(),
                     reason.substring(0, Math.min(reason.length(), 300)));
         }

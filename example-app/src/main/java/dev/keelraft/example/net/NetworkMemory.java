@@ -71,7 +71,7 @@ public final class NetworkMemory implements ServerInterceptor {
                 if (usedBytes.getAsLong() > maxBytes / 4 * 3
                         && context.channel().isOpen()) {
                     LOG.warn(
-                            "closes the connection of {}: the buffers of the network are full",
+                            "closing the connection of {}: the network buffers are full",
                             context.channel().remoteAddress());
                     var unused = context.close();
                 }

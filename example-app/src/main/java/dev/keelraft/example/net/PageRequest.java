@@ -68,7 +68,7 @@ final class PageRequest extends SimpleChannelInboundHandler<HttpObject> {
             answer(
                     context,
                     CompletableFuture.completedFuture(
-                            Page.of(400, "this is no request of HTTP, or its head is too long\n")));
+                            Page.of(400, "invalid HTTP request, or its headers are too long\n")));
         } else if (request != null && (part instanceof LastHttpContent || bodyBytes > MAX_BODY_BYTES)) {
             answer(context, pageOf(request));
         }
@@ -79,7 +79,8 @@ final class PageRequest extends SimpleChannelInboundHandler<HttpObject> {
         try {
             return pages.answer(head.method().name(), target.path(), target.parameters());
         } catch (IllegalArgumentException e) {
-            return CompletableFuture.completedFuture(Page.of(400, "the path or a parameter has a wrong escape\n"));
+            return CompletableFuture.completedFuture(
+                    Page.of(400, "the path or a parameter has an invalid escape sequence\n"));
         }
     }
 

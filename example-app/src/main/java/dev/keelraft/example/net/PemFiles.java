@@ -55,10 +55,10 @@ final class PemFiles {
         try {
             lists = CertificateFactory.getInstance("X.509").generateCRLs(blocks(file, "X509 CRL"));
         } catch (GeneralSecurityException e) {
-            throw new IOException(file + " has a damaged list of revoked certificates: " + e.getMessage(), e);
+            throw new IOException(file + " has a damaged certificate revocation list: " + e.getMessage(), e);
         }
         if (lists.isEmpty()) {
-            throw new IOException(file + " has no list of revoked certificates (-----BEGIN X509 CRL-----)");
+            throw new IOException(file + " has no certificate revocation list (-----BEGIN X509 CRL-----)");
         }
         Set<BigInteger> numbers = new HashSet<>();
         for (CRL list : lists) {

@@ -72,7 +72,7 @@ public final class EventLoops {
     private void run(Runnable loop) {
         loop.run();
         if (!closing) {
-            throw new Error("an error has ended a thread of the network; the log says which");
+            throw new Error("a network thread has failed; the log has the error");
         }
     }
 

@@ -42,7 +42,7 @@ final class PeerService {
             Status.FAILED_PRECONDITION.withDescription("keel: the caller was removed from the cluster");
 
     private static final Status STRANGER =
-            Status.PERMISSION_DENIED.withDescription("keel: the caller is no member of the cluster");
+            Status.PERMISSION_DENIED.withDescription("keel: the caller is not a member of the cluster");
 
     private final Handshake handshake;
     private final Strangers strangers = new Strangers(System::nanoTime);

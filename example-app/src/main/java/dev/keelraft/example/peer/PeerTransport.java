@@ -422,7 +422,7 @@ public final class PeerTransport implements Transport {
         if (link == null || closed) {
             return CompletableFuture.failedFuture(Status.UNAVAILABLE
                     .withDescription("keel: " + Peer.hex(peer)
-                            + (link == null ? " is no peer" : " cannot be reached: the transport is closed"))
+                            + (link == null ? " is not a peer" : " cannot be reached: the transport is closed"))
                     .asException());
         }
         return link.propose(data, Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS));

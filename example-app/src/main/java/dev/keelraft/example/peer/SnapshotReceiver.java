@@ -179,7 +179,7 @@ final class SnapshotReceiver extends ServerCall.Listener<SnapshotFrame> {
     private void finish() {
         attempt(() -> {
             if (snapshot == null) {
-                throw new ProtocolException("a snapshot that ended after 0 bytes; its head said nothing");
+                throw new ProtocolException("a snapshot that ended after 0 bytes, before its head");
             }
             snapshot.finish();
             call.sendMessage(PeerMethods.NOTHING);

@@ -60,8 +60,8 @@ record Certificates(Optional<Tls> clients, Optional<Tls> peers) {
         if (plain.size() == urls.size() && files.get().authority().isPresent()) {
             throw new ServerFailure(
                     Kind.USAGE,
-                    prefix + "trusted-ca-file and " + prefix + "client-cert-auth would keep nobody out, because " + flag
-                            + " " + urls + " begins with http. Write https",
+                    prefix + "trusted-ca-file and " + prefix + "client-cert-auth would not restrict access, because "
+                            + flag + " " + urls + " begins with http. Write https",
                     null);
         }
         LOG.warn(

@@ -104,7 +104,7 @@ final class ClusterMembers {
     }
 
     private static void logVote(long id) {
-        LOG.info("the member {} has caught up, and votes", Long.toHexString(id));
+        LOG.info("the member {} has caught up, and is now a voter", Long.toHexString(id));
     }
 
     /** A change of the members that first checks the current members. */
@@ -131,7 +131,7 @@ final class ClusterMembers {
                 logVote(id);
             } else {
                 LOG.warn(
-                        "the member {} has no vote yet: {}. When it runs, use: etcdctl member promote {}",
+                        "the member {} is still a learner: {}. When it runs, use: etcdctl member promote {}",
                         Long.toHexString(id),
                         failure.getMessage(),
                         Long.toHexString(id));

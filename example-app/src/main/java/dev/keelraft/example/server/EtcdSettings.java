@@ -39,7 +39,7 @@ final class EtcdSettings {
                     "grpc-keepalive-interval grpc-keepalive-min-time grpc-keepalive-timeout raft-read-timeout raft-write-timeout"
                             + " socket-options socket-reuse-address socket-reuse-port +peer-skip-client-san-verification"),
             accepted(
-                    "the server has no feature gates, compares no hashes by itself, and gives leases their whole time after an election",
+                    "the server has no feature gates, compares no hashes by itself, and gives leases their full TTL after an election",
                     "feature-gates +compact-hash-check-time +corrupt-check-time +downgrade-check-time experimental-compact-hash-check-enabled"
                             + " experimental-enable-lease-checkpoint experimental-enable-lease-checkpoint-persist"
                             + " experimental-initial-corrupt-check"),
@@ -49,7 +49,7 @@ final class EtcdSettings {
                             + " +distributed-tracing-service-name +enable-distributed-tracing enable-pprof log-rotation-config-json logger"
                             + " metrics +warning-apply-duration +warning-unary-request-duration"),
             accepted(
-                    "the server has no JSON gateway, and lets no page of another origin read its answers",
+                    "the server has no JSON gateway, and allows no cross-origin requests to read its answers",
                     "client-cert-file client-key-file cors enable-grpc-gateway"),
             accepted(
                     "it belongs to a feature that stops the start if it is turned on",

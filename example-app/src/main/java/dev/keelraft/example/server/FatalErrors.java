@@ -82,7 +82,7 @@ final class FatalErrors implements Thread.UncaughtExceptionHandler, Consumer<Err
     public void uncaughtException(Thread thread, Throwable thrown) {
         Error error = in(thrown);
         if (error == null || error instanceof StackOverflowError) {
-            LOG.error("the thread {} has ended", thread.getName(), thrown);
+            LOG.error("the thread {} has failed", thread.getName(), thrown);
         } else {
             accept(error);
         }
@@ -97,7 +97,7 @@ final class FatalErrors implements Thread.UncaughtExceptionHandler, Consumer<Err
         try {
             if (!(error instanceof OutOfMemoryError)) {
                 // The program has a defect: the stack trace says more than the text of the error.
-                LOG.error("an error that nothing can be done about", error);
+                LOG.error("unrecoverable error", error);
             }
             out.write(line, 0, write(error));
             out.flush();

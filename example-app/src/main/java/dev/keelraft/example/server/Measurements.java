@@ -76,19 +76,19 @@ final class Measurements implements HostListener {
         MetricsText out = new MetricsText();
         out.gauge("etcd_server_has_leader", "Whether the member knows a leader.", status.leader() == 0 ? 0 : 1);
         out.gauge("etcd_server_is_leader", "Whether the member leads.", status.leader() == status.memberId() ? 1 : 0);
-        out.gauge("etcd_server_is_learner", "Whether the member has no vote.", status.learner() ? 1 : 0);
+        out.gauge("etcd_server_is_learner", "Whether the member is a learner.", status.learner() ? 1 : 0);
         out.counter("etcd_server_leader_changes_seen", "How many leaders the member has seen.", leaders.get());
         out.gauge("etcd_server_proposals_committed_total", "The commit index.", status.commitIndex());
         out.gauge("etcd_server_proposals_applied_total", "The applied index.", status.appliedIndex());
-        out.gauge("etcd_mvcc_db_total_size_in_bytes", "The memory of the keys and their past.", backend.dataBytes());
+        out.gauge("etcd_mvcc_db_total_size_in_bytes", "The memory of the keys and their history.", backend.dataBytes());
         out.gauge(
                 "etcd_mvcc_db_total_size_in_use_in_bytes",
-                "The memory of the keys and their past.",
+                "The memory of the keys and their history.",
                 backend.dataBytes());
         out.gauge("etcd_server_quota_backend_bytes", "The maximum memory of the data.", backend.quotaBytes());
         out.gauge(
                 "keel_past_bytes",
-                "The memory of the past, which a compaction frees.",
+                "The memory of the history, which a compaction frees.",
                 backend.history().bytes());
         out.gauge("etcd_debugging_mvcc_keys_total", "The number of keys.", state.keyCount());
         out.gauge("etcd_debugging_mvcc_current_revision", "The revision.", state.revision());
@@ -138,7 +138,7 @@ final class Measurements implements HostListener {
                                 String.valueOf(member.getID() == status.memberId()))));
         out.gauge(
                 "keel_alarm",
-                "The alarms that stand.",
+                "The active alarms.",
                 state.alarms().stream()
                         .map(alarm -> Row.of(
                                 1,
@@ -155,7 +155,7 @@ final class Measurements implements HostListener {
         long newest = Math.max(status.commitIndex(), Collections.max(applied.values()));
         out.gauge(
                 "keel_member_lag_entries",
-                "How many entries each member that answers has still to apply.",
+                "How many entries each reachable member has yet to apply.",
                 applied.entrySet().stream()
                         .map(each -> ofMember(
                                 each.getKey(),
@@ -163,21 +163,31 @@ final class Measurements implements HostListener {
     }
 
     private static void peers(MetricsText out, List<PeerMarks> peers) {
-        ofPeers(out, "keel_peer_match_index", "How far the log of a member is durable.", peers, PeerMarks::match);
+        ofPeers(
+                out,
+                "keel_peer_match_index",
+                "The index up to which the log of a member is durable.",
+                peers,
+                PeerMarks::match);
         ofPeers(
                 out,
                 "keel_peer_appends_in_flight",
-                "Appends to a member without an answer.",
+                "Appends in flight to a member.",
                 peers,
                 PeerMarks::appendsInFlight);
-        ofPeers(out, "keel_peer_bytes_in_flight", "Their bytes.", peers, PeerMarks::bytesInFlight);
+        ofPeers(
+                out,
+                "keel_peer_bytes_in_flight",
+                "Bytes of the appends in flight to a member.",
+                peers,
+                PeerMarks::bytesInFlight);
     }
 
     private static void ofPeers(
             MetricsText out, String name, String help, List<PeerMarks> peers, ToDoubleFunction<PeerMarks> value) {
         out.gauge(
                 name,
-                help + " Only the leader knows.",
+                help + " Only the leader reports this.",
                 peers.stream().map(peer -> ofMember(peer.member(), value.applyAsDouble(peer))));
     }
 

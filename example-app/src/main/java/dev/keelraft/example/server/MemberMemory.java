@@ -97,8 +97,8 @@ final class MemberMemory implements HostListener {
         if (history.shrinkTo(bytes) && quietSeconds <= 0) {
             quietSeconds = SECONDS_BETWEEN_WARNINGS;
             LOG.warn(
-                    "the past has no more room than {} bytes: revisions before {} count as compacted, and further ones will. To decide"
-                            + " what is kept, compact or set --auto-compaction-retention. For more room, raise --quota-backend-bytes,"
+                    "the history is limited to {} bytes: revisions before {} count as compacted, and more will follow. To decide"
+                            + " what is kept, compact or set --auto-compaction-retention. To keep more, raise --quota-backend-bytes,"
                             + " the heap, or the free space of the disk",
                     bytes,
                     history.oldest());

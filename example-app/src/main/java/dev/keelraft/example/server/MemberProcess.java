@@ -63,7 +63,7 @@ final class MemberProcess {
         stopping.join(TimeUnit.SECONDS.toMillis(STOP_SECONDS));
         if (stopping.isAlive()) {
             LOG.warn(
-                    "the member has not stopped within {} s: the process ends now, as in a crash. Start the member"
+                    "the member has not stopped within {} s: the process exits now, as in a crash. Start the member"
                             + " again as usual",
                     STOP_SECONDS);
         }

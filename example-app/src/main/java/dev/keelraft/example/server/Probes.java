@@ -99,7 +99,7 @@ final class Probes {
             return canRead().thenApply(canRead -> canRead ? "" : "the member cannot reach a leader with a majority");
         }
         if (check.equals("data_corruption") && alarms().anyMatch(AlarmType.CORRUPT::equals)) {
-            return CompletableFuture.completedFuture("the alarm CORRUPT stands");
+            return CompletableFuture.completedFuture("the alarm CORRUPT is active");
         }
         boolean isLearner = check.equals("non_learner") && backend.status().learner();
         return CompletableFuture.completedFuture(isLearner ? "the member is a learner" : "");

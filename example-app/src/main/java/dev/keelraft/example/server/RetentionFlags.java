@@ -14,7 +14,7 @@ final class RetentionFlags {
             paramLabel = "BYTES",
             defaultValue = "0",
             description =
-                    "Maximum size of the keys and their past (default: 60 %% of the heap, of which the past has at most 2 GiB).")
+                    "Maximum size of the keys and their history (default: 60 %% of the heap, with at most 2 GiB of history).")
     private long quotaBytes;
 
     @Option(
@@ -29,8 +29,8 @@ final class RetentionFlags {
             paramLabel = "TIME|COUNT",
             defaultValue = "0",
             description = {
-                "How much of the past is kept: a time such as 10m, or hours without a unit; or a number of",
-                "revisions (default: as much as there is room for)."
+                "How much history is kept: a time such as 10m, or hours without a unit; or a number of",
+                "revisions (default: as much as fits)."
             })
     private String retention = "0";
 

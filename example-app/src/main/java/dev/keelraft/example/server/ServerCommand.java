@@ -46,10 +46,10 @@ import picocli.CommandLine.Spec;
             "commas. The address of a host name may change: it is looked up again for each",
             "new connection. Changed certificates are noticed within seconds.",
             "",
-            "As in etcd, a variable of the environment can take the place of a flag, for",
-            "example ETCD_INITIAL_CLUSTER that of --initial-cluster. The flag counts more.",
-            "Each other flag of etcd 3.6 is accepted with a line in the log if it means",
-            "nothing here, or else stops the start.",
+            "As in etcd, an environment variable can replace a flag, for example",
+            "ETCD_INITIAL_CLUSTER for --initial-cluster. The flag takes precedence.",
+            "Any other flag of etcd 3.6 is accepted and logged if it has no effect here;",
+            "otherwise the member refuses to start.",
             "",
             "SIGTERM or SIGINT (Ctrl-C) stops the member. A leader first transfers leadership",
             "to another member. For systemd use Type=notify: the unit has started when the",
@@ -178,9 +178,8 @@ public final class ServerCommand implements Callable<Integer> {
             names = {"--watch-progress-notify-interval", "--experimental-watch-progress-notify-interval"},
             paramLabel = "TIME",
             defaultValue = "10m",
-            description =
-                    "The time after which a watch without events gets a notice of its progress, if its client wants"
-                            + " that; in seconds or more, such as 5s (default: ${DEFAULT-VALUE}).")
+            description = "Interval of progress notifications for a watch without events, if its client requests"
+                    + " them; in seconds or more, such as 5s (default: ${DEFAULT-VALUE}).")
     private String watchProgressInterval = "10m";
 
     @Mixin
@@ -205,7 +204,7 @@ public final class ServerCommand implements Callable<Integer> {
             paramLabel = "FILE",
             description = {
                 "YAML file with the names of flags as keys, as etcd has it. Then all other flags and",
-                "variables are ignored; those that restrict access stop the start."
+                "variables are ignored; if one of them restricts access, the member refuses to start."
             })
     private @Nullable Path configFile;
 
@@ -222,7 +221,7 @@ public final class ServerCommand implements Callable<Integer> {
         ServerOptions options = configFile == null ? options() : optionsOf(configFile);
         List<String> unknown = configFile == null ? new EtcdVariables().unknown(spec) : List.of();
         if (!unknown.isEmpty()) {
-            LOG.warn("ignores these variables of the environment, which etcd 3.6 does not know either: {}", unknown);
+            LOG.warn("ignores these environment variables, which etcd 3.6 does not know either: {}", unknown);
         }
         FatalErrors errors = FatalErrors.ofThisProcess();
         Thread.setDefaultUncaughtExceptionHandler(errors);
@@ -255,7 +254,7 @@ public final class ServerCommand implements Callable<Integer> {
     ServerOptions optionsOf(Path file) {
         if (tls.restricts()) {
             throw wrong("--config-file " + file
-                    + ": flags and variables are ignored beside a file, but some of them restrict access."
+                    + ": flags and variables are ignored when a file is given, but some of them restrict access."
                     + " Move --trusted-ca-file and the other settings for TLS into the file");
         }
         ServerCommand command = new ServerCommand();

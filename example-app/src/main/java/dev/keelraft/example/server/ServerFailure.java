@@ -84,10 +84,10 @@ public final class ServerFailure extends Exception {
                 return new ServerFailure(
                         Kind.GROUP,
                         text
-                                + ". If its data directory was set back to an older copy, do not start it with this data again:"
+                                + ". If its data directory was restored from an older copy, do not start it with this data again:"
                                 + " remove the member from the cluster, and add it as a new one with an empty"
-                                + " directory. If not, keep the directory: another member's disk may have been set"
-                                + " back.",
+                                + " directory. If not, keep the directory: another member's disk may have been restored"
+                                + " from an older copy.",
                         thrown);
             }
             // The log's own exception says more than the kernel's exception, which says only that the log could not be

@@ -81,7 +81,7 @@ public record ServerOptions(
         if (heartbeatInterval.isNegative()
                 || heartbeatInterval.isZero()
                 || electionTimeout.compareTo(heartbeatInterval.multipliedBy(MIN_ELECTION_HEARTBEATS)) < 0) {
-            throw new IllegalArgumentException("an election time-out of " + electionTimeout.toMillis()
+            throw new IllegalArgumentException("an election timeout of " + electionTimeout.toMillis()
                     + " ms is less than " + MIN_ELECTION_HEARTBEATS + " heartbeats of " + heartbeatInterval.toMillis()
                     + " ms");
         }

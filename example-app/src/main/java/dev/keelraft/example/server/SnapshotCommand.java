@@ -117,7 +117,7 @@ public final class SnapshotCommand implements Runnable {
                 names = "--bump-revision",
                 paramLabel = "COUNT",
                 description =
-                        "Raises the revision by more than the writes that the backup lacks, for example 1000000000.")
+                        "Raises the revision by COUNT. Choose more than the number of writes since the backup, for example 1000000000.")
         private long bump;
 
         @Option(
@@ -130,7 +130,7 @@ public final class SnapshotCommand implements Runnable {
             if (bump < 0 || bump > Long.MAX_VALUE / 2 - backup.state().revision() || (bump > 0) != marksCompacted) {
                 throw new ParameterException(
                         spec.commandLine(),
-                        "write both or none: --bump-revision with a count such as 1000000000, and --mark-compacted");
+                        "use both flags or neither: --bump-revision with a count such as 1000000000, and --mark-compacted");
             }
             return bump == 0
                     ? backup

@@ -40,7 +40,7 @@ final class StopSignals implements AutoCloseable {
             } catch (ReflectiveOperationException e) {
                 // With -Xrs, the JVM leaves signals to the operating system, which ends the process at once.
                 LOG.warn(
-                        "SIG{} will end this process without a transfer of leadership: the JVM does not pass it on",
+                        "SIG{} will stop this process without a leadership transfer: the JVM does not pass it on",
                         name);
             }
         }
@@ -59,7 +59,7 @@ final class StopSignals implements AutoCloseable {
     private void received(String signal) {
         if (!started) {
             // The data is now as after a crash, and the next start can continue with it.
-            LOG.info("{} during the start: the process ends at once", signal);
+            LOG.info("{} during the start: the process exits at once", signal);
             System.exit(0);
         }
         if (first.complete(signal)) {

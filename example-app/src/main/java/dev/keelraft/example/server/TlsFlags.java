@@ -26,7 +26,8 @@ final class TlsFlags {
     @Option(
             names = "--trusted-ca-file",
             paramLabel = "FILE",
-            description = "Authorities whose certificates clients must have (default: clients need none).")
+            description =
+                    "Certificate authorities that must have signed the certificates of clients (default: clients need none).")
     private String authority = "";
 
     @Option(
@@ -64,7 +65,7 @@ final class TlsFlags {
     @Option(
             names = "--peer-trusted-ca-file",
             paramLabel = "FILE",
-            description = "Authorities whose certificates the other members must have.")
+            description = "Certificate authorities that must have signed the certificates of the other members.")
     private String peerAuthority = "";
 
     @Option(
@@ -151,7 +152,7 @@ final class TlsFlags {
     private static Optional<TlsFiles> files(
             String prefix, String certificate, String key, String authority, TlsLimits limits) {
         if (certificate.isBlank() != key.isBlank()) {
-            throw new IllegalArgumentException(prefix + "cert-file and " + prefix + "key-file belong together");
+            throw new IllegalArgumentException(prefix + "cert-file and " + prefix + "key-file must be used together");
         }
         need(prefix + "cert-file", certificate, prefix + "trusted-ca-file", authority);
         return pathOf(certificate).map(file -> new TlsFiles(file, Path.of(key), pathOf(authority), limits));

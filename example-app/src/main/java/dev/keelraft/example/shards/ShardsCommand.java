@@ -169,7 +169,7 @@ public final class ShardsCommand implements Runnable {
     @Command(name = "move", mixinStandardHelpOptions = true, description = "Gives a shard to a group.")
     int move(
             @Mixin Cluster cluster,
-            @Parameters(paramLabel = "SHARD", description = "a number from 0 on") int shard,
+            @Parameters(paramLabel = "SHARD", description = "a number, 0 or more") int shard,
             @Parameters(paramLabel = "GROUP", description = "the group") long group) {
         return change(
                 cluster,
@@ -182,7 +182,10 @@ public final class ShardsCommand implements Runnable {
         return withClient(cluster, client -> picture(client.configuration()));
     }
 
-    @Command(name = "put", mixinStandardHelpOptions = true, description = "Writes a key, and prints its value before.")
+    @Command(
+            name = "put",
+            mixinStandardHelpOptions = true,
+            description = "Writes a key, and prints its previous value.")
     int put(
             @Mixin Cluster cluster,
             @Parameters(paramLabel = "KEY", description = "the key") String key,

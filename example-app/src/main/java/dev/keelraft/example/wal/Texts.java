@@ -30,7 +30,7 @@ final class Texts {
                         out,
                         "last opened",
                         "by process " + owner.pid() + " at " + owner.since()
-                                + (owner.alive() ? ", which is running" : ", which has ended")));
+                                + (owner.alive() ? ", which is running" : ", which has stopped")));
         report.mark()
                 .ifPresent(mark -> field(
                         out,

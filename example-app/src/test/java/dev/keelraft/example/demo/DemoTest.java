@@ -99,7 +99,7 @@ class DemoTest {
 
         assertThat(out.toString())
                 .contains("FAILED: n")
-                .contains("has ended by itself")
+                .contains("has exited unexpectedly")
                 .contains("    no disk today")
                 .contains("The data and logs of the servers are kept in " + directory());
         Directories.delete(directory());

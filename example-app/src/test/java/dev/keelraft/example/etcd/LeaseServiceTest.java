@@ -255,6 +255,6 @@ class LeaseServiceTest {
     @Test
     void no_lease_is_granted_while_a_member_has_an_older_version() {
         server.backend().registerOldMember("m2");
-        assertThatThrownBy(() -> grant(7, 60)).hasMessageContaining("when these members have been upgraded: [m2]");
+        assertThatThrownBy(() -> grant(7, 60)).hasMessageContaining("need an upgrade of these members: [m2]");
     }
 }

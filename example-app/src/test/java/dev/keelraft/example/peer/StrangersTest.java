@@ -50,7 +50,7 @@ class StrangersTest {
 
             assertThatThrownBy(() -> stranger.propose(PeerTransport.GROUP, TestNet.A, new byte[1], Await.PATIENCE)
                             .join())
-                    .hasMessageContaining("the caller is no member");
+                    .hasMessageContaining("the caller is not a member");
             Entry entry = new Entry(0, 0, EntryType.NORMAL, new byte[1]);
             stranger.send(
                     PeerTransport.GROUP,

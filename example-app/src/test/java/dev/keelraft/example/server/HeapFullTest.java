@@ -80,7 +80,7 @@ class HeapFullTest {
                 client.put("k" + i % 90, large);
             }
         }
-        assertThat(member.log()).containsOnlyOnce("the past has no more room");
+        assertThat(member.log()).containsOnlyOnce("the history is limited to");
     }
 
     @Test

@@ -93,7 +93,7 @@ class SecureClusterTest {
 
         ServerCommand command = new ServerCommand();
         new CommandLine(command).parseArgs("--cert-file=a", "--key-file=a", "--trusted-ca-file=a");
-        assertThatThrownBy(() -> Certificates.of(command.options())).hasMessageContaining("would keep nobody out");
+        assertThatThrownBy(() -> Certificates.of(command.options())).hasMessageContaining("would not restrict access");
     }
 
     @Test
