@@ -12,22 +12,22 @@ import java.util.concurrent.Semaphore;
 import java.util.function.BiFunction;
 
 /**
- * Serves groups to {@link RaftClient}s, on another port than that of the members. All members must run release 0.3.0 or
- * later.
+ * Serves the groups of a host to {@link RaftClient}s in other processes, on a separate port from the one that the
+ * members use. All members must run release 0.3.0 or later.
  *
  * <pre>{@code
  * ClientPort port = ClientPort.open(host, "0.0.0.0:7100", TcpOptions.defaults());
  * port.serve(jobs, (queue, query) -> queue.stateOf(query));
  * }</pre>
  *
- * <p><b>Each process that can connect may send any command and any query.</b> With {@link TcpOptions.Builder#tls}, it
- * needs a certificate that the context trusts. Let another authority sign those than the certificates of the members,
- * or a client could pretend to be a member.
+ * <p><b>Any process that can connect may send any command and any query.</b> With {@link TcpOptions.Builder#tls}, a
+ * client needs a certificate that the {@code SSLContext} trusts. Use different certificate authorities for clients and
+ * for members, or a client could impersonate a member.
  *
- * <p>The port takes {@link TcpOptions.Builder#maxClients} connections, and one thread serves them. Together they have
- * {@code queueMessages} requests at work, with {@code queueBytes}; as many bytes of answers may wait. Beyond a limit,
- * the port tells the client which one it is. It closes a connection that is silent, or does not read, for
- * {@code silenceTimeout}.
+ * <p>The port accepts up to {@link TcpOptions.Builder#maxClients} connections, and serves them on one thread. All
+ * connections together may have {@code queueMessages} requests and {@code queueBytes} bytes in flight, and up to
+ * {@code queueBytes} bytes of responses may be queued. When a limit is exceeded, the port tells the client which limit.
+ * The port closes a connection that sends nothing, or reads nothing, for {@code silenceTimeout}.
  *
  * @since 0.3.0
  */
@@ -49,7 +49,7 @@ public final class ClientPort implements AutoCloseable {
     }
 
     /**
-     * Begins to listen. The port closes when the host ends.
+     * Opens a client port, which closes when the host stops.
      *
      * @param listen {@code host:port} or {@code [IPv6 address]:port}. With port 0, the system chooses a free one: see
      *     {@link #port}
@@ -65,17 +65,17 @@ public final class ClientPort implements AutoCloseable {
     }
 
     /**
-     * Lets clients propose to a group of the host, and read it, until the group ends. Call it again for a group that
-     * was started again.
+     * Makes a group of the host available to clients, for commands and reads, until the group stops. If the group is
+     * started again, call this method again.
      *
-     * @param queries turns the state and the bytes of a query into an answer, as the query of {@link RaftGroup#read}
-     *     does. The client hears what it throws
+     * @param queries computes the response from the state machine and the bytes of a query, under the same rules as the
+     *     query of {@link RaftGroup#read}. If it throws, the failure is reported to the client
      */
     public <M extends StateMachine> void serve(RaftGroup<M> group, BiFunction<M, byte[], byte[]> queries) {
         service.serve(requireNonNull(group, "group"), requireNonNull(queries, "queries"));
     }
 
-    /** Returns the port at which this object listens. */
+    /** Returns the local port number. */
     public int port() {
         return port.number();
     }
@@ -111,7 +111,7 @@ public final class ClientPort implements AutoCloseable {
         context.timer.shutdown();
     }
 
-    /** Closes the port and all connections. The clients go to other members. */
+    /** Closes the port and all connections. The clients fail over to other members. */
     @Override
     public void close() {
         stop();

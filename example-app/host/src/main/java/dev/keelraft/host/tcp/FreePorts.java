@@ -14,12 +14,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds free ports on this machine, for demos, and for tests that restart servers.
+ * Finds free ports on this machine, for demos and for tests that restart servers.
  *
- * <p>The ports that the system assigns for port 0 are not suitable. They are from the range for outgoing connections,
- * so another connection could take the port of a killed member before it restarts. Even a client of this member could:
- * an attempt to connect to a closed port of this range can get the same port as its own, and then connects to itself.
- * The range begins at 32768 on Linux, and higher on other systems.
+ * <p>The ports that the system assigns for port 0 are not suitable for such tests. They come from the ephemeral range
+ * for outgoing connections, which starts at 32768 on Linux and higher on other systems, so another connection could
+ * take the port of a killed member before the member restarts. Even a client of that member could take it: an attempt
+ * to connect to a closed ephemeral port can get the same number as its source port, and then connects to itself.
  *
  * @since 0.2.0
  */
@@ -46,8 +46,9 @@ public final class FreePorts {
     private FreePorts() {}
 
     /**
-     * Returns this number of free ports, all different, and different from those of the last calls. Other processes
-     * that use this method get other ports until this process ends. A program that does not use it can still take one.
+     * Returns {@code count} distinct free ports, which also differ from the ports of recent calls. Other processes that
+     * use this method get other ports until this process exits. A program that does not use this method can still take
+     * one of the ports.
      *
      * @throws IOException if there are not enough free ports
      */
@@ -69,7 +70,7 @@ public final class FreePorts {
         return ports;
     }
 
-    /** Returns whether the port is in a block of this process, and takes the block if nobody has it. */
+    /** Returns whether the port is in a block of this process, and takes the block if no other process has it. */
     private static boolean isOwn(int port) {
         int first = port - port % BLOCK;
         if (!BLOCKS.containsKey(first)) {

@@ -16,17 +16,18 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Uses the groups of a cluster from another process, through the {@link ClientPort}s of its members. Any thread may
- * call any method. One client is enough for a process.
+ * A client for the groups of a cluster, for use in another process. It connects to the {@link ClientPort}s of the
+ * members. This class is thread-safe, and one client is enough for a process.
  *
  * <pre>{@code
- * try (RaftClient client = RaftClient.connect(CLUSTER, List.of("10.0.0.1:7100", "10.0.0.2:7100", "10.0.0.3:7100"), TcpOptions.defaults())) {
- *     byte[] answer = client.group(GROUP).propose(command).join();
+ * List<String> addresses = List.of("10.0.0.1:7100", "10.0.0.2:7100", "10.0.0.3:7100");
+ * try (RaftClient client = RaftClient.connect(CLUSTER, addresses, TcpOptions.defaults())) {
+ *     byte[] result = client.group(GROUP).propose(command).join();
  * }
  * }</pre>
  *
- * <p>The client keeps a connection to each address. It sends the requests of a group to its leader, if that has one of
- * the addresses, and otherwise to any member. All clients of a process that have the same
+ * <p>The client keeps a connection to each address. It sends the requests of a group to the group's leader if the
+ * leader is at one of the addresses, and otherwise to any member. All clients of a process that have the same
  * {@linkplain TcpOptions.Builder#threads thread factory} share two threads.
  *
  * @since 0.3.0
@@ -55,14 +56,14 @@ public final class RaftClient implements AutoCloseable {
     }
 
     /**
-     * Starts a client. It connects in the background, so no member has to run yet.
+     * Creates a client, which connects in the background. No member has to be running yet.
      *
      * @param cluster the id of the cluster
-     * @param addresses those of the ports for clients, each as {@code host:port} or {@code [IPv6 address]:port}. An
-     *     address that a later member will have does no harm
-     * @param options TLS, the timeouts of connections, {@code maxMessageBytes} for a request or an answer, and
-     *     {@code queueBytes} for all requests that wait
-     * @throws IllegalArgumentException if there is no address, or one has another form
+     * @param addresses the addresses of the client ports, each as {@code host:port} or {@code [IPv6 address]:port}. The
+     *     list may include addresses of members that will be added later
+     * @param options the client uses the TLS settings, the connection timeouts, {@code maxMessageBytes} as the limit
+     *     for one request or response, and {@code queueBytes} as the limit for all pending requests
+     * @throws IllegalArgumentException if there is no address or more than 256, or if an address is malformed
      */
     public static RaftClient connect(long cluster, List<String> addresses, TcpOptions options) {
         List<Address> parsed = requireNonNull(addresses, "addresses").stream()
@@ -95,16 +96,16 @@ public final class RaftClient implements AutoCloseable {
     }
 
     /**
-     * Returns the handle of a group that the members serve, without asking them. All results for one id share a
-     * session, which the first command opens.
+     * Returns a handle for a group that the members serve, without contacting them. All handles for the same id share
+     * one session, which the first command opens.
      */
     public RemoteGroup group(long id) {
         return new RemoteGroup(calls, threads, id, USUAL_TIMEOUT, context.options.maxMessageBytes);
     }
 
     /**
-     * Closes the sessions and the connections. Requests that wait fail, and their commands may still be executed. If no
-     * member answers for two seconds, a session stays until newer ones push it out.
+     * Closes the sessions and the connections. Pending requests fail, but their commands may still be executed. If no
+     * member responds within two seconds, a session stays open until newer sessions evict it.
      */
     @Override
     public void close() {

@@ -12,15 +12,18 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A group, as a {@link RaftClient} sees it. Any thread may call any method; all return at once.
+ * A group as seen by a {@link RaftClient}, for proposing commands and running reads. This class is thread-safe, and no
+ * method blocks.
  *
- * <p>The client repeats each request until it has an answer, or its time is over: a minute, or {@link #withTimeout}.
- * Then the future fails with a {@link RequestFailedException}, whose {@link RequestFailure} says whether the command
- * may have been executed. So it does at once if all members refuse this client, if 4,096 of its requests wait, or if so many wait that the group would not answer a command in its time. An
- * {@link IllegalStateException} says that a query has thrown, or that an answer is too long for a frame.
+ * <p>The client retries each request until it has a result or its timeout expires. The timeout is one minute, unless
+ * you set another with {@link #withTimeout}. The future then fails with a {@link RequestFailedException}, whose
+ * {@link RequestFailure} says whether the command may have been executed. The future fails in the same way immediately
+ * if all members refuse this client, if the client has 4,096 pending requests, or if so many requests are pending that
+ * the group would not complete a command within its timeout. An {@link IllegalStateException} means that a query threw
+ * an exception, or that a result exceeds {@link TcpOptions.Builder#maxMessageBytes}.
  *
- * <p>A future may complete on a thread of the client, so do not block in a dependent stage. An array counts as it is at
- * the call.
+ * <p>A future may complete on a thread of the client, so do not block in a dependent stage. The caller may reuse an
+ * array after the call.
  *
  * @since 0.3.0
  */
@@ -39,22 +42,26 @@ public final class RemoteGroup {
         this.maxMessageBytes = maxMessageBytes;
     }
 
-    /** Returns the same group, with the same session, and another timeout for each request. */
+    /** Returns a view of this group that shares its session, and uses the given timeout for each request. */
     public RemoteGroup withTimeout(Duration next) {
         return new RemoteGroup(calls, threads, id, requireNonNull(next, "timeout"), maxMessageBytes);
     }
 
     /**
-     * Executes a command exactly once. Commands that wait at the same time can be executed in any order.
+     * Executes a command exactly once. Concurrent commands may be executed in any order.
      *
-     * <p>If the group has dropped the session, it no longer knows which commands it has executed. Then this command and
-     * <b>all later ones</b> fail with {@link RequestFailure#SESSION_EXPIRED}, until you call {@link #renewSession}.
+     * <p>If the group has evicted the session, it no longer knows which of the session's commands it has executed. This
+     * command and <b>all later commands</b> then fail with {@link RequestFailure#SESSION_EXPIRED}, until you call
+     * {@link #renewSession}.
      */
     public CompletableFuture<byte[]> propose(byte[] command) {
         return request(Request.Kind.COMMAND, requireNonNull(command, "command"));
     }
 
-    /** Reads linearizably, with the queries that the members {@linkplain ClientPort#serve serve}. */
+    /**
+     * Runs a linearizable read. A member computes the result with the function that it passed to
+     * {@link ClientPort#serve}.
+     */
     public CompletableFuture<byte[]> read(byte[] query) {
         return request(Request.Kind.READ, requireNonNull(query, "query"));
     }
@@ -72,16 +79,16 @@ public final class RemoteGroup {
     }
 
     /**
-     * Lets the next command open a new session, if the present one has expired. Otherwise it does nothing, so each
-     * caller that hears of it may call.
+     * Makes the next command open a new session, if the current session has expired. Otherwise this method does
+     * nothing, so every caller that sees {@link RequestFailure#SESSION_EXPIRED} may call it.
      */
     public void renewSession() {
         calls.renewSession(id);
     }
 
     /**
-     * Closes the session. The commands that wait fail with {@link RequestFailure#SESSION_EXPIRED}, and the next one
-     * opens a new session.
+     * Closes the session. Pending commands fail with {@link RequestFailure#SESSION_EXPIRED}, and the next command opens
+     * a new session.
      */
     public CompletableFuture<Void> closeSession() {
         CompletableFuture<byte[]> closed = new HostFuture<>(threads);

@@ -5,7 +5,7 @@ import dev.keelraft.host.transport.Traffic.Drop;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * What a {@link TcpTransport} has counted since it was created. Any thread may read the numbers.
+ * The live counters of a {@link TcpTransport}, which count from its creation. This class is thread-safe.
  *
  * @since 0.2.0
  */
@@ -17,12 +17,12 @@ public final class TcpCounters {
         this.traffic = traffic;
     }
 
-    /** Returns how many messages were given to the network. */
+    /** Returns how many messages were handed to the network. */
     public long sent() {
         return traffic.sent();
     }
 
-    /** Returns how many messages the host has taken. */
+    /** Returns how many messages the host has accepted. */
     public long received() {
         return traffic.received();
     }
@@ -42,7 +42,7 @@ public final class TcpCounters {
         return traffic.dropped(Drop.TOO_LARGE);
     }
 
-    /** Returns how many messages arrived, but the host did not take them. */
+    /** Returns how many messages arrived, but were dropped by the host. */
     public long notTaken() {
         return traffic.dropped(Drop.NOT_TAKEN);
     }

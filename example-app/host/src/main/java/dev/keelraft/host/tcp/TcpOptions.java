@@ -12,11 +12,15 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The options of a {@link TcpTransport}. A {@link ClientPort} and a {@link RaftClient} have options of their own, of
- * this type too.
+ * The immutable options of a {@link TcpTransport}, a {@link ClientPort} or a {@link RaftClient}; each of them takes its
+ * own instance. Use {@link #defaults()}, or change single options with a {@link Builder}, whose methods describe each
+ * option and its default.
  *
  * <pre>{@code
- * TcpOptions options = TcpOptions.builder().tls(() -> certificates.context()).maxSnapshotBytesPerSecond(50 << 20).build();
+ * TcpOptions options = TcpOptions.builder()
+ *         .tls(() -> certificates.context())
+ *         .maxSnapshotBytesPerSecond(50 << 20)
+ *         .build();
  * }</pre>
  *
  * @since 0.2.0
@@ -68,7 +72,9 @@ public final class TcpOptions {
         return new Builder();
     }
 
-    /** Collects options. */
+    /**
+     * A builder of {@link TcpOptions}. {@link #build} checks the ranges of the values. A builder is not thread-safe.
+     */
     public static final class Builder {
         private static final Duration TIME_MIN = Duration.ofMillis(100);
         private static final Duration TIME_MAX = Duration.ofHours(1);
@@ -96,25 +102,25 @@ public final class TcpOptions {
         private Builder() {}
 
         /**
-         * Sets the maximum length of one message or proposal on the wire, 1 KiB to 1 GiB. All members need the same
-         * value. It must be larger than the kernel's {@code maxEntryBytes} and {@code maxMessageBytes}. Default: 16
-         * MiB.
+         * Sets the maximum size of one message or proposal on the wire, from 1 KiB to 1 GiB. All members need the same
+         * value, and it must be larger than the kernel's {@code maxEntryBytes} and {@code maxMessageBytes}. Default:
+         * 16 MiB.
          */
         public Builder maxMessageBytes(int bytes) {
             maxMessageBytes = bytes;
             return this;
         }
 
-        /** Sets how many messages and proposals may wait for one member, at least 1. Default: 65,536. */
+        /** Sets how many messages and proposals may be queued for one member, at least 1. Default: 65,536. */
         public Builder queueMessages(int messages) {
             queueMessages = messages;
             return this;
         }
 
         /**
-         * Sets how many bytes may wait for one member, at least 1. A message that is longer waits only if no other
-         * message does. The queues for all members together hold about twice as many bytes at most, and each queue is
-         * sure of an equal part of one half. Default: 64 MiB.
+         * Sets how many bytes may be queued for one member, at least 1. A larger message is accepted only into an empty
+         * queue. The queues of all members together hold at most about twice this value; half of that total is reserved
+         * for the queues in equal shares. Default: 64 MiB.
          */
         public Builder queueBytes(long bytes) {
             queueBytes = bytes;
@@ -122,7 +128,7 @@ public final class TcpOptions {
         }
 
         /**
-         * Sets how many connections a {@link ClientPort} takes, at least 1. Default: 1,024.
+         * Sets how many connections a {@link ClientPort} accepts, at least 1. Default: 1,024.
          *
          * @since 0.3.0
          */
@@ -131,36 +137,40 @@ public final class TcpOptions {
             return this;
         }
 
-        /** Sets how long one attempt to connect may take, 100 ms to 1 hour. Default: 2 seconds. */
+        /** Sets the timeout of one connection attempt, from 100 ms to 1 hour. Default: 2 seconds. */
         public Builder connectTimeout(Duration timeout) {
             connectTimeout = Objects.requireNonNull(timeout, "timeout");
             return this;
         }
 
         /**
-         * Sets after which time without a frame a connection is given up, 100 ms to 1 hour. Each process sends a frame
-         * every second, or three times in this time. Default: 5 seconds.
+         * Sets how long a connection may go without an incoming frame before it is closed, from 100 ms to 1 hour. To
+         * keep an idle connection alive, each process sends a frame every second, or three times within this timeout if
+         * that is more often. Default: 5 seconds.
          */
         public Builder silenceTimeout(Duration timeout) {
             silenceTimeout = Objects.requireNonNull(timeout, "timeout");
             return this;
         }
 
-        /** Sets how many snapshots are sent at a time, at least 1. Others wait. Default: 2. */
+        /** Sets how many snapshots may be sent concurrently, at least 1. Further snapshots are queued. Default: 2. */
         public Builder maxSnapshotsSent(int snapshots) {
             maxSnapshotsSent = snapshots;
             return this;
         }
 
-        /** Sets how many snapshots are received at a time, at least 1. The senders of others try again. Default: 4. */
+        /**
+         * Sets how many snapshots may be received concurrently, at least 1. The senders of further snapshots retry
+         * later. Default: 4.
+         */
         public Builder maxSnapshotsReceived(int snapshots) {
             maxSnapshotsReceived = snapshots;
             return this;
         }
 
         /**
-         * Sets how many bytes of snapshots are sent in a second, and how many are received, at least 1024; 0 for no
-         * limit. Default: no limit.
+         * Sets the bandwidth limit for snapshots in bytes per second, which applies separately to sending and to
+         * receiving. It must be at least 1,024, or 0 for no limit. Default: no limit.
          */
         public Builder maxSnapshotBytesPerSecond(long bytes) {
             maxSnapshotBytesPerSecond = bytes;
@@ -168,8 +178,9 @@ public final class TcpOptions {
         }
 
         /**
-         * Sets how long the transfer of a snapshot goes on without progress, 100 ms to 1 hour. The receiver keeps an
-         * incomplete file for this time, so that the sender can continue over a new connection. Default: 10 seconds.
+         * Sets how long a snapshot transfer may make no progress before it is aborted, from 100 ms to 1 hour. The
+         * receiver keeps an incomplete file for this long, so that the sender can resume over a new connection.
+         * Default: 10 seconds.
          */
         public Builder snapshotTimeout(Duration timeout) {
             snapshotTimeout = Objects.requireNonNull(timeout, "timeout");
@@ -177,10 +188,10 @@ public final class TcpOptions {
         }
 
         /**
-         * Switches TLS on, for incoming and outgoing connections.
+         * Enables TLS for incoming and outgoing connections. Default: no TLS.
          *
-         *
-         * @param context called for each new connection. To change certificates without a restart, return a new context
+         * @param context supplies the {@code SSLContext}; called for each new connection. To rotate certificates
+         *     without a restart, return a new context
          */
         public Builder tls(Supplier<SSLContext> context) {
             tls = Objects.requireNonNull(context, "context");
@@ -188,8 +199,8 @@ public final class TcpOptions {
         }
 
         /**
-         * Sets whether members that connect must present a certificate that the {@code SSLContext} trusts. Without
-         * this, every process that reaches the port can pretend to be a member. Default: true.
+         * Sets whether a member that connects must present a certificate that the {@code SSLContext} trusts (mutual
+         * TLS). Without this check, any process that reaches the port can impersonate a member. Default: true.
          */
         public Builder clientCertificates(boolean required) {
             clientCertificates = required;
@@ -197,9 +208,9 @@ public final class TcpOptions {
         }
 
         /**
-         * Sets whether the certificate of a member must be for the host of its address, a name or an IP address,
-         * whichever of the two members connects. A process that gives an id which this member does not know yet has no
-         * address to compare: only {@link #certificateCheck} keeps it out. Default: true.
+         * Sets whether the certificate of a member must match the host name or IP address in the member's address,
+         * regardless of which side connects. A process that presents an id that this member does not know yet has no
+         * address to compare, so only {@link #certificateCheck} can reject it. Default: true.
          */
         public Builder hostNameCheck(boolean checked) {
             hostNameCheck = checked;
@@ -207,23 +218,27 @@ public final class TcpOptions {
         }
 
         /**
-         * Sets a test whether a certificate belongs to the member with an id. A {@link ClientPort} asks with the id 0
-         * for each client. Default: every trusted certificate may be used by every member.
+         * Sets a predicate that decides whether a certificate belongs to the member with the given id. A
+         * {@link ClientPort} calls it with the id 0 for each client. This option needs {@link #tls} and
+         * {@link #clientCertificates}. Default: no check, so no certificate is bound to an id.
          */
         public Builder certificateCheck(BiPredicate<Long, X509Certificate> check) {
             certificateCheck = Objects.requireNonNull(check, "check");
             return this;
         }
 
-        /** Sets what creates the threads. The transport names them {@code keel-tcp-...}, and makes them daemons. */
+        /**
+         * Sets the thread factory. The transport names the threads {@code keel-tcp-...}, and makes them daemon threads.
+         * Default: {@code Thread::new}.
+         */
         public Builder threads(ThreadFactory factory) {
             threads = Objects.requireNonNull(factory, "factory");
             return this;
         }
 
         /**
-         * Sets the source of the random part of the pauses between attempts to connect. Only one thread uses it at a
-         * time.
+         * Sets the source of the random jitter in the backoff between connection attempts. Only one thread uses it at a
+         * time. Default: a new {@link SplittableRandom}.
          */
         public Builder jitter(RandomGenerator random) {
             jitter = Objects.requireNonNull(random, "random");

@@ -32,20 +32,21 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries messages, proposals and snapshots over TCP, with or without TLS.
+ * A {@link Transport} over TCP, with or without TLS. Create one for each host, and pass it to
+ * {@link dev.keelraft.host.RaftHost#open}, which starts it, gives it the addresses of the members, and closes it:
  *
  * <pre>{@code
- * TcpTransport transport = new TcpTransport(clusterId, 1, "0.0.0.0:7000", TcpOptions.defaults());
- * transport.members(Map.of(2L, "10.0.0.2:7000", 3L, "node3.example.org:7000,10.0.0.3:7000"));
- * transport.start(handler);
+ * TcpTransport transport = new TcpTransport(CLUSTER, member, "0.0.0.0:7000", TcpOptions.defaults());
+ * RaftHost host = RaftHost.open(directory, CLUSTER, member, transport, HostOptions.defaults());
  * }</pre>
  *
- * <p>The addresses of members have the form {@code host:port} or {@code [IPv6 address]:port}. If a member has several
- * addresses, put commas between them. At each attempt to connect, the transport looks names up again, and tries the
- * addresses in their order.
+ * <p>To use the transport without a host, call {@link #members} and {@link #start} yourself.
  *
- * <p>The future of a proposal is completed on a thread of the transport. Actions that depend on the future must return
- * at once.
+ * <p>The address of a member has the form {@code host:port} or {@code [IPv6 address]:port}. Separate several addresses
+ * of one member with commas, as in {@code node3.example.org:7000,10.0.0.3:7000}. At each connection attempt, the
+ * transport resolves the names again, and tries the addresses in order.
+ *
+ * <p>The future of a proposal completes on a thread of the transport, so dependent stages must not block.
  *
  * @since 0.2.0
  */
@@ -82,9 +83,9 @@ public final class TcpTransport implements Transport {
      *
      * @param cluster the id of the cluster: any number that is the same on all members, and different in other clusters
      * @param self the id of this member
-     * @param listen where to listen: {@code host:port} or {@code [IPv6 address]:port}, for example
+     * @param listen the address to listen on: {@code host:port} or {@code [IPv6 address]:port}, for example
      *     {@code 0.0.0.0:7000}. With port 0, the system chooses a free port; see {@link #port}
-     * @throws IllegalArgumentException if the address has another form
+     * @throws IllegalArgumentException if the address is malformed
      */
     public TcpTransport(long cluster, long self, String listen, TcpOptions options) {
         address = Address.toListenAt(requireNonNull(listen, "listen"));
@@ -127,8 +128,8 @@ public final class TcpTransport implements Transport {
 
     /**
      * Returns the link to a member that has connected, even if this member does not know it. A member that was away
-     * while the others have changed hears of them in this way, and can answer over their connections. Returns null if
-     * the member was removed, or if there are too many such links.
+     * while the membership changed learns of the new members in this way, and can answer over their connections.
+     * Returns null if the member was removed, or if there are too many such links.
      */
     private synchronized @Nullable Link linkFrom(long member) {
         Link link = links.get(member);
@@ -163,9 +164,9 @@ public final class TcpTransport implements Transport {
     }
 
     /**
-     * Returns the port at which the transport listens.
+     * Returns the local port number.
      *
-     * @throws IllegalStateException before the start
+     * @throws IllegalStateException if the transport has not been started
      */
     public synchronized int port() {
         if (port == null) {
@@ -174,7 +175,7 @@ public final class TcpTransport implements Transport {
         return port.number();
     }
 
-    /** Returns the numbers that the transport has counted. They continue to change. */
+    /** Returns the live counters of this transport. */
     public TcpCounters counters() {
         return context.counters;
     }
@@ -233,7 +234,7 @@ public final class TcpTransport implements Transport {
      * {@inheritDoc}
      *
      * @param addresses see the description of this class. The id of this member is ignored
-     * @throws IllegalArgumentException if an address has another form. The members stay as they were
+     * @throws IllegalArgumentException if an address is malformed. The members then stay unchanged
      */
     @Override
     public synchronized void members(Map<Long, String> addresses) {
@@ -337,8 +338,9 @@ public final class TcpTransport implements Transport {
     /**
      * {@inheritDoc}
      *
-     * <p>Proposals fail, and snapshots that are being sent are reported as not accepted. Further calls do nothing. An
-     * interrupt does not end the wait for the threads, as the port is free only after them.
+     * <p>Pending proposals fail, and snapshots that are being sent are reported as not accepted. Further calls do
+     * nothing. An interrupt does not cut the wait for the transport's threads short, because the port is free only
+     * after they have terminated.
      */
     @Override
     public void close() {

@@ -3,13 +3,13 @@ package dev.keelraft.host.transport;
 import java.time.Duration;
 
 /**
- * The pauses between attempts to connect. With these, a restarted member is missed for about one election timeout at
- * most.
+ * Computes the exponential backoff between connection attempts. With these delays, a restarted member is reconnected
+ * within about one election timeout.
  *
  * @since 0.3.0
  */
 public final class Backoff {
-    /** The longest pause. More attempts would only add load. */
+    /** The maximum delay. More frequent attempts would only add load. */
     public static final Duration LONGEST = Duration.ofSeconds(1);
 
     private static final long SHORTEST_MILLIS = 50;
@@ -17,8 +17,8 @@ public final class Backoff {
     private Backoff() {}
 
     /**
-     * Returns the pause before the next attempt. It doubles with each failure. Up to a half is subtracted, so that
-     * members do not call at the same time.
+     * Returns the delay before the next attempt. The delay doubles with each failure, up to {@link #LONGEST}. A random
+     * jitter of up to half of the delay is subtracted, so that members do not connect at the same time.
      *
      * @param failures how many attempts have failed before the last one
      * @param random any random number

@@ -16,20 +16,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * The proposals that one member was asked for and has not answered, bounded in number and bytes. Each has a number for
- * the wire, and fails when its time is over. Any thread may call all methods.
+ * Tracks the proposals that were forwarded to one member and have no response yet, with limits on their number and
+ * size. Each proposal gets a number to identify it on the wire, and fails when its timeout expires. This class is
+ * thread-safe.
  *
- * @param <T> what the transport keeps with a proposal
+ * @param <T> the type of the attachment that the transport keeps with a proposal
  * @since 0.3.0
  */
 public final class ForwardedProposals<T> {
     /**
-     * A proposal without an answer. It is forgotten when its future completes.
+     * A pending proposal. It is removed when its future completes.
      *
-     * @param number from 1 on
-     * @param bytes the length of its data
-     * @param future what {@link Transport#propose} returns
-     * @param <T> what the transport keeps with it
+     * @param <T> the type of the attachment
+     * @param number identifies the proposal, starting at 1
+     * @param bytes the size of its data
+     * @param future the future that {@link Transport#propose} returns
      */
     public record Open<T>(long number, int bytes, CompletableFuture<ProposalResult> future, T attachment) {}
 
@@ -42,10 +43,11 @@ public final class ForwardedProposals<T> {
     private boolean isClosed;
 
     /**
-     * Begins without proposals.
+     * Creates an empty set of proposals.
      *
-     * @param bytesMax how many bytes the proposals may have together. One alone may have more
-     * @param timer ends proposals whose time is over. It should remove tasks that are cancelled
+     * @param openMax the maximum number of pending proposals
+     * @param bytesMax the maximum total size of the pending proposals. A single proposal may exceed it
+     * @param timer fails the proposals that time out. It should remove cancelled tasks from its queue
      */
     public ForwardedProposals(int openMax, long bytesMax, ScheduledExecutorService timer) {
         Sizes.check("openMax", openMax);
@@ -56,9 +58,9 @@ public final class ForwardedProposals<T> {
     }
 
     /**
-     * Adds a proposal. Returns empty if there is no room, or after {@link #close}.
+     * Adds a proposal. Returns empty if a limit would be exceeded, or after {@link #close}.
      *
-     * @param late makes the failure of the proposal when its time is over
+     * @param late creates the exception with which the proposal fails when its timeout expires
      */
     public Optional<Open<T>> add(int dataBytes, T attachment, Duration timeout, Supplier<? extends Exception> late) {
         Sizes.check("dataBytes", dataBytes);
@@ -95,7 +97,7 @@ public final class ForwardedProposals<T> {
         bytes -= proposal.bytes;
     }
 
-    /** Returns the proposal with a number; empty if it is over. */
+    /** Returns the proposal with the given number; empty if it is no longer pending. */
     public synchronized Optional<Open<T>> find(long number) {
         return Optional.ofNullable(open.get(number));
     }

@@ -10,10 +10,11 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One snapshot on its way from the wire into the host. It checks what the sender says, and ends the
- * {@link SnapshotSink} exactly once. A {@link ProtocolException} means that the sender has made a mistake; anything
- * else that is thrown comes from the host. After either, call {@link #abort}. For one thread at a time, which may wait
- * for files.
+ * Passes one incoming snapshot from the network to the host. It validates what the sender announces, and closes the
+ * {@link SnapshotSink} exactly once. A {@link ProtocolException} means that the sender has violated the protocol; any
+ * other exception comes from the host. After either, call {@link #abort}.
+ *
+ * <p>Use an instance from one thread at a time. Its methods may block on file I/O.
  *
  * @since 0.3.0
  */
@@ -25,12 +26,12 @@ public final class IncomingSnapshot {
     private long position;
 
     /**
-     * Checks what the sender says first. The host hears nothing yet.
+     * Validates the header of a snapshot. The host is not notified until {@link #begin}.
      *
      * @param sender the member at the other end of the connection
      * @param self the id of this member
      * @param bytes the length of the file
-     * @param bytesMax the longest file that this member accepts
+     * @param bytesMax the maximum length of a file that this member accepts
      */
     public IncomingSnapshot(long sender, long self, long group, Message message, long bytes, long bytesMax)
             throws ProtocolException {
@@ -54,7 +55,10 @@ public final class IncomingSnapshot {
         return "0x" + Long.toHexString(member);
     }
 
-    /** Offers the host the snapshot. Does nothing while the host has it already, as after a broken connection. */
+    /**
+     * Offers the snapshot to the host. Does nothing if the host is already receiving it, for example when a transfer
+     * resumes after a broken connection.
+     */
     public void begin(TransportHandler handler) throws IOException {
         if (sink == null) {
             sink = handler.receiveSnapshot(group, message, bytes);
@@ -71,7 +75,7 @@ public final class IncomingSnapshot {
         return position == bytes;
     }
 
-    /** Gives the host the next bytes of the file. */
+    /** Passes the next chunk of the file to the host. */
     public void write(ByteBuffer chunk) throws IOException {
         int length = chunk.remaining();
         if (length > bytes - position) {
@@ -83,7 +87,7 @@ public final class IncomingSnapshot {
         }
     }
 
-    /** Ends the file. When this method returns, the host has accepted the snapshot. */
+    /** Completes the transfer. When this method returns, the host has accepted the snapshot. */
     public void finish() throws IOException {
         if (!isComplete()) {
             throw new ProtocolException("a snapshot that ended after " + position + " bytes; its head said " + bytes);
@@ -100,7 +104,7 @@ public final class IncomingSnapshot {
         return sink;
     }
 
-    /** Gives up. Does nothing if the snapshot has not begun, or has ended. */
+    /** Aborts the transfer. Does nothing if the transfer has not begun, or is already finished or aborted. */
     public void abort() {
         SnapshotSink broken = sink;
         sink = null;

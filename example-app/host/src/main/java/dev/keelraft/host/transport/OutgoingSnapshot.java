@@ -11,8 +11,8 @@ import java.nio.channels.FileChannel;
 import java.util.function.Consumer;
 
 /**
- * One snapshot on its way from the host to the wire: what {@link Transport#sendSnapshot} has got. For one thread at a
- * time.
+ * One outgoing snapshot: the arguments of a call of {@link Transport#sendSnapshot}. Use an instance from one thread at
+ * a time.
  *
  * @since 0.3.0
  */
@@ -24,7 +24,7 @@ public final class OutgoingSnapshot {
     private final FileChannel file;
     private boolean hasEnded;
 
-    /** Owns the file from now on. */
+    /** Creates an outgoing snapshot, which takes ownership of the file. */
     public OutgoingSnapshot(long group, Message message, FileChannel file) {
         this.group = group;
         this.message = message;
@@ -46,7 +46,7 @@ public final class OutgoingSnapshot {
         return file.size();
     }
 
-    /** Fills a chunk with the bytes of the file from a position on. */
+    /** Fills a buffer with the bytes of the file, starting at the given position. */
     public void read(long start, ByteBuffer chunk) throws IOException {
         for (long position = start; chunk.hasRemaining(); ) {
             int read = file.read(chunk, position);
@@ -58,7 +58,7 @@ public final class OutgoingSnapshot {
     }
 
     /**
-     * Closes the file, and then reports the end. Only the first call does something.
+     * Closes the file, and then reports the outcome to the handler. Further calls do nothing.
      *
      * @param arrived see {@link TransportHandler#snapshotSent}
      * @param report runs the call of the handler, on any thread

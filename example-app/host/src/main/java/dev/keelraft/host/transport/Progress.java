@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Tells when the transfer of a snapshot stands still. A transfer may take any time as long as it gets further. Any
- * thread may call all methods.
+ * Detects a stalled snapshot transfer. A transfer may take any amount of time, as long as it makes progress. This class
+ * is thread-safe.
  *
  * @since 0.3.0
  */
@@ -17,10 +17,10 @@ public final class Progress {
     private volatile long lastNanos;
 
     /**
-     * Counts from now.
+     * Creates a detector whose timeout starts now.
      *
      * @param timeout the longest time without progress
-     * @param nanoTime as {@link System#nanoTime}
+     * @param nanoTime a clock such as {@link System#nanoTime}
      */
     public Progress(Duration timeout, LongSupplier nanoTime) {
         this.timeout = timeout;
@@ -28,17 +28,17 @@ public final class Progress {
         this.lastNanos = nanoTime.getAsLong();
     }
 
-    /** Notes that the transfer has got further. */
+    /** Records that the transfer has made progress. */
     public void made() {
         lastNanos = nanoTime.getAsLong();
     }
 
-    /** Returns whether the transfer has not got further for the timeout. */
+    /** Returns whether the transfer has made no progress for the duration of the timeout. */
     public boolean isStalled() {
         return nanoTime.getAsLong() - lastNanos >= timeout.toNanos();
     }
 
-    /** Returns a good time between two calls of {@link #isStalled}. */
+    /** Returns a suitable interval for polling {@link #isStalled}. */
     public Duration pause() {
         return timeout.dividedBy(CHECKS_PER_TIMEOUT);
     }

@@ -6,9 +6,9 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * The members that {@link Transport#members} has named, and those that it has left out since. A removed member is not
- * heard, unless the handler {@linkplain dev.keelraft.host.TransportHandler#admits admits} it. A caller that was never
- * named may be a new member that this one has not heard of yet. Not for several threads at a time.
+ * Tracks the members that {@link Transport#members} currently lists, and those that it has removed. A transport ignores
+ * a removed member, unless the handler {@linkplain dev.keelraft.host.TransportHandler#admits admits} it. A process that
+ * was never listed may be a new member that this member does not know yet. This class is not thread-safe.
  *
  * @since 0.3.0
  */
@@ -16,22 +16,22 @@ public final class Roster {
     private Set<Long> named = Set.of();
     private final Set<Long> removed = new HashSet<>();
 
-    /** Begins without members. */
+    /** Creates an empty roster. */
     public Roster() {}
 
-    /** Takes the members of a call of {@link Transport#members}. */
+    /** Records the members from a call of {@link Transport#members}. */
     public void name(Set<Long> members) {
         removed.addAll(named);
         removed.removeAll(members);
         named = Set.copyOf(members);
     }
 
-    /** Returns the members of the last call. */
+    /** Returns the members from the last call of {@link #name}. */
     public Set<Long> named() {
         return named;
     }
 
-    /** Returns a view of the members that an earlier call has named, and the last one has not. */
+    /** Returns a view of the members that an earlier call of {@link #name} listed, and the last call did not. */
     public Set<Long> removed() {
         return Collections.unmodifiableSet(removed);
     }

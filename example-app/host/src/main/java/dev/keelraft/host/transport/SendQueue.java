@@ -11,14 +11,14 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What waits for the connection to one member, bounded in number and bytes. Any thread offers items, and one sender
- * takes them: either it waits in {@link #take}, or it {@linkplain #poll polls} when {@link Offer#TAKEN_FIRST} asks for
- * that.
+ * The outgoing queue of the connection to one member, with limits on the number and the size of its items. Any thread
+ * may offer items, and a single sender takes them: it either blocks in {@link #take}, or {@linkplain #poll polls} after
+ * an offer has returned {@link Offer#TAKEN_FIRST}.
  *
  * <p>Small items overtake the large items of other groups, so that a heartbeat does not wait for the appends of all
  * groups. The items of one group keep their order.
  *
- * @param <T> a message, or a frame of the transport
+ * @param <T> the type of an item: a message, or a frame of the transport
  * @since 0.3.0
  */
 /*
@@ -31,23 +31,20 @@ import java.util.concurrent.TimeUnit;
  * numbers than the large one have gone out, and the order is right again.
  */
 public final class SendQueue<T> {
-    /** Whether the queue has taken an item. */
+    /** The result of {@link SendQueue#offer}. */
     public enum Offer {
-        /** The item waits. */
+        /** The item was queued. */
         TAKEN,
-        /** The item waits, and the sender had found the queue empty. A sender that polls must be woken. */
+        /** The item was queued, and the sender is idle because it found the queue empty. Wake a sender that polls. */
         TAKEN_FIRST,
-        /** There is no room. */
+        /** The queue is full. */
         FULL,
-        /**
-         * There is no room, for the first time since half of the queue was empty. Call
-         * {@link TransportHandler#unreachable}.
-         */
+        /** The queue is full, for the first time since it was half empty. Call {@link TransportHandler#unreachable}. */
         FULL_FIRST,
         /** The queue is closed. */
         CLOSED;
 
-        /** Returns whether the item waits in the queue. */
+        /** Returns whether the item was queued. */
         public boolean isTaken() {
             return this == TAKEN || this == TAKEN_FIRST;
         }
@@ -84,8 +81,8 @@ public final class SendQueue<T> {
     }
 
     /**
-     * Adds an item, if there is room. An empty queue takes any item, which could never be sent otherwise. Large items
-     * leave an eighth of the bytes to small ones.
+     * Adds an item, unless the queue is full. An empty queue accepts an item of any size, which could otherwise never
+     * be sent. An eighth of the byte limit is reserved for small items.
      *
      * @param itemBytes the length of the item on the wire
      */
@@ -124,7 +121,7 @@ public final class SendQueue<T> {
     }
 
     /**
-     * Takes the next items, about 64 KiB at most. Waits if there are none.
+     * Removes the next items, up to about 64 KiB. Blocks while the queue is empty.
      *
      * @param batch receives the items; stays empty if there are none for {@code waitMillis}
      * @return false if the queue is closed
@@ -169,7 +166,9 @@ public final class SendQueue<T> {
         return next;
     }
 
-    /** Takes no more items, until {@link #open}. Removes and returns those that wait. */
+    /**
+     * Closes the queue, so that it refuses items until {@link #open} is called. Removes and returns the queued items.
+     */
     public synchronized List<T> close() {
         List<T> dropped = new ArrayList<>();
         while (size() > 0) {
@@ -181,7 +180,7 @@ public final class SendQueue<T> {
         return dropped;
     }
 
-    /** Takes items again. */
+    /** Reopens the queue, so that it accepts items again. */
     public synchronized void open() {
         isClosed = false;
     }

@@ -3,7 +3,7 @@ package dev.keelraft.host.transport;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Limits the bytes a second of all snapshots in one direction. Any thread may call all methods.
+ * Limits the total bandwidth of all snapshot transfers in one direction. This class is thread-safe.
  *
  * @since 0.3.0
  */
@@ -15,21 +15,21 @@ public final class Throttle {
     private long freeAtNanos = System.nanoTime();
 
     /**
-     * Creates a limit.
+     * Creates a throttle.
      *
-     * @param bytesPerSecond 0 for no limit
+     * @param bytesPerSecond the limit; 0 for no limit
      */
     public Throttle(long bytesPerSecond) {
         Sizes.check("bytesPerSecond", bytesPerSecond);
         this.bytesPerSecond = bytesPerSecond;
     }
 
-    /** Returns the length of chunks that keeps the pauses between them short. */
+    /** Returns a chunk size, at most {@code bytesMax}, that keeps the pauses between chunks short. */
     public int chunkBytes(int bytesMax) {
         return bytesPerSecond == 0 ? bytesMax : (int) Math.max(1, Math.min(bytesMax, bytesPerSecond / 16));
     }
 
-    /** Waits until these bytes may pass. */
+    /** Blocks until the limit allows this many bytes to pass. */
     public void pass(int bytes) {
         Sizes.check("bytes", bytes);
         if (bytesPerSecond == 0) {

@@ -8,37 +8,37 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 
 /**
- * Checks the messages that arrive, and counts all that are sent, received and dropped. Any thread may call all methods.
+ * Validates incoming messages, and counts the messages that are sent, received and dropped. This class is thread-safe.
  *
  * @since 0.3.0
  */
 public final class Traffic {
-    /** Why a message was dropped. */
+    /** The reason why a message was dropped. */
     public enum Drop {
         /** Not sent: the receiver is not a known member. */
         UNKNOWN_PEER,
         /**
-         * Not sent: longer than the members accept. The settings of the kernel and of the transport contradict each
-         * other.
+         * Not sent: the message is larger than the members accept. The settings of the kernel and of the transport
+         * contradict each other.
          */
         TOO_LARGE,
         /** Not sent: the member cannot be reached, or the connection broke before the message was sent. */
         UNREACHABLE,
-        /** Not sent: too many messages or bytes already wait for the member. */
+        /** Not sent: too many messages or bytes are already queued for the member. */
         QUEUE_FULL,
         /** Received: of a kind that this version does not know, or that no member should send. */
         UNKNOWN_KIND,
-        /** Received: the bytes are no message, and the connection was closed. */
+        /** Received: the bytes are not a valid message, and the connection was closed. */
         MALFORMED,
         /** Received: {@code to} is another member. */
         NOT_FOR_US,
         /** Received: {@code from} is not the member that sent the message. */
         WRONG_SENDER,
-        /** Received: from a caller that is no member. */
+        /** Received: from a process that is not a member. */
         STRANGER,
-        /** Received: a snapshot among the messages, and so without the bytes of its file. */
+        /** Received: a snapshot arrived as a regular message, and so without its file. */
         SNAPSHOT_WITHOUT_BYTES,
-        /** Received: the host did not take the message. */
+        /** Received: the host did not accept the message. */
         NOT_TAKEN
     }
 
@@ -49,7 +49,7 @@ public final class Traffic {
             Stream.of(Drop.values()).map(any -> new LongAdder()).toList();
 
     /**
-     * Counts from 0.
+     * Creates counters that start at 0.
      *
      * @param self the id of this member
      */
@@ -58,8 +58,8 @@ public final class Traffic {
     }
 
     /**
-     * Gives the host a message if it passes the checks that {@link TransportHandler#received} demands, and counts it.
-     * If the handler throws something, the message counts as not taken, and this method throws it too.
+     * Passes a message to the host if it satisfies the preconditions of {@link TransportHandler#received}, and counts
+     * it. If the handler throws, the message counts as {@link Drop#NOT_TAKEN}, and this method rethrows the exception.
      *
      * @param sender the member at the other end of the connection
      */
@@ -80,14 +80,14 @@ public final class Traffic {
         }
     }
 
-    /** Counts a message if its queue has not taken it. */
+    /** Counts a message as dropped if its queue has refused it. */
     public void offered(SendQueue.Offer offer) {
         if (!offer.isTaken()) {
             drop(offer == SendQueue.Offer.CLOSED ? Drop.UNREACHABLE : Drop.QUEUE_FULL, 1);
         }
     }
 
-    /** Counts messages that were given to the network. */
+    /** Counts messages that were handed to the network. */
     public void send(long messages) {
         sent.add(messages);
     }
@@ -97,12 +97,12 @@ public final class Traffic {
         counterOf(cause).add(messages);
     }
 
-    /** Returns how many messages were given to the network. Some of them may not have arrived. */
+    /** Returns how many messages were handed to the network. Some of them may not have arrived. */
     public long sent() {
         return sent.sum();
     }
 
-    /** Returns how many messages the host has taken. */
+    /** Returns how many messages the host has accepted. */
     public long received() {
         return received.sum();
     }

@@ -1,24 +1,24 @@
 /**
- * The parts of a {@link dev.keelraft.host.Transport} that do not depend on the wire. The TCP transport and the gRPC
- * transport of keel-kv are built from them. With these, a transport of your own has only to connect, say hello, and
- * move bytes.
+ * Building blocks for a custom {@link dev.keelraft.host.Transport}, independent of the wire protocol. Applications that
+ * use the TCP transport do not need this package. The TCP transport and the gRPC transport of keel-kv are both built
+ * from these classes. With them, a custom transport only has to connect, perform a handshake, and move bytes.
  *
- * <table>
- *   <caption>What a transport must do, and the part that does it</caption>
- *   <tr><th>duty<th>part
- *   <tr><td>{@code members}: know who is a member, and who was removed<td>{@link dev.keelraft.host.transport.Roster}
- *   <tr><td>connect again after a failure<td>{@link dev.keelraft.host.transport.Backoff}
- *   <tr><td>{@code send}: keep the order, bound the memory, report a full queue
- *       once<td>{@link dev.keelraft.host.transport.SendQueue}
- *   <tr><td>check a message that arrives; count<td>{@link dev.keelraft.host.transport.Traffic}
- *   <tr><td>{@code propose}: always complete, and bound what
- *       waits<td>{@link dev.keelraft.host.transport.ForwardedProposals}
- *   <tr><td>{@code sendSnapshot}: close the file, and report
- *       once<td>{@link dev.keelraft.host.transport.OutgoingSnapshot}
- *   <tr><td>check a snapshot that arrives, and end its sink
- *       once<td>{@link dev.keelraft.host.transport.IncomingSnapshot}
- *   <tr><td>give up a snapshot that stands still<td>{@link dev.keelraft.host.transport.Progress}
- *   <tr><td>leave room on the network beside snapshots<td>{@link dev.keelraft.host.transport.Throttle}
+ * <table class="striped">
+ *   <caption>What a transport must do, and the class that does it</caption>
+ *   <tr><th>Task<th>Class
+ *   <tr><td>{@code members}: track the current and the removed members <td>{@link dev.keelraft.host.transport.Roster}
+ *   <tr><td>reconnect after a failure <td>{@link dev.keelraft.host.transport.Backoff}
+ *   <tr><td>{@code send}: keep the order, limit the memory, and report a full queue once
+ *       <td>{@link dev.keelraft.host.transport.SendQueue}
+ *   <tr><td>validate incoming messages, and count all messages <td>{@link dev.keelraft.host.transport.Traffic}
+ *   <tr><td>{@code propose}: always complete the future, and limit the pending proposals
+ *       <td>{@link dev.keelraft.host.transport.ForwardedProposals}
+ *   <tr><td>{@code sendSnapshot}: close the file, and report the outcome once
+ *       <td>{@link dev.keelraft.host.transport.OutgoingSnapshot}
+ *   <tr><td>validate an incoming snapshot, and close its sink once
+ *       <td>{@link dev.keelraft.host.transport.IncomingSnapshot}
+ *   <tr><td>abort a stalled snapshot transfer <td>{@link dev.keelraft.host.transport.Progress}
+ *   <tr><td>keep snapshots from using all of the bandwidth <td>{@link dev.keelraft.host.transport.Throttle}
  * </table>
  *
  * <p>{@code TransportContract}, in the test jar of keel-host, tests any transport.
