@@ -1,5 +1,5 @@
 /**
- * Runs replicated state machines: threads, log, snapshots and network around the kernel. Start with
+ * Runs replicated state machines, with the threads, log, snapshots and network around the Raft kernel. Start with
  * {@link dev.keelraft.host.RaftHost}.
  */
 module dev.keelraft.host {

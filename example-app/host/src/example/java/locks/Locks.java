@@ -14,23 +14,24 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Locks that expire if their owner does not renew them. The process that holds the lock "leader" is the leader of the
- * application.
+ * Locks that expire unless their owner renews them (leases). For leader election in an application, the process that
+ * holds the lock "leader" is the leader.
  *
- * <p><b>This trusts the clock of each process that calls {@link #take}.</b> A caller whose clock is fast takes a lock
- * before it has expired, and its old owner does not notice. So choose durations far above the difference between your
- * clocks, and protect your data with the number of the lock, which is right whatever the clocks say.
+ * <p><b>This class trusts the clock of each process that calls {@link #take}.</b> A caller whose clock is fast can take
+ * a lock before it has expired, and the previous owner does not notice. So choose durations far above your clock skew,
+ * and protect your data with the lock's fencing token, which is correct regardless of the clocks.
  */
 public final class Locks implements StateMachine {
     private static final Pattern TAKE = Pattern.compile("(-?\\d{1,19}) (\\d{1,18}) (\\d{1,18}) (.*)", Pattern.DOTALL);
     private static final long LONGEST_MILLIS = Duration.ofDays(36_500).toMillis();
 
-    /** By the name of a lock: its owner, its number, and when it ends. */
+    /** The owner, the fencing token and the expiry time of each lock, by the name of the lock. */
     private final Properties locks = new Properties();
 
     /**
-     * Takes a lock, or renews it. Returns a number that is higher for each new owner, or 0 if another owner holds the
-     * lock. Send the number along with everything that the lock protects, and refuse lower numbers there.
+     * Acquires or renews a lock. Returns a fencing token, which is higher for each new owner, or 0 if another owner
+     * holds the lock. Send the token with every request to the resource that the lock protects, and reject lower tokens
+     * there.
      */
     public static CompletableFuture<Long> take(RaftGroup<Locks> group, String name, long owner, long millis) {
         long now = System.currentTimeMillis(); // read here, because all members must compute the same

@@ -20,15 +20,16 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 
 /**
- * Lets operators use keel-tool on all groups of a host: see the members, change them, take backups, and raise the
- * version.
+ * The admin port of a host, through which operators use keel-tool on all of its groups: to list and change the members,
+ * take backups, and raise the version.
  *
  * <pre>{@code
  * AdminPort.open(host, "127.0.0.1:7200");
  * }</pre>
  *
- * <p><b>Each process that may connect can remove members, and read the whole state.</b> So without TLS, the port listens
- * only at a loopback address, which each user of the machine can reach. It closes when the host ends.
+ * <p><b>Any process that can connect can remove members and read the whole state.</b> Without TLS, the port therefore
+ * listens only on a loopback address, which every user of the machine can still reach. The port closes when the host
+ * stops.
  *
  * @since 0.4.0
  */
@@ -48,7 +49,7 @@ public final class AdminPort implements AutoCloseable {
     }
 
     /**
-     * Begins to listen without TLS.
+     * Opens an admin port without TLS.
      *
      * @param listen a loopback address, as {@code host:port} or {@code [IPv6 address]:port}. With port 0, the system
      *     chooses a free one: see {@link #port}
@@ -60,10 +61,10 @@ public final class AdminPort implements AutoCloseable {
     }
 
     /**
-     * Begins to listen with TLS, at any address of this machine. The tool needs a certificate that the context trusts.
-     * Let another authority sign those than the certificates of clients.
+     * Opens an admin port with TLS, on any address of this machine. The tool must present a certificate that the
+     * {@code SSLContext} trusts. Use different certificate authorities for operators and for clients.
      *
-     * @param tls called for each new connection
+     * @param tls supplies the {@code SSLContext}; called for each new connection
      * @throws IOException if the address is in use, or is not an address of this machine
      */
     public static AdminPort open(RaftHost host, String listen, Supplier<SSLContext> tls) throws IOException {
@@ -127,12 +128,12 @@ public final class AdminPort implements AutoCloseable {
         }
     }
 
-    /** Returns the port at which this object listens. */
+    /** Returns the local port number. */
     public int port() {
         return server.getLocalPort();
     }
 
-    /** Closes the port and its connections. A change of the members stops before its next step. */
+    /** Closes the port and its connections. A membership change in progress stops before its next step. */
     @Override
     public void close() {
         try {

@@ -7,20 +7,20 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What a group replicates, with its own formats of commands and snapshots. Most applications implement
- * {@link StateMachine} instead, which is simpler. This interface is for those whose commands and snapshots have a
- * format already.
+ * A replicated application that defines its own formats for commands and snapshots. Most applications implement the
+ * simpler {@link StateMachine} instead. Implement this interface if your commands and snapshots must keep an existing
+ * format, and start it with {@link RaftHost#group(long, Application, Map)}.
  *
- * <p>The application executes each command once: a command that is in the log twice, under the same
- * {@link CommandName}, gets the result of the first copy. The host relies on it, and proposes a command again when it
- * does not know whether it has arrived.
+ * <p>The application must deduplicate commands: if the log contains a command twice under the same {@link CommandName},
+ * the second copy returns the result of the first. The host relies on this, and proposes a command again when it does
+ * not know whether the command has arrived.
  *
- * <p>{@link RaftHost} says what a failure of each method does.
+ * <p>{@link RaftHost} describes what happens if a method throws or blocks.
  *
- * @param <S> the state. Either a value that does not change, or an object that {@link #apply} changes and returns; then
- *     nothing but reads of the host ({@link GroupClient#read}) may look at it
- * @param <C> a command, as clients give it
- * @param <R> the result of a command
+ * @param <S> the type of the state: either an immutable value, or an object that {@link #apply} changes and returns.
+ *     Access a mutable state only through reads of the host ({@link GroupClient#read})
+ * @param <C> the type of a command, as clients submit it
+ * @param <R> the type of a command's result
  * @since 0.2.0
  */
 public interface Application<S, C, R> {
@@ -30,16 +30,16 @@ public interface Application<S, C, R> {
     /**
      * Encodes the command that opens a session.
      *
-     * @param name names the command; {@link CommandName#session} is the session to open
-     * @param appliedIndex how far the member had applied the log when it drew the number of the session. An application
-     *     that forgets sessions refuses a registration that is older than the last session it has forgotten
+     * @param name identifies the command; {@link CommandName#session} is the session to open
+     * @param appliedIndex the applied index of the member when it generated the session id. An application that evicts
+     *     sessions must refuse a registration that is older than the last session it evicted
      */
     byte[] encodeRegistration(CommandName name, long appliedIndex);
 
     /**
-     * Returns a command that later changes of the given one do not affect. The host calls this on the caller's thread,
-     * and encodes the result later, perhaps several times. By default it copies a {@code byte[]} or a
-     * {@code ByteBuffer}, and returns any other command itself. Override it if commands of another type can change.
+     * Returns a defensive copy of a command. The host calls this method on the caller's thread, and encodes the copy
+     * later, perhaps several times. The default implementation copies a {@code byte[]} or a {@code ByteBuffer}, and
+     * returns any other command unchanged. Override it if your commands have another mutable type.
      *
      * @since 0.3.0
      */
@@ -59,43 +59,45 @@ public interface Application<S, C, R> {
      */
     byte[] encode(C command, CommandName name);
 
-    /** Returns how many bytes a command has, about. The host bounds the bytes of the commands that wait. */
+    /**
+     * Returns the approximate size of a command in bytes. The host uses it to limit the total size of pending commands.
+     */
     long sizeOf(C command);
 
     /**
-     * Returns whether {@link #apply} can decode some data. No command may begin with the byte 0xff, which is the
-     * host's. A leader asks before it accepts a proposal of another member, as an entry that no member can apply ends
-     * the group.
+     * Returns whether {@link #apply} can decode the data. A command must not begin with the byte 0xff, which is
+     * reserved for the host. A leader calls this method before it accepts a proposal from another member, because an
+     * entry that no member can apply stops the group.
      */
     boolean isCommand(byte[] data);
 
     /**
-     * Applies an entry. This must be deterministic, and must end in an {@link Outcome} for all data that
-     * {@link #isCommand}.
+     * Applies a committed log entry. This method must be deterministic, and must return an {@link Outcome} for all data
+     * that {@link #isCommand} accepts.
      *
-     * @param state what the last call has returned
+     * @param state the state that the previous call returned
      * @param index the index of the entry
      * @param data the data of the entry
-     * @throws RuntimeException if the data is no command. The group stops on this member then
+     * @throws RuntimeException if the data is not a command. The group then stops on this member
      */
     Outcome<S, R> apply(S state, long index, byte[] data);
 
     /**
-     * Returns the state after a change of a member that the group has decided. This must be deterministic.
+     * Returns the state after a committed membership change. This method must be deterministic.
      *
      * @param member the id of the member
-     * @param address the address that the change names; empty if the member was removed
+     * @param address the address of the member; empty if the member was removed
      */
     S withMember(S state, long member, Optional<String> address);
 
-    /** Returns what the state says about the members, by their ids. The host sends the addresses to the transport. */
+    /** Returns the members that the state records, by member id. The host passes their addresses to the transport. */
     Map<Long, MemberInfo> members(S state);
 
     /**
      * Returns whether the state shows that a member has run before, for example because its registration was applied.
-     * If such a founder starts without data, it ends with a {@link MemberDataLostException}. By default the answer is
-     * false: then that founder gets the data from the leader, but its vote counts, although it may have forgotten an
-     * earlier one.
+     * If such a founder starts without data, its group stops with a {@link MemberDataLostException}. The default
+     * implementation returns false. The founder then receives the data from the leader, and its vote counts, although
+     * it may have forgotten an earlier vote.
      *
      * @since 0.3.0
      */
@@ -103,15 +105,18 @@ public interface Application<S, C, R> {
         return false;
     }
 
-    /** Returns a writer of the state as it is now. The host calls this when no other thread is in {@link #apply}. */
+    /**
+     * Returns a writer for a snapshot of the current state. The host never calls this method concurrently with
+     * {@link #apply}.
+     */
     SnapshotWriter snapshot(S state, SnapshotPoint point);
 
     /**
-     * Reads a snapshot. The host calls this on another thread than {@link #apply}.
+     * Reads a state from a snapshot. The host calls this method on a different thread than {@link #apply}.
      *
      * @param in what a {@link SnapshotWriter} has written, on this member or another one
-     * @param point the place that the snapshot must be from
-     * @throws IOException if it is from another place, or damaged
+     * @param point the point in the log at which the snapshot must have been taken
+     * @throws IOException if the snapshot was taken at another point, or is damaged
      */
     S read(InputStream in, SnapshotPoint point) throws IOException;
 }

@@ -3,12 +3,15 @@ package dev.keelraft.host;
 import java.nio.file.Path;
 
 /**
- * A file that {@link RaftGroup#backup} has written. {@link Restore} checks it, and makes a new cluster from it.
+ * Describes a backup file that {@link RaftGroup#backup} has written. {@link Restore} verifies such files, and creates a
+ * new cluster from them.
  *
- * @param cluster the cluster that the state is from
- * @param index the state has all commands up to this index
- * @param isCurrent whether a leader has confirmed that the state has every command that was answered when the backup
- *     began. If false, the state is what one member had
+ * @param file the path of the backup
+ * @param cluster the id of the cluster that the state is from
+ * @param group the id of the group
+ * @param index the state includes all commands up to this index
+ * @param isCurrent whether a leader confirmed that the state includes every command that had completed when the backup
+ *     began. If false, the backup holds the local state of one member, which may be stale
  * @param sha256 the checksum at the end of the file, in hexadecimal digits
  * @since 0.3.0
  */

@@ -1,13 +1,14 @@
 package dev.keelraft.host;
 
 /**
- * Names a command, so that the group executes it once, however often it is in the log. A client passes one to
- * {@link RaftGroup#propose(CommandName, byte[])}, and the host passes one to {@link Application#encode}.
+ * Identifies a command, so that the group executes it only once, however often it appears in the log. A client passes a
+ * name to {@link RaftGroup#propose(CommandName, byte[])}, and the host passes one to {@link Application#encode}.
  *
- * @param session for a client, what {@link RaftGroup#openSession} has returned. For an {@link Application}, a random
- *     number that the host has drawn. Never 0
- * @param sequence counts the commands of the session, from 1 on. Commands may come in any order
- * @param acknowledgedBelow the sender has the results of all commands with lower sequences, or no longer wants them
+ * @param session the session id, never 0. For a client, this is the result of {@link RaftGroup#openSession}; for an
+ *     {@link Application}, a random number that the host has generated
+ * @param sequence the sequence number of the command in its session, starting at 1. Commands may arrive in any order
+ * @param acknowledgedBelow the sender has received, or no longer needs, the results of all commands with a lower
+ *     sequence number than this
  * @since 0.2.0
  */
 public record CommandName(long session, long sequence, long acknowledgedBelow) {}

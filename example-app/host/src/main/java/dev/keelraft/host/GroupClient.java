@@ -13,20 +13,21 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * What {@link RaftGroup} is for a {@link StateMachine}, for an {@link Application}: a group as this member sees it.
- * Despite its name it is no client for other processes; that is {@code RaftClient}. Any thread may call any method; all
- * return at once.
+ * A replicated {@link Application}, as seen from one member of its group. This class is to an {@code Application} what
+ * {@link RaftGroup} is to a {@link StateMachine}. Despite its name, it is not a remote client: other processes use
+ * {@link dev.keelraft.host.tcp.RaftClient}.
  *
- * <p>Each future completes in time: with an answer, or with a {@link RequestFailedException}, whose
- * {@link RequestFailure} says whether a command may have been executed. It may complete on the loop thread, so do not
+ * <p>This class is thread-safe, and no method blocks. Every request has a timeout, so its future always completes:
+ * either with a result, or with a {@link RequestFailedException}, whose {@link RequestFailure} says whether a command
+ * may have been executed. A future may complete on the <i>loop thread</i>, which runs this group and others, so do not
  * block in a dependent stage.
  *
- * <p>A wrong argument causes an {@link IllegalArgumentException} or a {@link NullPointerException} at the call, and has
- * no effect. A timeout may be as long as you like; one of zero or less is over with the next tick.
+ * <p>An invalid argument causes an {@link IllegalArgumentException} or a {@link NullPointerException} at the call, and
+ * has no effect. A timeout may be arbitrarily long; a timeout of zero or less expires at the next tick.
  *
- * @param <S> the state
- * @param <C> a command
- * @param <R> the result of a command
+ * @param <S> the type of the state
+ * @param <C> the type of a command
+ * @param <R> the type of a command's result
  * @since 0.2.0
  */
 public final class GroupClient<S, C, R> {
@@ -39,9 +40,10 @@ public final class GroupClient<S, C, R> {
     }
 
     /**
-     * Proposes a command, on any member. The future completes when this member has applied the command.
+     * Replicates a command and executes it on all members. The future completes when this member has applied the
+     * command. This member need not be the leader.
      *
-     * @param command counts as it is now, if {@link Application#copyOf} copies it
+     * @param command the command; the caller may change it after the call only if {@link Application#copyOf} copies it
      */
     public CompletableFuture<R> propose(C command, Duration timeout) {
         requireNonNull(command, "command");
@@ -50,20 +52,21 @@ public final class GroupClient<S, C, R> {
     }
 
     /**
-     * Reads the state linearizably, on any member: the state has the effects of every command whose result any client
-     * had when this method was called.
+     * Runs a linearizable read, on any member: the query sees the effects of every command whose result any client had
+     * received when this method was called.
      *
-     * @param query runs on the loop thread, so it should be short. The future fails with whatever it throws
+     * @param query runs on the loop thread, so it should be short. If the query throws, the future fails with that
+     *     exception
      */
     public <T> CompletableFuture<T> read(Function<S, T> query, Duration timeout) {
         return handle.read(query, timeout);
     }
 
     /**
-     * Reads the state of this member, which may be old. This needs no leader and no majority.
+     * Reads the local state of this member, which may be stale. This read needs neither a leader nor a majority.
      *
-     * @param minIndex the read waits until this member has applied so much; 0 for any state. If the time is over
-     *     before, it fails with {@link RequestFailure#NOT_READY}
+     * @param minIndex the index that this member must have applied before the query runs, or 0 for any state. If the
+     *     timeout expires first, the read fails with {@link RequestFailure#NOT_READY}
      * @param query see {@link #read}
      * @since 0.3.0
      */
@@ -71,20 +74,19 @@ public final class GroupClient<S, C, R> {
         return handle.readLocal(minIndex, query, timeout);
     }
 
-    /**
-     * Returns the state as {@link #read} sees it. Only for an application whose state is a value that does not change.
-     */
+    /** Returns the state that a linearizable {@link #read} sees. Use this method only if the state is immutable. */
     public CompletableFuture<S> linearizableState(Duration timeout) {
         return read(Function.identity(), timeout);
     }
 
     /**
-     * Adds a member, or gives it another address. It first receives the log without a vote. The future completes with
-     * all members when it has caught up and votes. If the future fails, another call continues where this one has
-     * stopped.
+     * Adds a voting member, or changes the address of an existing member. A new member first receives the log as a
+     * learner, and the future completes when it has caught up and votes. If the future fails, call this method again to
+     * resume the change.
      *
      * @param member an id that the group has never had
-     * @param address where the others reach the member, in the form of the transport
+     * @param address the address at which the other members reach the member, in the format of the transport
+     * @return the members after the change
      */
     public CompletableFuture<List<GroupMember>> add(long member, String address, Duration timeout) {
         return handle.add(member, MemberChanges.Goal.VOTER, address, timeout);
@@ -101,7 +103,10 @@ public final class GroupClient<S, C, R> {
         return handle.add(member, MemberChanges.Goal.LEARNER, address, timeout);
     }
 
-    /** Gives a learner a vote. Fails with {@link RequestFailure#NOT_READY} if it has not caught up. */
+    /**
+     * Promotes a learner to a voter. The future fails with {@link RequestFailure#NOT_READY} if the learner has not
+     * caught up.
+     */
     public CompletableFuture<List<GroupMember>> promote(long member, Duration timeout) {
         return handle.promote(member, timeout);
     }
@@ -115,16 +120,17 @@ public final class GroupClient<S, C, R> {
     }
 
     /**
-     * Removes a member. If it leads, another member takes over. Fails with {@link RequestFailure#NOT_READY} if the
-     * remaining members would not have a majority that is running.
+     * Removes a member from the group. If that member is the leader, another member takes over. The future fails with
+     * {@link RequestFailure#NOT_READY} if no majority of the remaining members is running.
      */
     public CompletableFuture<List<GroupMember>> remove(long member, Duration timeout) {
         return handle.remove(member, timeout);
     }
 
     /**
-     * Replaces a member by a new one, which first receives the log without a vote. When it has caught up, it gets the
-     * vote of the old member in one step. Cancel the future to stop before the next step; another call continues.
+     * Replaces a member with a new member. The new member first receives the log as a learner. When it has caught up,
+     * it takes the old member's vote in one atomic change. Cancel the future to stop before the next step, and call
+     * this method again to resume.
      *
      * @param old the member to remove
      * @param next see {@link #add}
@@ -135,19 +141,20 @@ public final class GroupClient<S, C, R> {
     }
 
     /**
-     * Takes a step that {@link Placement#suggestMoves} has suggested. Only the leader can do this. The future fails
-     * with {@link RequestFailure#CHANGE_REFUSED} if the group has changed since, and with
+     * Executes a rebalancing step that {@link Placement#suggestMoves} suggested. Call this method on the leader. The
+     * future fails with {@link RequestFailure#CHANGE_REFUSED} if the group has changed since the suggestion, and with
      * {@link RequestFailure#NOT_READY} if a member is not running or has not caught up.
      *
-     * @param address where the others reach a member that is to be added; otherwise empty
+     * @param address the address of the new member if the step adds one; otherwise empty
      */
     public CompletableFuture<?> take(Move move, String address, Duration timeout) {
         return handle.take(move, address, timeout);
     }
 
     /**
-     * Lets another member lead. Only the leader can do this. The future completes when that member leads; it fails with
-     * {@link RequestFailure#CHANGE_REFUSED} if the member has no vote, or if this member does not lead.
+     * Transfers the leadership to another member. Call this method on the leader. The future completes when
+     * {@code member} is the leader, and fails with {@link RequestFailure#CHANGE_REFUSED} if {@code member} is not a
+     * voter, or if this member is not the leader.
      */
     public CompletableFuture<?> transferLeadership(long member, Duration timeout) {
         return handle.transferLeadership(member, timeout);
@@ -159,8 +166,9 @@ public final class GroupClient<S, C, R> {
     }
 
     /**
-     * Finds out whether this member can serve clients, or why not. The future never fails. It takes a question to the
-     * leader, and two election timeouts at most. It wakes a group that is quiescent.
+     * Checks whether this member can serve clients, and reports the reason if it cannot. The check costs a round trip
+     * to the leader, takes at most two election timeouts, and wakes a quiescent group (an idle group that has stopped
+     * sending heartbeats). The future never fails.
      *
      * @since 0.3.0
      */
@@ -169,30 +177,28 @@ public final class GroupClient<S, C, R> {
     }
 
     /**
-     * Returns what the kernel knows about the group; on the leader also how far the log of each member is. For
-     * operators: unlike {@link #status} it takes a turn of the loop thread.
+     * Returns the internal Raft status, for operators. On the leader, the status includes the replication progress of
+     * each member. Unlike {@link #status}, this method has to run a task on the loop thread.
      */
     public CompletableFuture<Status> kernelStatus() {
         return handle.kernelStatus();
     }
 
-    /**
-     * Returns the state that this member has reached, which may be old. Only for an application whose state is a value
-     * that does not change.
-     */
+    /** Returns the local state of this member, which may be stale. Use this method only if the state is immutable. */
     @SuppressWarnings("unchecked") // The application has made the state.
     public S state() {
         return (S) handle.view();
     }
 
-    /** Returns how many snapshots of leaders this member has installed since it started. */
+    /** Returns how many snapshots from a leader this member has installed since it started. */
     public long installedSnapshots() {
         return handle.installedSnapshots();
     }
 
     /**
-     * Completes when the group has ended on this member: empty if the host was closed, otherwise with what has failed.
-     * The other groups of the host go on.
+     * Returns a future that completes when the group has stopped on this member. Its value is empty if the host was
+     * closed, and otherwise the cause of the failure. The failure of one group does not stop the other groups of the
+     * host.
      */
     public CompletableFuture<Optional<Throwable>> ended() {
         return handle.ended();

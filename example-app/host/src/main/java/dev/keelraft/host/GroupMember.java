@@ -1,10 +1,10 @@
 package dev.keelraft.host;
 
 /**
- * A member of a group, as {@link RaftGroup#status} and the changes of the members report it.
+ * A member of a group, as reported by {@link RaftGroup#status} and by membership changes.
  *
  * @param id the id of the member
- * @param address where the other members reach it; empty if this member does not know
+ * @param address the address at which the other members reach the member; empty if this member does not know it
  * @param isVoter whether the member votes. A learner only receives the log
  * @since 0.2.0
  */

@@ -6,32 +6,34 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Whether a member can serve a group, or why not: the answer of {@link RaftGroup#health}. The numbers are 0 if the
- * group has ended, or its thread does not answer.
+ * The result of {@link RaftGroup#health}: whether a member can serve a group, and if not, why. The numbers are 0 if the
+ * group has stopped, or if its loop thread does not respond.
  *
- * @param sinceLeader how long ago this member has heard a leader, in whole ticks; 0 on the leader
- * @param lag how many committed entries this member has not applied, as far as it knows of them
+ * @param state whether the member is ready, or the reason why it is not
+ * @param sinceLeader the time since this member last had contact with a leader, in multiples of a tick; zero on the
+ *     leader
+ * @param lag how many entries this member knows to be committed, but has not applied
  * @param logEntries how many entries the log of the group has on this member
- * @param sessions how many sessions of clients are open; 0 for an {@link Application}
- * @param followers on the leader all other members, with the replicas; elsewhere none
+ * @param sessions how many client sessions are open; 0 for an {@link Application}
+ * @param followers on the leader, all other members, including the read replicas; empty on other members
  * @since 0.3.0
  */
 public record Health(
         State state, Duration sinceLeader, long lag, long logEntries, int sessions, List<Follower> followers) {
-    /** Ready, or why not. */
+    /** Whether a member is ready, or the reason why it is not. */
     public enum State {
         /**
-         * A leader with a majority has answered within an election timeout, and this member has applied all that was
-         * committed then.
+         * A leader that has a majority responded within an election timeout, and this member has applied everything
+         * that was committed at that time.
          */
         READY,
-        /** The group is not founded yet, or has not added this member yet. */
+        /** The group has not been bootstrapped yet, or has not added this member yet. */
         JOINING,
-        /** No leader with a majority answers this member. */
+        /** This member gets no response from a leader that has a majority. */
         NO_LEADER,
         /**
-         * This member has not applied all committed entries in time. It may wait for a snapshot, or its commands or
-         * its line may be slow. A member whose {@linkplain DigestingStateMachine digest} differs from that of the
+         * This member has not applied all committed entries in time. It may be waiting for a snapshot, or its commands
+         * or its network may be slow. A member whose {@linkplain DigestingStateMachine digest} differs from that of the
          * majority has this state too.
          */
         BEHIND,
@@ -39,24 +41,25 @@ public record Health(
         DISK_FULL,
         /** The disk completes no writes. */
         DISK_STALLED,
-        /** The thread of the group is stuck, or has more requests than it may queue. */
+        /** The loop thread of the group is stuck, or its queue of requests is full. */
         BUSY,
         /** This member was removed from the group. */
         REMOVED,
-        /** The host has stopped, or the group has failed here: see {@link RaftGroup#ended}. */
+        /** The host has stopped, or the group has failed on this member: see {@link RaftGroup#ended}. */
         STOPPED
     }
 
     /**
      * Another member, as the leader sees it.
      *
-     * @param lag how many committed entries it has not applied; all of them if it has lost its state. For a member that
-     *     does not answer, or runs a release before 0.4.0, how many its log lacks
-     * @param isReachable whether it runs this group, and has just answered the leader
+     * @param id the id of the member
+     * @param lag how many committed entries the member has not applied; all of them if it has lost its state. For a
+     *     member that does not respond, or runs a release before 0.4.0, how many entries its log lacks
+     * @param isReachable whether the member runs this group, and has just responded to the leader
      */
     public record Follower(long id, long lag, boolean isReachable) {}
 
-    /** Copies the list. */
+    /** Creates a result with an immutable copy of {@code followers}. */
     public Health {
         requireNonNull(state, "state");
         requireNonNull(sinceLeader, "sinceLeader");

@@ -6,80 +6,92 @@ import dev.keelraft.host.internal.threads.UserCode;
 import java.util.List;
 
 /**
- * Hears what a host does, to feed counters and durations to a metrics library. The host calls the methods on its own
- * threads, one at a time for each group, so they must return at once. What a method throws is logged, and ends nothing.
+ * Receives the events of a host, usually to feed counters and latencies into a metrics library. Register a listener
+ * with {@link HostOptions.Builder#listener}, and override the methods that you need; by default they do nothing.
+ *
+ * <p>The host calls the methods on its own threads, so they must not block. Unless a method says otherwise, the calls
+ * for one group do not overlap. If a method throws, the host logs the exception and continues.
  *
  * @since 0.2.0
  */
 public interface HostListener {
-    /** Hears nothing. */
+    /** A listener that ignores all events. */
     HostListener NONE = new HostListener() {};
 
-    /** Returns a listener that tells two others, in this order. */
+    /** Returns a listener that forwards each event to {@code first}, and then to {@code second}. */
     static HostListener both(HostListener first, HostListener second) {
         return new Listeners(List.of(requireNonNull(first, "first"), requireNonNull(second, "second")), new UserCode());
     }
 
     /**
-     * The log was synced.
+     * Reports that the log was synced to disk.
      *
      * @param groups how many groups share the sync
-     * @param nanos how long the disk took
+     * @param nanos the latency of the sync, in nanoseconds
      */
     default void synced(int groups, long nanos) {}
 
     /**
-     * A group has another leader, or none, or the leader has another term.
+     * Reports that a group has a new leader, has lost its leader, or has the same leader in a new term.
      *
-     * @param leader 0 if this member knows no leader
+     * @param leader the id of the leader; 0 if this member knows no leader
      */
     default void leaderChanged(long group, long term, long leader) {}
 
-    /** This member has applied entries of a group. Each command counts as one, even if it shares its entry. */
+    /**
+     * Reports that this member has applied entries of a group. Each command counts as one entry, even if it was batched
+     * with other commands.
+     */
     default void applied(long group, int entries) {}
 
     /**
-     * A request to a {@link RaftGroup} has its answer, or its query has thrown. The call can come on any thread, and
-     * several at a time.
+     * Reports that a request to a {@link RaftGroup} has completed with a result, or with an exception from its query.
+     * This method may be called on any thread, and concurrently.
      *
-     * @param nanos the time since the caller made the request
+     * @param nanos the latency of the request since the caller made it, in nanoseconds
      * @since 0.3.0
      */
     default void requestAnswered(long group, RequestKind kind, long nanos) {}
 
     /**
-     * A request to a {@link RaftGroup} has failed. The call can come on any thread, and several at a time.
+     * Reports that a request to a {@link RaftGroup} has failed. This method may be called on any thread, and
+     * concurrently.
      *
      * @since 0.3.0
      */
     default void requestFailed(long group, RequestKind kind, RequestFailure failure) {}
 
     /**
-     * The commands of a group have become slow on this member, or are no longer slow. While they are, they run on a
-     * thread of their own, and only this group waits for them.
+     * Reports that the commands of a group have become slow on this member, or are no longer slow. Slow commands run on
+     * a separate thread, so that they delay only their own group.
      */
     default void commandsSlow(long group, boolean slow) {}
 
-    /** This member has written a snapshot of its own. */
+    /**
+     * Reports that this member has written a snapshot of its own state, with the size in bytes and the duration in
+     * nanoseconds.
+     */
     default void snapshotWritten(long group, long bytes, long nanos) {}
 
-    /** This member has replaced the state of a group by a snapshot of the leader. */
+    /** Reports that this member has replaced the state of a group with a snapshot from the leader. */
     default void snapshotInstalled(long group, long bytes) {}
 
     /**
-     * Another member has another {@linkplain DigestingStateMachine#digest digest} than this one. The host has logged
-     * this too, and goes on. The member that differs from most others is probably the wrong one: replace it.
+     * Reports that the {@linkplain DigestingStateMachine#digest digest} of another member differs from the digest of
+     * this member. The host also logs this, and continues. The member that differs from most other members is probably
+     * the wrong one: replace it.
      *
-     * @param index the index, as {@link StateMachine#apply} counts, at which both have computed their digests
+     * @param index the index, as passed to {@link StateMachine#apply}, at which both members computed their digests
+     * @param member the id of the other member
      * @since 0.3.0
      */
     default void statesDiffer(long group, long index, long member) {}
 
     /**
-     * A thread of the host has not got further for five election timeouts, usually because code of the user does not
-     * return. The host has logged this too. The call comes once, on another thread.
+     * Reports that a thread of the host has made no progress for five election timeouts, usually because application
+     * code blocks. The host also logs this. It calls this method once, on another thread.
      *
-     * @param stack where the thread is
+     * @param stack the stack trace of the stuck thread
      * @since 0.3.0
      */
     default void threadStuck(Thread thread, List<StackTraceElement> stack) {}

@@ -13,7 +13,12 @@ import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /**
- * The settings of a {@link RaftHost}.
+ * The immutable settings of a {@link RaftHost}. Use {@link #defaults()}, or change single settings with a
+ * {@link Builder}, whose methods describe each setting and its default.
+ *
+ * <pre>{@code
+ * HostOptions options = HostOptions.builder().requestTimeout(Duration.ofSeconds(2)).listener(metrics).build();
+ * }</pre>
  *
  * @since 0.2.0
  */
@@ -62,7 +67,7 @@ public final class HostOptions {
         this.maxSessions = builder.maxSessions;
     }
 
-    /** Returns the settings that suit most hosts. */
+    /** Returns the default settings, which suit most hosts. */
     public static HostOptions defaults() {
         return builder().build();
     }
@@ -98,17 +103,17 @@ public final class HostOptions {
         return builder;
     }
 
-    /** Returns the time between two heartbeats of a leader. */
+    /** Returns the duration of a tick, which is the heartbeat interval of a leader. */
     public Duration tick() {
         return tick;
     }
 
-    /** Returns the shortest election timeout, in ticks. */
+    /** Returns the minimum election timeout, in ticks. */
     public int electionTicks() {
         return electionTicks;
     }
 
-    /** Returns how many bytes an encoded command may have. */
+    /** Returns the maximum size of an encoded command, in bytes. */
     public int maxEntryBytes() {
         return maxEntryBytes;
     }
@@ -118,13 +123,13 @@ public final class HostOptions {
         return snapshotLogBytes;
     }
 
-    /** Returns how long a request waits if the caller names no time. */
+    /** Returns the timeout of a request for which the caller sets no timeout. */
     public Duration requestTimeout() {
         return requestTimeout;
     }
 
     /**
-     * Returns how many sessions of clients a group keeps.
+     * Returns the maximum number of client sessions in a group.
      *
      * @since 0.3.0
      */
@@ -132,7 +137,7 @@ public final class HostOptions {
         return maxSessions;
     }
 
-    /** Returns on how many threads the groups run, at most. */
+    /** Returns the maximum number of loop threads, which run the groups. */
     public int loopThreads() {
         return isTurnedByHand() ? 1 : loopThreads;
     }
@@ -189,12 +194,15 @@ public final class HostOptions {
         return wakeUp.isPresent();
     }
 
-    /** Returns what the application wants to hear when there is work; empty if the host has threads of its own. */
+    /** Returns the action that notifies the application of pending work; empty if the host has its own threads. */
     Optional<Runnable> wakeUp() {
         return wakeUp;
     }
 
-    /** Collects settings. */
+    /**
+     * A builder of {@link HostOptions}. A setter throws an {@link IllegalArgumentException} if its value is out of
+     * range. A builder is not thread-safe.
+     */
     public static final class Builder {
         private static final int MAX_ELECTION_TICKS = 10_000_000;
 
@@ -224,7 +232,10 @@ public final class HostOptions {
 
         private Builder() {}
 
-        /** Sets the time between two heartbeats of a leader: 100 ms if this is not called. */
+        /**
+         * Sets the duration of a tick, which is the heartbeat interval of a leader and the unit of
+         * {@link #electionTicks}. It must be positive, and at most one day. Default: 100 ms.
+         */
         public Builder tick(Duration duration) {
             if (positive("a tick", duration).compareTo(Duration.ofDays(1)) > 0) {
                 throw new IllegalArgumentException("a tick must not be longer than a day: " + duration);
@@ -233,16 +244,20 @@ public final class HostOptions {
             return this;
         }
 
-        /** Sets the shortest election timeout: 10 ticks if this is not called. */
+        /**
+         * Sets the minimum election timeout, from 2 to 10,000,000 ticks. A follower starts an election when it has had
+         * no contact with a leader for a randomized timeout of at least this length. Default: 10 ticks, which is one
+         * second with the default tick.
+         */
         public Builder electionTicks(int ticks) {
             electionTicks = (int) within("electionTicks", ticks, 2, MAX_ELECTION_TICKS);
             return this;
         }
 
         /**
-         * Sets how many bytes an encoded command may have: 1 MiB if this is not called. Larger commands fail with
-         * {@link RequestFailure#TOO_LARGE}. So do those above 128 MiB, or above {@link Transport#maxMessageBytes},
-         * whatever the setting.
+         * Sets the maximum size of an encoded command, in bytes. A larger command fails with
+         * {@link RequestFailure#TOO_LARGE}. Regardless of this setting, a command is also limited to 128 MiB, and by
+         * {@link Transport#maxMessageBytes}. Default: 1 MiB.
          */
         public Builder maxEntryBytes(int bytes) {
             maxEntryBytes = Math.min((int) within("maxEntryBytes", bytes, 1, Integer.MAX_VALUE), MAX_ENTRY_BYTES);
@@ -250,26 +265,31 @@ public final class HostOptions {
         }
 
         /**
-         * Sets by how many bytes the log of a group grows between two snapshots: 64 MiB if this is not called. A
-         * restart executes the entries after the last snapshot again, so a lower value makes restarts faster, and the
-         * host writes more snapshots.
+         * Sets by how many bytes the log of a group grows between two snapshots. A restart replays the entries after
+         * the last snapshot, so a lower value makes restarts faster, at the cost of more snapshots. Default: 64 MiB.
          */
         public Builder snapshotLogBytes(long bytes) {
             snapshotLogBytes = within("snapshotLogBytes", bytes, 0, Long.MAX_VALUE);
             return this;
         }
 
-        /** Sets how long a request waits if the caller names no time: 5 s if this is not called. */
+        /**
+         * Sets the timeout of a request for which the caller sets no timeout with {@link RaftGroup#withTimeout}.
+         * Default: 5 seconds.
+         */
         public Builder requestTimeout(Duration duration) {
             requestTimeout = positive("requestTimeout", duration);
             return this;
         }
 
         /**
-         * Sets how many sessions of clients a group keeps, up to a million: 16,384 if this is not called. For one more,
-         * the session that was unused for longest expires. The setting of the member that opens the new session counts.
-         * A lower value removes no more than that one, so a group that has more keeps them until they are closed.
-         * Another value needs release 0.3.0 on all members.
+         * Sets the maximum number of client sessions in a group, from 1 to 1,000,000. Opening a session beyond the
+         * limit expires the least recently used session. The limit that applies is that of the member that opens the
+         * new session. Default: 16,384.
+         *
+         * <p>Each new session expires at most one other session. So after you lower the limit, a group keeps its
+         * surplus sessions until they are closed. A value other than the default needs release 0.3.0 or later on all
+         * members.
          *
          * @since 0.3.0
          */
@@ -279,9 +299,9 @@ public final class HostOptions {
         }
 
         /**
-         * Sets on how many threads the groups run, at most: half as many as there are processors if this is not called,
-         * because the log and the network need some too. Each group belongs to one of these threads. A host with one
-         * group has one, whatever the setting.
+         * Sets the maximum number of loop threads, which run the groups. Each group belongs to one loop thread, so a
+         * host with one group uses one loop thread regardless of this setting. Default: half of the available
+         * processors and at least 1, because the log and the network need processors too.
          */
         public Builder loopThreads(int count) {
             if (count < 1) {
@@ -292,8 +312,9 @@ public final class HostOptions {
         }
 
         /**
-         * Sets where the host gets its threads from. They must be new threads, not those of a pool. If the factory
-         * fails, the host logs that and makes its own.
+         * Sets the factory for the threads of the host. The factory must return new threads, not threads of a pool. If
+         * the factory fails, the host logs the failure and creates its own threads. Default: the host creates its own
+         * threads.
          */
         public Builder threads(ThreadFactory factory) {
             threads = Optional.of(requireNonNull(factory, "factory"));
@@ -301,8 +322,9 @@ public final class HostOptions {
         }
 
         /**
-         * Sets what hears first that a group or the whole host has failed. It is called on the thread that has failed,
-         * before anything else, as little may work after an {@link OutOfMemoryError}.
+         * Sets a callback that is notified when a group or the whole host fails. The host calls it on the failing
+         * thread before doing anything else, because little may work after an {@link OutOfMemoryError}. Default: no
+         * callback.
          */
         public Builder onFailure(Consumer<Throwable> consumer) {
             onFailure = requireNonNull(consumer, "consumer");
@@ -310,43 +332,50 @@ public final class HostOptions {
         }
 
         /**
-         * Lets the host start no threads. It works only while the application calls {@link RaftHost#turn}.
+         * Makes the host run without threads of its own, so that the application can drive it from an event loop or a
+         * simulation. The host then works only while the application calls {@link RaftHost#turn}. Default: the host
+         * runs on its own threads.
          *
-         * @param action called by any thread when there is work for the next turn; it should only wake up the thread
-         *     that turns the host
+         * @param action called from any thread when there is work for the next turn; it should only wake the thread
+         *     that calls {@code turn}
          */
         public Builder turnedByHand(Runnable action) {
             wakeUp = Optional.of(requireNonNull(action, "action"));
             return this;
         }
 
-        /** Sets what hears of syncs, leaders and snapshots, for metrics. */
+        /**
+         * Sets the listener that is notified of log syncs, leader changes, snapshots and other events, usually for
+         * metrics. Default: {@link HostListener#NONE}.
+         */
         public Builder listener(HostListener hostListener) {
             listener = requireNonNull(hostListener, "hostListener");
             return this;
         }
 
         /**
-         * Sets what hears the id of a group that this member should run and does not. The usual action is to start it
-         * with {@link RaftHost#join(long, java.util.function.Supplier, java.util.Map)}, if the application knows the
-         * group. There are three reasons:
+         * Sets a callback that receives the id of a group that this member should be running, but is not. If the
+         * application knows the group, the callback usually starts it with {@link RaftHost#join(long,
+         * java.util.function.Supplier, java.util.Map)}. Default: no callback.
+         *
+         * <p>The host calls the callback in three cases:
          *
          * <ul>
-         *   <li>A group was {@linkplain RaftGroup#split split}, and the data of the new one has just been stored here.
-         *       This is reported once. After a restart, {@link RaftHost#groups} names the group.
-         *   <li>A leader has been sending messages for a group that this member does not run, for an election timeout.
-         *       This member was added to the group, or it was away when the group was split off. The host waits up to
-         *       ten timeouts while the application starts other groups by itself, and after the start of the host for
-         *       groups that have data here.
-         *   <li>This member has {@linkplain RaftHost#delete deleted} a group, or was removed from it, and the leader
-         *       confirms that it was added again. Old messages are no reason, nor is a leader that has never removed
-         *       this member. A leader of release 0.2.0 confirms nothing.
+         *   <li>A group was {@linkplain RaftGroup#split split}, and this member has just stored the data of the new
+         *       group. The host reports this once. After a restart, {@link RaftHost#groups} lists the new group.
+         *   <li>For one election timeout, a leader has been sending messages for a group that this member does not run.
+         *       Either this member was added to the group, or it was down when the group was split off. The host waits
+         *       for up to ten election timeouts while the application is starting other groups on its own, and, after
+         *       the host has started, for groups that have data on this member.
+         *   <li>This member {@linkplain RaftHost#delete deleted} a group or was removed from it, and the leader
+         *       confirms that the member was added again. Old messages do not trigger the callback, and neither does a
+         *       leader that never removed this member. A leader that runs release 0.2.0 never confirms.
          * </ul>
          *
-         * <p>The last two are repeated every ten election timeouts. The application may be about to start the group
-         * itself; then the second start fails, and changes nothing.
+         * <p>In the last two cases, the host repeats the call every ten election timeouts. If the application starts
+         * the same group concurrently, the second start fails and has no effect.
          *
-         * @param consumer runs on a thread of the host that may wait for a disk
+         * @param consumer runs on a thread of the host that is allowed to block on disk I/O
          */
         public Builder onNewGroup(LongConsumer consumer) {
             onNewGroup = requireNonNull(consumer, "consumer");
@@ -354,9 +383,9 @@ public final class HostOptions {
         }
 
         /**
-         * Sets whether a new group waits for all of its founders: false if this is not called, and then a majority is
-         * enough. A majority that has lost its disks, and cannot reach the member that still has the data, would found
-         * the group a second time. With this setting, it waits for that member.
+         * Sets whether bootstrapping a group needs all of its founders, instead of a majority. Without this setting, a
+         * majority of founders that have lost their disks would bootstrap the group a second time if they cannot reach
+         * the member that still has the data. With this setting, they wait for that member. Default: false.
          *
          * @since 0.3.0
          */
@@ -366,10 +395,10 @@ public final class HostOptions {
         }
 
         /**
-         * Sets whether this member keeps its groups from beginning a format that release 0.3.0 does not read: false if
-         * this is not called. A busy group begins such a format by itself when all of its members run this release, and
-         * is faster from then on. No member can go back to an earlier release after that. So hold the formats back
-         * until you trust an upgrade. A format that has begun stays.
+         * Sets whether this member prevents its groups from switching to a data format that release 0.3.0 cannot read.
+         * A busy group switches to such a format automatically once all of its members run this release, and is faster
+         * from then on. After the switch, no member can be downgraded to an earlier release, so hold the formats back
+         * until you trust an upgrade. This setting does not undo a switch. Default: false.
          *
          * @since 0.4.0
          */
@@ -379,9 +408,10 @@ public final class HostOptions {
         }
 
         /**
-         * Sets whether the version of a {@link VersionedStateMachine} rises only with {@link RaftGroup#raiseVersion}:
-         * false if this is not called, and then it rises as soon as all members have the new code. One member with this
-         * setting is enough to hold the version. Until it rises, each member can go back to the old code.
+         * Sets whether the version of a {@link VersionedStateMachine} increases only through
+         * {@link RaftGroup#raiseVersion}. Otherwise it increases as soon as all members run the new code. One member
+         * with this setting is enough to hold the version back. Until the version increases, any member can be rolled
+         * back to the old code. Default: false.
          *
          * @since 0.4.0
          */
@@ -391,10 +421,10 @@ public final class HostOptions {
         }
 
         /**
-         * Sets how much this member should lead its groups, compared with the other members: 0 if this is not called,
-         * which is the lowest. The voter with the highest priority that is current gets the leadership, also a few
-         * election timeouts after its restart. A member with a low priority leads when no other one can.
-         * {@link RaftGroup#transferLeadership} overrides the priorities.
+         * Sets the leader priority of this member in all of its groups. Among the voters that are up to date, the one
+         * with the highest priority becomes the leader, and regains the leadership a few election timeouts after a
+         * restart. A member with a lower priority leads when no member with a higher priority can.
+         * {@link RaftGroup#transferLeadership} overrides the priorities. Default: 0, the lowest priority.
          *
          * @since 0.4.0
          */
@@ -404,8 +434,8 @@ public final class HostOptions {
         }
 
         /**
-         * Sets how often the members compare the digests of a {@link DigestingStateMachine} that gets commands. By
-         * default once a minute.
+         * Sets how often the members compare the digests of a {@link DigestingStateMachine} while it receives commands.
+         * Default: one minute.
          *
          * @since 0.3.0
          */
@@ -415,13 +445,14 @@ public final class HostOptions {
         }
 
         /**
-         * Lets the host run in a simulation: with {@link #turnedByHand}, the same calls then have the same effects.
-         * <b>Never in production</b>: two processes that draw the same numbers take each other's commands for their
-         * own.
+         * Replaces the clock and the random numbers of the host, for a deterministic simulation: together with
+         * {@link #turnedByHand}, the same calls then have the same effects. <b>Never use this in production</b>: two
+         * processes that draw the same numbers mistake each other's commands for their own. Default:
+         * {@link System#nanoTime} and a {@link SecureRandom}.
          *
-         * @param nanoTime what the host reads in place of {@link System#nanoTime}
-         * @param numbers where the host draws its random numbers; other ones for each member, and for each of its
-         *     starts
+         * @param nanoTime the clock that replaces {@link System#nanoTime}
+         * @param numbers the source of random numbers; it must yield different numbers for each member, and for each
+         *     start of a member
          * @since 0.3.0
          */
         public Builder simulated(LongSupplier nanoTime, RandomGenerator numbers) {

@@ -1,16 +1,18 @@
 package dev.keelraft.host;
 
 /**
- * Work that only the leader does: see {@link RaftGroup#whileLeading}.
+ * A job that runs only on the leader of a group. Register it with {@link RaftGroup#whileLeading}.
  *
  * @since 0.3.0
  */
 @FunctionalInterface
 public interface LeaderJob {
     /**
-     * Works until the term is over, or starts such work and returns.
+     * Does the work of the job until the term ends, or starts that work in the background and returns.
      *
-     * @throws Exception is logged. If the term goes on, the host calls this method again after an election timeout
+     * @param lead the term in which this member is the leader
+     * @throws Exception if the job fails. The host logs the exception and, if the term has not ended, calls this method
+     *     again after an election timeout
      */
     void run(Leadership lead) throws Exception;
 }

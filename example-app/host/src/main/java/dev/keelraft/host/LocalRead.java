@@ -1,12 +1,12 @@
 package dev.keelraft.host;
 
 /**
- * The answer of {@link RaftGroup#readLocal}.
+ * The result of {@link RaftGroup#readLocal}.
  *
- * @param <T> the result of the query
- * @param value what the query has returned
- * @param index the query has seen all commands up to this index. Pass it to the next read, on any member, and that one
- *     sees no older state
+ * @param <T> the type of the query's result
+ * @param value the result of the query
+ * @param index the query saw all commands up to this index. For monotonic reads, pass it as {@code minIndex} to the
+ *     next read, on any member
  * @since 0.3.0
  */
 public record LocalRead<T>(T value, long index) {}

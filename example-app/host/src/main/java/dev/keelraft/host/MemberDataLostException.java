@@ -1,12 +1,14 @@
 package dev.keelraft.host;
 
 /**
- * Ends a group on a founder that starts without data, although another member knows that it has had some. The member
- * may have voted, or acknowledged commands, and no longer knows that. The other members continue.
+ * Signals that a group has stopped on this member because the member has lost its data; see {@link RaftGroup#ended}.
+ * This happens when a founder starts without data, although another member knows that it had data before. The founder
+ * may have voted or acknowledged commands and forgotten them, so it cannot safely take part. The other members
+ * continue.
  *
- * <p>It also ends founders that have bootstrapped their group a second time, when they meet a member of the first one.
- * And it ends each later start with the same directory, also after a leader has found that the log is an old copy: the
- * file {@code known-groups} there remembers the loss.
+ * <p>This exception also stops founders that bootstrapped their group a second time, when they meet a member of the
+ * original group. The file {@code known-groups} in the member's directory records the loss, so each later start with
+ * that directory fails in the same way. That is also the case after a leader has found that the log is an old copy.
  *
  * @since 0.3.0
  */
@@ -14,7 +16,7 @@ public final class MemberDataLostException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     /**
-     * Names the member and the group.
+     * Creates an exception whose message names the member and the group.
      *
      * @param witness the member that knows of the lost data
      */

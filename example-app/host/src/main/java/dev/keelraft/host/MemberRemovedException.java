@@ -3,7 +3,8 @@ package dev.keelraft.host;
 import dev.keelraft.host.internal.threads.Ids;
 
 /**
- * Ends a group on a member that was removed from it. The other members go on.
+ * Signals that a group has stopped on this member because the member was removed from it; see {@link RaftGroup#ended}.
+ * The other members continue.
  *
  * @since 0.2.0
  */
@@ -11,7 +12,7 @@ public final class MemberRemovedException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     /**
-     * Names the member and the group.
+     * Creates an exception whose message names the member and the group.
      *
      * @since 0.3.0
      */

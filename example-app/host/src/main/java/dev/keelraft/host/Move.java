@@ -5,30 +5,31 @@ import static java.util.Objects.requireNonNull;
 import java.util.List;
 
 /**
- * One step towards an even spread of members and leaders, which {@link Placement#suggestMoves} suggests and
- * {@link RaftGroup#take} executes. It has nothing to do with {@link RaftGroup#move}, which changes an address.
+ * One rebalancing step towards an even distribution of members and leaders. {@link Placement#suggestMoves} suggests
+ * steps, and {@link RaftGroup#take} executes them. This type is unrelated to {@link RaftGroup#move}, which changes an
+ * address.
  *
  * @param group the id of the group
  * @param kind what to do
  * @param member the member that is to lead, to join, to vote or to leave
- * @param members the members of the group when the step was suggested. If the group has others by now, it refuses the
- *     step
+ * @param members the members of the group when the step was suggested. If the membership has changed since, the group
+ *     refuses the step
  * @since 0.2.0
  */
 public record Move(long group, Kind kind, long member, List<GroupMember> members) {
-    /** What a step does. */
+    /** The action of a step. */
     public enum Kind {
-        /** Lets the member lead. */
+        /** Transfers the leadership to the member. */
         TRANSFER_LEADERSHIP,
-        /** Adds a member that does not vote yet. */
+        /** Adds the member as a learner, which does not vote yet. */
         ADD_LEARNER,
-        /** Gives a learner that has caught up a vote. */
+        /** Promotes a learner that has caught up to a voter. */
         PROMOTE,
         /** Removes a member. */
         REMOVE
     }
 
-    /** Checks the kind, and copies the list. */
+    /** Creates a step with an immutable copy of {@code members}. */
     public Move {
         requireNonNull(kind, "kind");
         members = List.copyOf(requireNonNull(members, "members"));

@@ -4,16 +4,16 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an application has done with a command.
+ * The outcome of {@link Application#apply} for one command.
  *
- * @param <S> the state
- * @param <R> the result of a command
- * @param state the state afterwards
+ * @param <S> the type of the state
+ * @param <R> the type of a command's result
+ * @param state the state after the command
  * @param session see {@link CommandName#session}
  * @param sequence see {@link CommandName#sequence}
  * @param kind whether the command has been executed
- * @param result what the proposer gets; null unless the command has been executed
- * @param splitOff the group that begins with this command, if it has split the group
+ * @param result the result for the proposer; null unless the command has been executed
+ * @param splitOff the new group, if this command has split the group
  * @since 0.2.0
  */
 public record Outcome<S, R>(
@@ -23,20 +23,20 @@ public record Outcome<S, R>(
         Kind kind,
         @Nullable R result,
         Optional<SplitOff<S>> splitOff) {
-    /** Describes a command that has split nothing. */
+    /** Creates the outcome of a command that did not split the group. */
     public Outcome(S state, long session, long sequence, Kind kind, @Nullable R result) {
         this(state, session, sequence, kind, result, Optional.empty());
     }
 
-    /** The ways in which a command can end. */
+    /** The possible outcomes of a command. */
     public enum Kind {
-        /** The command has been executed now, or an earlier copy of it, with the same result. */
+        /** The command was executed now, or an earlier copy of it was executed with the same result. */
         EXECUTED,
         /** The session is open. */
         REGISTERED,
-        /** The session was never opened, or had to make room for others. An earlier copy may have been executed. */
+        /** The session was never opened, or was evicted for newer sessions. An earlier copy may have been executed. */
         UNKNOWN_SESSION,
-        /** The session holds too many results that are not acknowledged. The host tries again later. */
+        /** The session holds too many unacknowledged results. The host retries later. */
         SESSION_FULL,
         /** The command has not been executed now. An earlier copy may have been. */
         NOT_EXECUTED

@@ -14,8 +14,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Spreads the members and leaders of many groups over processes. It only suggests: it reads no clock, starts no thread,
- * and remembers nothing between two calls.
+ * Balances the members and leaders of many groups across processes. This class only computes suggestions: it reads no
+ * clock, starts no thread, and keeps no state between calls.
  *
  * @since 0.2.0
  */
@@ -23,24 +23,27 @@ public final class Placement {
     private Placement() {}
 
     /**
-     * Suggests the next steps towards groups with equally many members, and processes with equally many members and
-     * leaders. If all is well, it suggests nothing. Let the leader of each group {@linkplain RaftGroup#take take} the
-     * steps of that group, and call this method again later: with steps that were taken, refused or forgotten, it comes
-     * to an end.
+     * Suggests the next steps towards a balanced cluster, in which all groups have the same number of members, and all
+     * processes have about the same numbers of members and of leaders. Have the leader of each group
+     * {@linkplain RaftGroup#take execute} that group's step, and call this method again later, until it suggests
+     * nothing. The process converges even if some steps are refused or skipped.
      *
-     * <p>Groups move side by side, and a group whose step fails again and again holds up no other group. One call
-     * begins up to 32 moves from the groups of each leader to each process. To copy fewer states at a time, take only
-     * some of the {@link Move.Kind#ADD_LEARNER} steps.
+     * <p>Groups move in parallel, and a group whose step keeps failing does not block other groups. One call starts up
+     * to 32 moves from the groups of each leader to each process. To copy fewer states at a time, execute only some of
+     * the {@link Move.Kind#ADD_LEARNER} steps.
      *
-     * <p>The suggestions count on every step, so a step that fails is suggested again, and the spread stays uneven by
-     * that step. To let another group move instead, pass the status of the stuck group with leader 0.
+     * <p>The suggestions assume that every step eventually succeeds. A step that fails is therefore suggested again,
+     * and the distribution stays uneven by that step. To let another group move instead, pass the status of the stuck
+     * group with leader 0.
      *
-     * @param groups the groups by their ids, each as its leader sees it. Groups without a leader count, but do not move
-     * @param processes the ids of the processes that are to have members. Leave out one that is broken, that you want
-     *     to empty, or that has {@linkplain RaftGroup#addReplica replicas}
-     * @param replicas how many members a group is to have. A learner counts as a member on its way
-     * @param tolerance by how much the numbers of two processes may differ; at least 1
-     * @return for each group one step at most
+     * @param groups the status of each group as its leader sees it, by group id. Groups without a leader are counted,
+     *     but not moved
+     * @param processes the ids of the processes that should host members. Leave out a process that is broken, that you
+     *     want to drain, or that has {@linkplain RaftGroup#addReplica read replicas}
+     * @param replicas the replication factor: how many members each group should have. A learner counts as a member
+     *     that is being added
+     * @param tolerance by how much the counts of two processes may differ; at least 1
+     * @return at most one step for each group; empty if the cluster is balanced
      */
     public static List<Move> suggestMoves(
             Map<Long, GroupStatus> groups, Set<Long> processes, int replicas, int tolerance) {

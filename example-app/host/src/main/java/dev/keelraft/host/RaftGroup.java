@@ -27,16 +27,20 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replicated {@link StateMachine}, as one member sees it. Any thread may call any method; all return at once.
+ * A replicated {@link StateMachine}, as seen from one member of its group. Use it to {@linkplain #propose(byte[])
+ * propose} commands, to {@linkplain #read read} the state, to change the membership and to take backups.
+ * {@link RaftHost} creates the instances. Commands and reads work on any member, because the host forwards them to the
+ * leader where needed.
  *
- * <p>Each future completes in time: with an answer, or with a {@link RequestFailedException}, whose
- * {@link RequestFailure} says whether a command may have been executed. It may complete on the loop thread, so do not
+ * <p>This class is thread-safe, and no method blocks. Every request has a timeout, so its future always completes:
+ * either with a result, or with a {@link RequestFailedException}, whose {@link RequestFailure} says whether a command
+ * may have been executed. A future may complete on the <i>loop thread</i>, which runs this group and others, so do not
  * block in a dependent stage.
  *
- * <p>A wrong argument causes an {@link IllegalArgumentException} or a {@link NullPointerException} at the call, and has
- * no effect. An array counts as it is at the call, and an answer belongs to the caller.
+ * <p>An invalid argument causes an {@link IllegalArgumentException} or a {@link NullPointerException} at the call, and
+ * has no effect. The caller may reuse an array after the call, and owns each result.
  *
- * @param <M> the state machine
+ * @param <M> the type of the state machine
  * @since 0.2.0
  */
 public final class RaftGroup<M extends StateMachine> {
@@ -70,9 +74,9 @@ public final class RaftGroup<M extends StateMachine> {
     }
 
     /**
-     * Returns the same group with another timeout for each request, as in
-     * {@code group.withTimeout(oneSecond).propose(command)}. Without this, a new member has ten minutes, a backup an
-     * hour, and all else {@link HostOptions#requestTimeout}.
+     * Returns a view of this group whose requests use the given timeout, as in
+     * {@code group.withTimeout(oneSecond).propose(command)}. The default timeouts are ten minutes for {@link #add} and
+     * {@link #replace}, one hour for {@link #backup}, and {@link HostOptions#requestTimeout} for other requests.
      *
      * @since 0.3.0
      */
@@ -88,7 +92,7 @@ public final class RaftGroup<M extends StateMachine> {
         return ownTimeout == null ? usual : ownTimeout;
     }
 
-    /** Makes a request, and tells the listener how it ends. */
+    /** Makes a request, and reports its outcome to the listener. */
     private <T> CompletableFuture<T> measured(RequestKind kind, Supplier<CompletableFuture<T>> request) {
         if (shared.listener == HostListener.NONE) {
             return request.get();
@@ -110,12 +114,14 @@ public final class RaftGroup<M extends StateMachine> {
     // Commands
 
     /**
-     * Executes a command on all members. The future completes with the answer of {@link StateMachine#apply}, when this
-     * member has executed the command. It does not matter which member leads.
+     * Replicates a command and executes it on all members. The future completes with the result of
+     * {@link StateMachine#apply} when the command is durable on a majority and this member has executed it. This member
+     * need not be the leader.
      *
-     * <p><b>Commands that wait at the same time have no promised order</b>, even if one thread has proposed them. They
-     * usually keep it, but one that is lost with a connection or refused by a leader is proposed again, and may then
-     * follow later ones. If the order matters, propose the next command when this one has its answer.
+     * <p><b>Concurrent commands have no guaranteed order</b>, even if one thread proposed them. They usually keep their
+     * order, but the host retries a command that was lost with a connection or refused by a leader, and that command
+     * may then follow later ones. If the order matters, wait for the result of a command before you propose the next
+     * one.
      */
     public CompletableFuture<byte[]> propose(byte[] command) {
         return proposeIn(0, command);
@@ -132,8 +138,10 @@ public final class RaftGroup<M extends StateMachine> {
     }
 
     /**
-     * Opens a session for a client that repeats its commands until it has an answer, at any member. The future
-     * completes with the number of the session. A group keeps {@link HostOptions#maxSessions} sessions.
+     * Opens a client session. A session lets a client retry a command at any member without executing it twice: see
+     * {@link #propose(long, long, byte[])}. A group keeps at most {@link HostOptions#maxSessions} sessions.
+     *
+     * @return a future with the id of the session
      */
     public CompletableFuture<Long> openSession() {
         if (needsDrawnSessions()) {
@@ -156,8 +164,8 @@ public final class RaftGroup<M extends StateMachine> {
     }
 
     /**
-     * Closes a session, which frees its place and its answers. Its commands fail with
-     * {@link RequestFailure#SESSION_EXPIRED} from then on. All members must run release 0.3.0 or later.
+     * Closes a session, which frees its slot and its cached results. Later commands of the session fail with
+     * {@link RequestFailure#SESSION_EXPIRED}. All members must run release 0.3.0 or later.
      *
      * @since 0.3.0
      */
@@ -167,12 +175,14 @@ public final class RaftGroup<M extends StateMachine> {
     }
 
     /**
-     * Executes a command of a client exactly once, however often the client sends it, and to whichever members.
+     * Executes a command exactly once, however often the client retries it, and at whichever members. The client must
+     * wait for the result of a command before it sends the next one; to pipeline commands, use
+     * {@link #propose(CommandName, byte[])}.
      *
-     * @param session what {@link #openSession} has returned
-     * @param number names the command within the session: 1 or more, and higher than that of the client's command
-     *     before. A client waits for the answer to a command before it sends the next one. Another command under the
-     *     same number fails with an {@link IllegalArgumentException}
+     * @param session the id that {@link #openSession} returned
+     * @param number the sequence number of the command in the session: at least 1, and higher than that of the client's
+     *     previous command. If a different command reuses a number, its future fails with an
+     *     {@link IllegalArgumentException}
      */
     public CompletableFuture<byte[]> propose(long session, long number, byte[] command) {
         requireNonNull(command, "command");
@@ -181,12 +191,12 @@ public final class RaftGroup<M extends StateMachine> {
     }
 
     /**
-     * Executes a command exactly once, for a client that has many commands on their way. They can be executed in any
-     * order. All members must run release 0.3.0 or later.
+     * Executes a command exactly once, for a client that has several commands in flight. Those commands may be executed
+     * in any order. All members must run release 0.3.0 or later.
      *
-     * @param name the session; a number of the command's own; and the lowest number whose answer the client still waits
-     *     for. A session keeps 16,384 answers, or 64 MiB. Beyond that, all but the lowest number fail with
-     *     {@link RequestFailure#TOO_MANY_REQUESTS}
+     * @param name the session, the sequence number of this command, and the lowest sequence number whose result the
+     *     client still waits for. A session caches up to 16,384 unacknowledged results, or 64 MiB. Beyond that limit,
+     *     all commands except the one with the lowest number fail with {@link RequestFailure#TOO_MANY_REQUESTS}
      * @since 0.3.0
      */
     public CompletableFuture<byte[]> propose(CommandName name, byte[] command) {
@@ -212,12 +222,15 @@ public final class RaftGroup<M extends StateMachine> {
     }
 
     /**
-     * Runs a job in each term that this member leads, on a thread of its own. The job begins when the state has all
-     * commands of earlier terms, and its run before has returned. When the term ends, the host interrupts the thread.
-     * In a host that is {@linkplain HostOptions.Builder#turnedByHand turned by hand}, the job runs within a turn: there
-     * it must only start its work, and return.
+     * Runs a job on a dedicated thread in each term in which this member is the leader. The job starts when the state
+     * machine has executed all commands of earlier terms, and the job's previous run has returned. When the term ends,
+     * the host interrupts the thread.
      *
-     * @return ends the job permanently, and does not wait for it. The end of the group does the same
+     * <p>In a host {@linkplain HostOptions.Builder#turnedByHand without threads}, the job runs inside
+     * {@link RaftHost#turn}, so it must only start its work and return.
+     *
+     * @return a handle whose {@code close} cancels the job permanently, without waiting for it. The job is also
+     *     cancelled when the group stops
      * @since 0.3.0
      */
     public AutoCloseable whileLeading(LeaderJob job) {
@@ -227,11 +240,12 @@ public final class RaftGroup<M extends StateMachine> {
     // Reads
 
     /**
-     * Reads linearizably: the query sees the effects of every command whose answer any client had when this method was
-     * called.
+     * Runs a linearizable read: the query sees the effects of every command whose result any client had received when
+     * this method was called.
      *
-     * @param query reads the state machine, and does not change it. It runs on the loop thread, so it should be short,
-     *     and return nothing that changes later. The future fails with whatever it throws
+     * @param query reads the state machine, and must not change it. The query runs on the loop thread, so it should be
+     *     short, and must not return an object that later commands change. If the query throws, the future fails with
+     *     that exception
      */
     public <T> CompletableFuture<T> read(Function<M, T> query) {
         requireNonNull(query, "query");
@@ -239,11 +253,11 @@ public final class RaftGroup<M extends StateMachine> {
     }
 
     /**
-     * Reads the state of this member, which may be old. This needs no leader and no majority.
+     * Reads the local state of this member, which may be stale. This read needs neither a leader nor a majority.
      *
-     * @param minIndex the read waits until this member has applied so much: the index of a command, as
-     *     {@link StateMachine#apply} has got it, or that of an earlier read; 0 for any state. If the time is over
-     *     before, the read fails with {@link RequestFailure#NOT_READY}
+     * @param minIndex the index that this member must have applied before the query runs: the index that
+     *     {@link StateMachine#apply} received for a command, the index of an earlier read, or 0 for any state. If the
+     *     timeout expires first, the read fails with {@link RequestFailure#NOT_READY}
      * @param query see {@link #read}
      * @since 0.3.0
      */
@@ -253,15 +267,17 @@ public final class RaftGroup<M extends StateMachine> {
     }
 
     /**
-     * Writes the state and the sessions into a file with a checksum, while commands go on: see {@link Restore}. Any
-     * member can do this. Without a leader it writes the state that it has, after a few seconds: see
-     * {@link Backup#isCurrent}. If a command has ended the group, the backup has all entries of the log before that of
-     * the command. Cancel the future to stop.
+     * Writes a backup of the state and the sessions to a checksummed file, while the group continues to execute
+     * commands. {@link Restore} creates a new cluster from such files. Cancel the future to abort the backup.
      *
-     * @param file replaced in one step when the backup is durable. The future fails with an {@link java.io.IOException}
-     *     if the file cannot be written, or exists and is no earlier backup of this group with the same history. A
-     *     restored group continues the history of its backup. Unfinished backups that dead processes have left in the
-     *     directory are deleted
+     * <p>Any member can take a backup. A member that reaches no leader waits a few seconds, and then writes the state
+     * that it has: see {@link Backup#isCurrent}. If the group has stopped because a command threw an exception, the
+     * backup covers all log entries before the entry with that command.
+     *
+     * @param file the target, which is replaced atomically once the backup is durable. The future fails with an
+     *     {@link java.io.IOException} if the file cannot be written, or if it exists and is not an earlier backup of
+     *     this group with the same history. A restored group continues the history of its backup. Unfinished backups
+     *     that dead processes left in the same directory are deleted
      * @since 0.3.0
      */
     public CompletableFuture<Backup> backup(Path file) {
@@ -272,11 +288,13 @@ public final class RaftGroup<M extends StateMachine> {
     // Members
 
     /**
-     * Adds a member. The future completes with all members when the new one has caught up and votes: start it before,
-     * or at the same time. If the future fails, another call continues where this one has stopped.
+     * Adds a voting member. The future completes when the new member has caught up and votes, so start that member with
+     * {@link RaftHost#join(long, Supplier, java.util.Map)} before or during this call. If the future fails, call this
+     * method again to resume the change.
      *
      * @param member an id that the group has never had
-     * @param address where the others reach the member, in the form of the transport
+     * @param address the address at which the other members reach the new member, in the format of the transport
+     * @return the members after the change
      */
     public CompletableFuture<List<GroupMember>> add(long member, String address) {
         return handle.add(member, MemberChanges.Goal.VOTER, address, timeoutOr(MEMBER_TIMEOUT));
@@ -295,8 +313,10 @@ public final class RaftGroup<M extends StateMachine> {
     }
 
     /**
-     * Gives a learner a vote. Fails with {@link RequestFailure#NOT_READY} if it has not caught up.
+     * Promotes a learner to a voter. The future fails with {@link RequestFailure#NOT_READY} if the learner has not
+     * caught up.
      *
+     * @return the members after the change
      * @since 0.3.0
      */
     public CompletableFuture<List<GroupMember>> promote(long member) {
@@ -304,9 +324,12 @@ public final class RaftGroup<M extends StateMachine> {
     }
 
     /**
-     * Adds a read replica: a member that receives the log, and is never promoted. It serves all requests, and commands
-     * do not wait for it. The future completes with all replicas. See {@link #add}.
+     * Adds a read replica: a member that receives the log but never votes, and is never promoted. A replica serves all
+     * kinds of requests, and commands do not wait for it.
      *
+     * @param member see {@link #add}
+     * @param address see {@link #add}
+     * @return the replicas after the change
      * @since 0.3.0
      */
     public CompletableFuture<List<GroupMember>> addReplica(long member, String address) {
@@ -314,7 +337,7 @@ public final class RaftGroup<M extends StateMachine> {
     }
 
     /**
-     * Returns the replicas, in ascending order of their ids. No other list of members has them.
+     * Returns the read replicas, in ascending order of their ids. Other lists of members do not include the replicas.
      *
      * @since 0.3.0
      */
@@ -333,10 +356,12 @@ public final class RaftGroup<M extends StateMachine> {
     }
 
     /**
-     * Lets another member lead. Only the leader can do this. The future completes when that member leads; it fails with
-     * {@link RequestFailure#CHANGE_REFUSED} if the member has no vote, or if this member does not lead. The choice overrides the
-     * {@linkplain HostOptions.Builder#priority priorities} until the leader changes again, or a member with a higher
-     * priority restarts.
+     * Transfers the leadership to another member. Call this method on the leader. The future completes when
+     * {@code member} is the leader, and fails with {@link RequestFailure#CHANGE_REFUSED} if {@code member} is not a
+     * voter, or if this member is not the leader.
+     *
+     * <p>The transfer overrides the {@linkplain HostOptions.Builder#priority priorities} until the leader changes
+     * again, or a member with a higher priority restarts.
      *
      * @since 0.3.0
      */
@@ -345,55 +370,61 @@ public final class RaftGroup<M extends StateMachine> {
     }
 
     /**
-     * Removes a member. If it leads, another member takes over. Fails with {@link RequestFailure#NOT_READY} if the
-     * remaining members would not have a majority that is running.
+     * Removes a member from the group. If that member is the leader, another member takes over. The future fails with
+     * {@link RequestFailure#NOT_READY} if no majority of the remaining members is running.
+     *
+     * @return the members after the change
      */
     public CompletableFuture<List<GroupMember>> remove(long member) {
         return handle.remove(member, timeout());
     }
 
     /**
-     * Replaces a member by a new one with another id: the new member receives the state, and then gets the vote of the
-     * old one in one step. So the group never has fewer members that can fail than before. Cancel the future to stop
-     * before the next step. Another call continues where this one has stopped, and {@link #remove} of the new member
-     * takes it back.
+     * Replaces a member with a new member that has another id. The new member first receives the state, and then takes
+     * the old member's vote in one atomic change, so the group tolerates as many failures as before throughout.
+     *
+     * <p>Cancel the future to stop before the next step. After that, call this method again to resume the replacement,
+     * or {@linkplain #remove remove} the new member to undo it.
      *
      * @param old the member to remove
      * @param next see {@link #add}
      * @param address see {@link #add}
+     * @return the members after the change
      */
     public CompletableFuture<List<GroupMember>> replace(long old, long next, String address) {
         return handle.replace(old, next, address, timeoutOr(MEMBER_TIMEOUT));
     }
 
     /**
-     * Takes a step that {@link Placement#suggestMoves} has suggested. Only the leader can do this. The future fails
-     * with {@link RequestFailure#CHANGE_REFUSED} if the group has changed since, and with
+     * Executes a rebalancing step that {@link Placement#suggestMoves} suggested. Call this method on the leader. The
+     * future fails with {@link RequestFailure#CHANGE_REFUSED} if the group has changed since the suggestion, and with
      * {@link RequestFailure#NOT_READY} if a member is not running or has not caught up.
      *
-     * @param address where the others reach a member that is to be added; otherwise empty
+     * @param address the address of the new member if the step adds one; otherwise empty
      */
     public CompletableFuture<?> take(Move move, String address) {
         return handle.take(move, address, timeout());
     }
 
     /**
-     * Splits the group: a new group begins with a part of the state, and with the same members. The future completes
-     * when this member has executed the split; with false if the state machine has refused it.
+     * Splits the group: creates a new group with a part of the state, and with the same members. The state machine must
+     * be a {@link SplittableStateMachine}, and all members must run a release of Keel that has this method.
      *
-     * <p>A session that a client has opened before the split is valid in both groups. A session that is opened later is
-     * valid only in the group that has opened it: never use it for the other one, where another client may have the
-     * same number.
+     * <p>Each member creates the new group locally when it applies the split, so no data is sent. The host then passes
+     * the new id to {@link HostOptions.Builder#onNewGroup}, where the application starts the new group with
+     * {@link RaftHost#join(long, java.util.function.Supplier, java.util.Map)}. The current leader of this group tries
+     * to become the leader of the new group.
      *
-     * <p>Each member creates the new group when it comes to this place in the log. No data is sent. Then
-     * {@link HostOptions.Builder#onNewGroup} hears of it, and starts the new group with {@link RaftHost#join(long,
-     * java.util.function.Supplier, java.util.Map)}. The member that leads this group now tries to lead the new one. All
-     * members must run a version of this library that knows this method.
+     * <p>A session that was opened before the split is valid in both groups. A session that is opened later is valid
+     * only in the group that opened it. Never use it in the other group, where another client may have the same session
+     * id.
      *
-     * @param newGroup an id that no group has ever had, and not 0. If this member knows of such a group, the future
-     *     fails with an {@link IllegalArgumentException}. It cannot know of a split that another member asks for at the
-     *     same time
-     * @param part describes what to take, for {@link SplittableStateMachine#split}
+     * @param newGroup an id that no group has ever had, and not 0. If this member knows a group with this id, the
+     *     future fails with an {@link IllegalArgumentException}. This check cannot detect a concurrent split that was
+     *     requested on another member
+     * @param part describes which part of the state to split off; passed to {@link SplittableStateMachine#split}
+     * @return a future that completes when this member has executed the split; with false if the state machine refused
+     *     it
      */
     public CompletableFuture<Boolean> split(long newGroup, byte[] part) {
         requireNonNull(part, "part");
@@ -426,11 +457,11 @@ public final class RaftGroup<M extends StateMachine> {
     }
 
     /**
-     * Raises the version of the state machine, for a group with {@link HostOptions.Builder#raiseVersionOnRequest}. This
-     * cannot be undone. The future fails with {@link RequestFailure#NOT_READY}, and names the members, if some do not
-     * answer or have older code.
+     * Raises the version of the state machine, in a group that uses {@link HostOptions.Builder#raiseVersionOnRequest}.
+     * This cannot be undone. If some members do not respond or run older code, the future fails with
+     * {@link RequestFailure#NOT_READY}, and the message names those members.
      *
-     * @return the version on this member afterwards; a version never falls
+     * @return the version on this member afterwards; a version never decreases
      * @since 0.4.0
      */
     public CompletableFuture<Integer> raiseVersion(int version) {
@@ -440,8 +471,9 @@ public final class RaftGroup<M extends StateMachine> {
     // How the group is
 
     /**
-     * Finds out whether this member can serve clients, or why not. The future never fails. It takes a question to the
-     * leader, and two election timeouts at most. It wakes a group that is quiescent.
+     * Checks whether this member can serve clients, and reports the reason if it cannot. The check costs a round trip
+     * to the leader, takes at most two election timeouts, and wakes a quiescent group (an idle group that has stopped
+     * sending heartbeats). The future never fails.
      *
      * @since 0.3.0
      */
@@ -450,8 +482,8 @@ public final class RaftGroup<M extends StateMachine> {
     }
 
     /**
-     * Returns the details of Raft, for debugging; on the leader also how far the log of each member is. Unlike
-     * {@link #status} it takes a turn of the loop thread.
+     * Returns the internal Raft status, for debugging. On the leader, the status includes the replication progress of
+     * each member. Unlike {@link #status}, this method has to run a task on the loop thread.
      *
      * @since 0.3.0
      */
@@ -459,22 +491,23 @@ public final class RaftGroup<M extends StateMachine> {
         return handle.kernelStatus();
     }
 
-    /** Returns how many snapshots of leaders this member has installed since it started. */
+    /** Returns how many snapshots from a leader this member has installed since it started. */
     public long installedSnapshots() {
         return handle.installedSnapshots();
     }
 
     /**
-     * Returns what this member knows of the group, without asking any other. It does not show whether this member can
-     * serve: {@link #health} does.
+     * Returns this member's view of the group, without contacting other members. To find out whether this member can
+     * serve clients, use {@link #health}.
      */
     public GroupStatus status() {
         return handle.status();
     }
 
     /**
-     * Completes when the group has ended on this member: empty if the host was closed, otherwise with what has failed.
-     * The other groups of the host go on.
+     * Returns a future that completes when the group has stopped on this member. Its value is empty if the host was
+     * closed, and otherwise the cause of the failure. The failure of one group does not stop the other groups of the
+     * host.
      */
     public CompletableFuture<Optional<Throwable>> ended() {
         return handle.ended();

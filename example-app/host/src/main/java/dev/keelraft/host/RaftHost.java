@@ -61,70 +61,83 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs any number of groups in one process, with one log for all of them and one connection to each other process.
+ * Runs any number of Raft groups in one process. The groups share one write-ahead log, and one connection to each other
+ * process. {@linkplain #open Open} a host, start each group with {@link #group(long, Supplier, Map) group}, and
+ * {@linkplain #close close} the host at shutdown:
  *
- * <p>The host has one or more threads for the kernels and the states of the groups ({@link HostOptions#loopThreads}),
- * one that writes the log, a watchdog, and a few that write snapshots and read old entries. An application can do all
- * this on a thread of its own: see {@link HostOptions.Builder#turnedByHand}.
+ * <pre>{@code
+ * Map<Long, String> founders = Map.of(1L, "10.0.0.1:7000", 2L, "10.0.0.2:7000", 3L, "10.0.0.3:7000");
+ * Transport transport = new TcpTransport(CLUSTER, member, "0.0.0.0:7000", TcpOptions.defaults());
+ * try (RaftHost host = RaftHost.open(directory, CLUSTER, member, transport, HostOptions.defaults())) {
+ *     RaftGroup<JobQueue> group = host.group(GROUP, JobQueue::new, founders);
+ *     byte[] result = group.propose(command).join();
+ * }
+ * }</pre>
  *
- * <p>A group that fails ends alone, and can be started again. If the log fails, the whole host ends: see
+ * <p>The host runs the Raft protocol and the state machines on one or more <i>loop threads</i>
+ * ({@link HostOptions#loopThreads}); each group belongs to one of them. It also has a thread that writes the log, a
+ * watchdog, and a few threads that write snapshots and read old entries. If the commands of a group are slow, they move
+ * to a separate thread. Alternatively, the application can do all this work on its own thread: see
+ * {@link HostOptions.Builder#turnedByHand}.
+ *
+ * <p>A group that fails stops alone, and can be started again. If the log fails, the whole host stops: see
  * {@link #ended}.
  *
- * <h2>When code of the user fails</h2>
+ * <h2>When application code fails</h2>
  *
- * <table>
- *   <caption>Each place where the host calls code of the user</caption>
- *   <tr><th>code<th>runs on<th>an exception or an {@code Error}<th>while it does not return
+ * <table class="striped">
+ *   <caption>Where the host calls application code, and what happens if that code fails</caption>
+ *   <tr><th>Code<th>Runs on<th>If it throws an exception or an {@code Error}<th>While it blocks
  *   <tr><td>{@link StateMachine#apply}, {@link SplittableStateMachine#split}; {@code apply}, {@code members},
  *       {@code withMember}, {@code hasTakenPart} and {@code encodeRegistration} of an {@link Application}
- *       <td>the group's thread<td>ends the group on this member. An {@code OutOfMemoryError} ends the host
- *       <td>the groups of that thread stand still on this member
- *   <tr><td>{@link Application#encode}, the query of a read<td>the group's thread<td>fails its own request<td>the same
- *   <tr><td>{@link StateMachine#snapshot}<td>the group's thread<td>is logged; the host tries again later<td>the same
- *   <tr><td>{@link SnapshotWriter}<td>a thread for snapshots<td>is logged; the host tries again later
- *       <td>the log of this group grows; other groups get another thread
- *   <tr><td>the same two for a {@linkplain RaftGroup#backup backup}<td>the group's thread, and one for backups<td>fails
- *       that backup<td>as above
- *   <tr><td>{@link DiskStateMachine#commit}, the methods of a {@link VersionedStateMachine}<td>the group's thread<td>as
- *       for {@code apply}
+ *       <td>the loop thread <td>the group stops on this member. An {@code OutOfMemoryError} stops the host
+ *       <td>the groups of that thread stall on this member
+ *   <tr><td>{@link Application#encode}, the query of a read <td>the loop thread <td>that request fails
  *       <td>as for {@code apply}
- *   <tr><td>{@link DiskStateMachine#sync}<td>a thread for snapshots
- *       <td>ends the group on this member; the store counts as damaged<td>as for a {@code SnapshotWriter}
- *   <tr><td>{@link DigestingStateMachine#digest}<td>the group's thread<td>is logged<td>as for {@code apply}
- *   <tr><td>{@link DiskStateMachine#close}, {@link SnapshotWriter#release}<td>any thread<td>is logged<td>that thread
- *       waits
- *   <tr><td>the supplier or the opener, {@code hostRows} and {@link StateMachine#restore}, or {@link Application#read},
- *       at a start<td>the caller's thread
- *       <td>goes to the caller<td>the caller waits
- *   <tr><td>the same for a leader's snapshot<td>a thread of the transport<td>is logged; the leader sends the snapshot
- *       again
- *       <td>this group stays behind on this member
- *   <tr><td>{@link Application#isCommand}, {@code sizeOf}, {@code copyOf}<td>any thread<td>fails its own
- *       request<td>that thread waits
- *   <tr><td>a stage that depends on a future of the host<td>often the group's thread<td>fails that stage
- *       <td>the groups of that thread stand still on this member
- *   <tr><td>{@link HostListener}, {@code onFailure}, the action of {@code turnedByHand}<td>any thread of the host<td>is
- *       logged
- *       <td>the groups that need that thread stand still on this member
- *   <tr><td>{@link LeaderJob}<td>a thread of its own<td>is logged; the job runs again<td>its run in the next term waits
- *   <tr><td>{@code onNewGroup}<td>a thread for new groups<td>is logged<td>other new groups get another thread
- *   <tr><td>the thread factory<td>any thread<td>is logged; the host makes its own threads<td>the thread that needs a
- *       new one waits
- *   <tr><td>{@link Transport}<td>any thread<td>fails {@link #open} or the check of an argument; otherwise it is logged,
- *       and counts as a failure of the network<td>the groups of that thread stand still on this member
+ *   <tr><td>{@link StateMachine#snapshot} <td>the loop thread <td>logged; the host retries later
+ *       <td>as for {@code apply}
+ *   <tr><td>{@link SnapshotWriter} <td>a snapshot thread <td>logged; the host retries later
+ *       <td>the log of this group grows; other groups get another thread
+ *   <tr><td>{@code snapshot} and its {@code SnapshotWriter} during a {@linkplain RaftGroup#backup backup}
+ *       <td>the loop thread, and a backup thread <td>that backup fails <td>as in the two rows above
+ *   <tr><td>{@link DiskStateMachine#commit}, the methods of a {@link VersionedStateMachine} <td>the loop thread
+ *       <td>as for {@code apply} <td>as for {@code apply}
+ *   <tr><td>{@link DiskStateMachine#sync} <td>a snapshot thread
+ *       <td>the group stops on this member, and the store is considered damaged <td>as for a {@code SnapshotWriter}
+ *   <tr><td>{@link DigestingStateMachine#digest} <td>the loop thread <td>logged <td>as for {@code apply}
+ *   <tr><td>{@link DiskStateMachine#close}, {@link SnapshotWriter#release} <td>any thread <td>logged
+ *       <td>that thread waits
+ *   <tr><td>the supplier or the opener, {@code hostRows}, {@link StateMachine#restore} and {@link Application#read},
+ *       when a group starts <td>the caller's thread <td>thrown to the caller <td>the caller waits
+ *   <tr><td>the code of the row above, when a snapshot arrives from the leader <td>a transport thread
+ *       <td>logged; the leader sends the snapshot again <td>this group lags on this member
+ *   <tr><td>{@link Application#isCommand}, {@code sizeOf}, {@code copyOf} <td>any thread <td>that request fails
+ *       <td>that thread waits
+ *   <tr><td>a stage that depends on a future of the host <td>often the loop thread <td>that stage fails
+ *       <td>the groups of that thread stall on this member
+ *   <tr><td>{@link HostListener}, {@code onFailure}, the action of {@code turnedByHand} <td>any thread of the host
+ *       <td>logged <td>the groups that need that thread stall on this member
+ *   <tr><td>{@link LeaderJob} <td>a dedicated thread <td>logged; the job runs again
+ *       <td>the job's run for the next term waits
+ *   <tr><td>{@code onNewGroup} <td>a thread for new groups <td>logged <td>other new groups get another thread
+ *   <tr><td>the thread factory <td>any thread <td>logged; the host creates its own threads
+ *       <td>the thread that needs a new thread waits
+ *   <tr><td>{@link Transport} <td>any thread
+ *       <td>{@link #open} or the check of an argument fails; elsewhere logged, and treated as a network failure
+ *       <td>the groups of that thread stall on this member
  * </table>
  *
- * <p>For all of them:
+ * <p>In all these cases:
  *
  * <ul>
- *   <li><b>Every future completes.</b> If its thread is stuck, a request fails with {@link RequestFailure#TIMEOUT} an
- *       election timeout after its own timeout. The host logs a thread that is stuck, with its stack, and tells
- *       {@link HostListener#threadStuck}. A host that is turned by hand has no thread that could do either.
- *   <li><b>Calls back into the host</b> are allowed, also {@link #close}. But a thread that runs groups or the log must
- *       not wait for a future of this host: {@code join} and {@code get} throw an {@link IllegalStateException} there
- *       at once.
- *   <li><b>An interrupt</b> that the code leaves on a thread of the host has no effect.
- *   <li><b>A stream</b> that the host has passed may be closed.
+ *   <li><b>Every future completes.</b> If its thread is stuck, a request fails with {@link RequestFailure#TIMEOUT} one
+ *       election timeout after its own timeout. The host logs a stuck thread with its stack trace, and calls
+ *       {@link HostListener#threadStuck}. A host without threads can do neither.
+ *   <li><b>Application code may call back into the host</b>, even {@link #close}. But a loop thread or the log thread
+ *       must not wait for a future of this host: on these threads, {@code join} and {@code get} throw an
+ *       {@link IllegalStateException} immediately.
+ *   <li><b>An interrupt flag</b> that application code leaves set on a thread of the host has no effect.
+ *   <li><b>Application code may close a stream</b> that the host has passed to it.
  * </ul>
  *
  * @since 0.2.0
@@ -174,12 +187,12 @@ public final class RaftHost implements AutoCloseable {
     private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
 
     /**
-     * Opens the log of a member, or creates it, and starts.
+     * Opens or creates the log of a member, and starts a host on it. The host runs no groups yet.
      *
      * @param directory the directory of the log; its parent must exist
-     * @param cluster a number that all members share, and no other cluster has
-     * @param member the id of this member, the same in all of its groups; not 0, -1 or -2
-     * @param transport not started yet; the host closes it
+     * @param cluster the id of the cluster: any number that all members share, and that no other cluster uses
+     * @param member the id of this member, which is the same in all of its groups; not 0, -1 or -2
+     * @param transport a transport that has not been started; the host starts and closes it
      * @throws IOException if the transport cannot start
      * @throws dev.keelraft.wal.WalException if the log cannot be opened
      */
@@ -211,7 +224,7 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Starts a host on a log that the application has opened. Most applications call {@link #open} instead.
+     * Starts a host on a log that the application has already opened. Most applications call {@link #open} instead.
      *
      * @param wal opened with {@link WalOptions#onItsOwnThread}, for this cluster and member, and used by no other host.
      *     The host closes it, unless this method fails
@@ -398,27 +411,29 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Starts a replicated state machine on this member, or continues it where it was. This member is one of the
-     * founders of the group; a member that is added later calls {@link #join(long, Supplier, Map)}.
+     * Starts a replicated state machine on a founder of its group, or restarts it from the data in the log. The
+     * <i>founders</i> are the initial members of a group. A member that is added later calls {@link #join(long,
+     * Supplier, Map)} instead.
      *
-     * <p><b>A group is founded once.</b> A founder without data first asks the other founders. If none that it can
-     * reach has data of the group, a majority founds it: see {@link HostOptions.Builder#requireAllFounders}. Otherwise
-     * the founder gets the data from the leader, or, if it has had data before, {@linkplain RaftGroup#ended ends} with
-     * a {@link MemberDataLostException}. A sole founder cannot ask: it ends when a member of the older group reaches
-     * it.
+     * <p><b>A group is bootstrapped only once.</b> A founder without data first asks the other founders. If no
+     * reachable founder has data of the group, a majority of the founders bootstraps it: see
+     * {@link HostOptions.Builder#requireAllFounders}. Otherwise this founder receives the data from the leader; but if
+     * it had data before and lost it, the group {@linkplain RaftGroup#ended stops} here with a
+     * {@link MemberDataLostException}. A sole founder has no other founder to ask, so it bootstraps the group, and
+     * stops when a member of the older group reaches it.
      *
-     * <p><b>Members may have moved.</b> If a member does not answer at the address that the group has stored, but at
-     * the one in {@code founders}, the group uses and stores that one. This needs {@link Transport#probe}, which the
-     * TCP transport has.
+     * <p><b>Addresses may change between starts.</b> If a member does not respond at the address that the group has
+     * stored, but responds at its address in {@code founders}, the group uses and stores the new address. This needs
+     * {@link Transport#probe}, which the TCP transport implements.
      *
-     * @param id the id of the group. A group that has ended can be started again
-     * @param machines makes a new, empty state machine at each call. The host calls it when the group starts, and for
+     * @param id the id of the group. A group that has stopped can be started again
+     * @param machines creates a new, empty state machine at each call. The host calls it when the group starts, and for
      *     each snapshot that it receives
-     * @param founders the addresses of the first members, by their ids; the same ids on all of them. After the first
-     *     start, the group itself knows its members
+     * @param founders the addresses of the initial members, by member id; all founders must pass the same ids. After
+     *     the first start, the group uses the membership that it has stored
      * @throws IOException if the newest snapshot cannot be read
-     * @throws IllegalStateException if the group runs already. On a host that has stopped, the call either throws this,
-     *     or returns a group that has ended
+     * @throws IllegalStateException if the group is already running. On a host that has stopped, the call either throws
+     *     this exception, or returns a group that has stopped
      */
     public <M extends StateMachine> RaftGroup<M> group(long id, Supplier<M> machines, Map<Long, String> founders)
             throws IOException {
@@ -426,12 +441,12 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Starts a replicated state machine on a member that is new in the group, or continues it where it was. The member
-     * does nothing before one of the others {@linkplain RaftGroup#add adds} it.
+     * Starts a replicated state machine on a member that joins an existing group, or restarts it from the data in the
+     * log. A new member stays idle until an existing member {@linkplain RaftGroup#add adds} it.
      *
      * @param id the id of the group
      * @param machines see {@link #group(long, Supplier, Map)}
-     * @param members the addresses of the members, by their ids, and of this one
+     * @param members the addresses of the existing members and of this member, by member id
      * @throws IOException if the newest snapshot cannot be read
      */
     public <M extends StateMachine> RaftGroup<M> join(long id, Supplier<M> machines, Map<Long, String> members)
@@ -440,17 +455,17 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Starts a state machine that keeps its state on the disk, as {@link #group(long, Supplier, Map)} does for one on
-     * the heap. It gets only the commands that its store lacks. The stores are in {@code stores/ID} in the directory of
-     * the host.
+     * Starts a state machine that keeps its state on disk. This method works like {@link #group(long, Supplier, Map)},
+     * but after a restart the state machine receives only the commands that its store lacks. The stores are in
+     * {@code stores/ID} under the directory of the host.
      *
-     * <p>If the store is deleted, or is older than all that the log has, the member gets the state from the leader. A
-     * group that has been on the heap so far is restored from its last snapshot.
+     * <p>If the store was deleted, or is too old to catch up from the log, the member receives the state from the
+     * leader. A group that previously kept its state on the heap is restored from its last snapshot.
      *
      * @param id the id of the group
      * @param opener opens a store. The host calls it when the group starts, and for each snapshot that it receives
      * @param founders see {@link #group(long, Supplier, Map)}
-     * @throws IOException if the store cannot be opened, or is that of another member, cluster or log
+     * @throws IOException if the store cannot be opened, or belongs to another member, cluster or log
      * @since 0.3.0
      */
     public <M extends DiskStateMachine> RaftGroup<M> groupOnDisk(
@@ -459,7 +474,8 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Lets a state machine on the disk join: see {@link #join(long, Supplier, Map)} and {@link #groupOnDisk}.
+     * Starts a state machine that keeps its state on disk, on a member that joins an existing group. See
+     * {@link #join(long, Supplier, Map)} and {@link #groupOnDisk}.
      *
      * @since 0.3.0
      */
@@ -477,14 +493,18 @@ public final class RaftHost implements AutoCloseable {
         return new RaftGroup<>(handle, ofGroups, null);
     }
 
-    /** Starts an application with its own formats, as {@link #group(long, Supplier, Map)} does for a state machine. */
+    /**
+     * Starts an {@link Application} on a founder of its group, as {@link #group(long, Supplier, Map)} starts a state
+     * machine.
+     */
     public <S, C, R> GroupClient<S, C, R> group(long id, Application<S, C, R> application, Map<Long, String> founders)
             throws IOException {
         return new GroupClient<>(groups.start(id, application, founders, false), application);
     }
 
     /**
-     * Lets an application with its own formats join, as {@link #join(long, Supplier, Map)} does for a state machine.
+     * Starts an {@link Application} on a member that joins an existing group, as {@link #join(long, Supplier, Map)}
+     * starts a state machine.
      */
     public <S, C, R> GroupClient<S, C, R> join(long id, Application<S, C, R> application, Map<Long, String> members)
             throws IOException {
@@ -510,8 +530,8 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Returns how many bytes the log and the snapshots of all groups take on the disk, without the stores. This lists
-     * their files.
+     * Returns the disk space in bytes that the log and the snapshots of all groups use, excluding the stores of
+     * {@link DiskStateMachine}s. Each call lists the files.
      *
      * @since 0.3.0
      */
@@ -520,8 +540,8 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Returns the ids of the groups that have data on this member, running or not, in ascending order of their ids.
-     * After a start, an application can {@linkplain #delete delete} those that it needs no longer.
+     * Returns the ids of the groups that have data on this member, whether they are running or not, in ascending order.
+     * After a restart, an application can {@linkplain #delete delete} the groups that it no longer needs.
      */
     public List<Long> groups() {
         // The log always lists group 0.
@@ -531,29 +551,30 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Ends a group on this member permanently, and deletes its data. Its clients get {@link RequestFailure#STOPPED}.
-     * First remove this member from the group ({@link RaftGroup#remove}): the other members would go on to count it.
-     * After that, this member can take part in a group with the same id only if it joins it again.
+     * Stops a group on this member permanently, and deletes its data. Its requests fail with
+     * {@link RequestFailure#STOPPED}. First {@linkplain RaftGroup#remove remove} this member from the group, or the
+     * other members will continue to count it as a member. Afterwards, this member can take part in a group with the
+     * same id only by joining it again.
      *
-     * <p>The host and its {@code ClientPort} let go of the state. It stays on the heap while the application keeps the
-     * {@link RaftGroup}.
+     * <p>The host and its {@code ClientPort} drop their references to the state. The state stays on the heap for as
+     * long as the application keeps the {@link RaftGroup}.
      *
      * @param id the id of the group, which need not be running
-     * @return completes when the data is deleted; with a {@code WalSpaceExhausted} if there was no room to record that.
-     *     Then call this method again
+     * @return a future that completes when the data is deleted. It fails with a {@code WalSpaceExhausted} if there is
+     *     no disk space to record the deletion; then call this method again
      */
     public CompletableFuture<Void> delete(long id) {
         return groups.delete(id);
     }
 
     /**
-     * Does what is due, in a host that is {@linkplain HostOptions.Builder#turnedByHand turned by hand}. The call takes
-     * as long as the disk needs to sync. Calls of several threads run one after the other. Futures complete only during
-     * turns, so do not wait for one on the thread that turns the host.
+     * Performs the pending work of a host {@linkplain HostOptions.Builder#turnedByHand without threads}. One call is a
+     * <i>turn</i>, and blocks for as long as the disk needs to sync. Calls from several threads run one after the
+     * other. Futures complete only during turns, so do not wait for a future on the thread that calls this method.
      *
-     * @return after how many nanoseconds to call this method again, if the host asks for no earlier call; 0 if there is
-     *     more to do
-     * @throws IllegalStateException if the host has threads of its own, or if the caller runs within a turn
+     * @return the delay in nanoseconds until the next call is due, unless the host asks for an earlier call; 0 if more
+     *     work is pending
+     * @throws IllegalStateException if the host has its own threads, or if this method is called from within a turn
      */
     public long turn() {
         if (turns == null) {
@@ -622,17 +643,21 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Completes when the host has stopped: empty if it was {@linkplain #close closed}, otherwise with what has failed.
-     * After a failure, {@link #close} must still be called.
+     * Returns a future that completes when the host has stopped. Its value is empty if the host was {@linkplain #close
+     * closed}, and otherwise the cause of the failure. After a failure, the application must still call {@link #close}.
      */
     public CompletableFuture<Optional<Throwable>> ended() {
         return validator.copyOf(ended);
     }
 
     /**
-     * Hands over the leadership of all groups, and returns when others lead, or after an election timeout at the
-     * latest. {@link #close} calls it. An application that has clients of its own calls it before, so that it can serve
-     * them until others lead. On a thread that runs groups or the log, it begins the leadership transfer and returns at once. From this call on, the host claims no leadership for its priority.
+     * Transfers the leadership of all groups that this member leads to other members, and waits until they have taken
+     * over, for at most one election timeout. From then on, the host no longer claims leadership because of its
+     * {@linkplain HostOptions.Builder#priority priority}.
+     *
+     * <p>{@link #close} calls this method. An application that serves its own clients can call it earlier, and keep
+     * serving them during the transfer. On a loop thread or the log thread, this method only starts the transfer, and
+     * returns immediately.
      */
     public void handOver() {
         CompletableFuture<Void> done = groups.transferAll();
@@ -657,13 +682,14 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Hands over, answers all clients, and closes the log and the transport. When it returns, the directory, the port
-     * and all files are free, and the threads of the host have ended. This holds for every call on any thread, also an
-     * interrupted one, which stays interrupted. If the caller is a thread of the host, that one ends when its work
-     * returns, and hands nothing over.
+     * Shuts the host down gracefully: {@linkplain #handOver transfers the leadership}, completes all pending requests,
+     * and closes the log and the transport. When this method returns, the directory, the port and all files are
+     * released, and the threads of the host have terminated. This holds for every call on any thread, even an
+     * interrupted thread, which keeps its interrupt status. If the caller is a thread of the host, that thread
+     * terminates when its current task returns, and the leadership is not transferred.
      *
-     * <p>Code of the user that does not return is interrupted after five seconds. After five more, it is logged and
-     * left behind.
+     * <p>Application code that blocks is interrupted after five seconds. After five more seconds, the host logs the
+     * thread and abandons it.
      */
     @Override
     public void close() {
@@ -707,8 +733,8 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Stops all groups soon, without a transfer of their leadership, and returns at once. It frees nothing: the
-     * application must still call {@link #close}. Any thread.
+     * Asks all groups to stop without a leadership transfer, and returns immediately. Any thread may call this method.
+     * It releases no resources, so the application must still call {@link #close}.
      */
     public void stop() {
         loops.stop();

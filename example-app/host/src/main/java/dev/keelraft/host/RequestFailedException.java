@@ -1,8 +1,8 @@
 package dev.keelraft.host;
 
 /**
- * Completes the future of a request that has failed. It is an answer and not a defect, so it has no stack trace and no
- * cause.
+ * Signals that a request to a group has failed; {@link #failure} says why. The future of the request completes with
+ * this exception. It reports an expected outcome and not a bug, so it has no stack trace and no cause.
  *
  * @since 0.2.0
  */
@@ -11,16 +11,16 @@ public final class RequestFailedException extends Exception {
 
     private final RequestFailure failure;
 
-    /** Fails for a reason. */
+    /** Creates an exception with the given reason. */
     public RequestFailedException(RequestFailure failure) {
         super(failure.text(), null, false, false);
         this.failure = failure;
     }
 
     /**
-     * Fails for a reason of which more is known.
+     * Creates an exception with the given reason and further details.
      *
-     * @param detail follows the text of the reason in the message
+     * @param detail appended to the text of the reason in the message
      * @since 0.3.0
      */
     public RequestFailedException(RequestFailure failure, String detail) {
@@ -28,7 +28,7 @@ public final class RequestFailedException extends Exception {
         this.failure = failure;
     }
 
-    /** Returns the reason. */
+    /** Returns the reason why the request failed. */
     public RequestFailure failure() {
         return failure;
     }

@@ -1,7 +1,7 @@
 package dev.keelraft.host;
 
 /**
- * The requests of which a {@link HostListener} hears.
+ * The kinds of requests that are reported to a {@link HostListener}.
  *
  * @since 0.3.0
  */
@@ -10,6 +10,6 @@ public enum RequestKind {
     COMMAND,
     /** A linearizable read. */
     READ,
-    /** A read of this member's own state. */
+    /** A read of this member's local state, which may be stale. */
     LOCAL_READ
 }

@@ -16,21 +16,23 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Lets the groups of a directory go on when the majority of their members is lost permanently. The member must not run.
+ * Recovers from the permanent loss of a majority, by forcing the groups in a member's directory to continue without the
+ * lost members. The member must be stopped. Take a {@link #report} on each remaining member, and then apply the plan on
+ * each of them:
  *
  * <pre>{@code
  * Rescue plan = Rescue.plan(directory, cluster, member, Set.of(2L, 3L), reports);
- * System.out.println(plan);     // read it
- * plan.apply();                 // on each remaining member; then start them as always
+ * System.out.println(plan);     // review the plan
+ * plan.apply();                 // on each remaining member; then start the members as usual
  * }</pre>
  *
- * <p><b>This can lose commands that were answered</b>: those that only the lost members had. Their indexes are then
- * used again. If the application has given out indexes, go on with a backup and a {@link Restore}. Sessions and
- * {@linkplain Leadership#fence fences} are safe.
+ * <p><b>A rescue can lose acknowledged commands</b>: those that only the lost members had. The indexes of those
+ * commands are then reused. If the application has exposed indexes to other systems, follow the rescue with a backup
+ * and a {@link Restore}. Session ids and {@linkplain Leadership#fence fencing tokens} are not reused.
  *
- * <p>The remaining members refuse a lost member that comes back. But a majority of the old members is a cluster of its
- * own, and serves the clients that reach it. So stop the lost members permanently, also those with
- * empty directories.
+ * <p>The remaining members refuse a lost member that comes back. But a majority of the old members would form a
+ * separate cluster, and serve the clients that reach it (split brain). So stop the lost members permanently, even those
+ * whose directories are empty.
  *
  * @since 0.3.0
  */
@@ -46,13 +48,14 @@ public final class Rescue {
     }
 
     /**
-     * Returns a text that says what the logs of a remaining member have, and whether it has its state. The member must
-     * not start again before its plan is applied.
+     * Returns the report of a remaining member: a text that says which entries its logs contain, and whether it has its
+     * state. The member must not start again before its plan is applied.
      *
      * <p>This method does not open the store of a {@link DiskStateMachine}. If such a member was killed, or its store
-     * may be damaged, start and close the member once before. Its log and its directory then say what the store has.
+     * may be damaged, first start and close the member once. Its log and its directory then reflect what the store
+     * contains.
      *
-     * @throws dev.keelraft.wal.WalException if the log cannot be opened, for example because the member runs
+     * @throws dev.keelraft.wal.WalException if the log cannot be opened, for example because the member is running
      * @throws UncheckedIOException if another file of the member cannot be read
      */
     public static String report(Path directory, long cluster, long member) {
@@ -64,13 +67,13 @@ public final class Rescue {
     }
 
     /**
-     * Returns what the remaining members would do, and changes nothing. With the same arguments, all of them get the
-     * same plan. Each group continues from the longest log that has all entries that a remaining member knows to be
-     * committed.
+     * Computes the rescue plan, without changing anything. With the same reports and lost members, all remaining
+     * members compute the same plan. Each group continues from the longest log that contains all entries that any
+     * remaining member knows to be committed.
      *
-     * @param lost the members that will never come back
-     * @param reports the {@link #report} of each remaining member: of this one, and also of learners and replicas. None
-     *     if this one is the last
+     * @param lost the ids of the members that will never come back
+     * @param reports the {@link #report} of each remaining member, including this member, learners and read replicas.
+     *     May be empty if this member is the only one left
      * @throws IllegalArgumentException if a report is missing, incomplete, outdated or from release 0.3.0; or if groups
      *     need a rescue, and none can be rescued
      * @throws dev.keelraft.wal.WalException as for {@link #report}
@@ -94,7 +97,8 @@ public final class Rescue {
     }
 
     /**
-     * Carries the plan out. This cannot be undone. After a crash, make a new plan with the same reports.
+     * Applies the plan to this member's directory. This cannot be undone. If the process crashes during the call, make
+     * a new plan with the same reports.
      *
      * @throws IllegalStateException if no group needs a rescue, or the log has changed since the plan was made
      */
@@ -105,8 +109,8 @@ public final class Rescue {
     }
 
     /**
-     * Returns the plan for the operator, with one line for each group. The number in its first line must be the same on
-     * all remaining members.
+     * Returns a description of the plan for the operator, with one line for each group. The plan number in the first
+     * line must be the same on all remaining members.
      */
     @Override
     public String toString() {

@@ -20,21 +20,21 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Makes a new cluster from {@linkplain RaftGroup#backup backups}, for states on the heap and on the disk.
+ * Creates a new cluster from {@linkplain RaftGroup#backup backups}. It works for states on the heap and on disk.
  *
  * <pre>{@code
  * Restore restore = Restore.of(List.of(file), founders);   // on each founder, with the same files and founders
  * long cluster = restore.newCluster();                     // once; all members and clients get this id
- * restore.into(directory, cluster, member);                // on each founder; then start them as always
+ * restore.into(directory, cluster, member);                // on each founder; then start the founders as usual
  * }</pre>
  *
- * <p>The new cluster has another id, so it refuses the old members and their clients. Its indexes and terms begin above
- * all that an earlier cluster can have reached, also one with another id from the same files. So no session, index or
- * {@linkplain Leadership#fence fence} is given out twice. This depends on the clock of the machine that calls
- * {@link #newCluster}.
+ * <p>The new cluster has a new id, so it refuses the old members and their clients. Its indexes and terms start above
+ * any value that an earlier cluster can have reached, including another cluster that was restored from the same files.
+ * So no session id, index or {@linkplain Leadership#fence fencing token} is issued twice. This guarantee depends on the
+ * clock of the machine that calls {@link #newCluster}.
  *
- * <p>The id also tells a founder that the cluster was restored. If it starts with an empty directory, it bootstraps no
- * group, and gets the data from a leader.
+ * <p>The id also marks the cluster as restored. A founder of such a cluster that starts with an empty directory never
+ * bootstraps a group, but waits for the data from a leader.
  *
  * @since 0.3.0
  */
@@ -48,28 +48,28 @@ public final class Restore {
     }
 
     /**
-     * Reads and checks backups, and changes nothing. Each group gets as many voters as it had, if there are so many
-     * founders. It keeps the voters whose ids are among the founders, and gets the rest from the founders with the
-     * fewest groups. Learners and replicas are not restored.
+     * Reads and verifies backups, without changing anything. Each group gets as many voters as it had, if there are
+     * enough founders. It keeps the voters whose ids are among the founders, and gets the rest from the founders with
+     * the fewest groups. Learners and read replicas are not restored.
      *
-     * <p>There is one exception, for programs that run each group in each process. If all groups had the same voters,
-     * and there are no more groups than founders, each group gets all founders.
+     * <p>There is one exception, for applications that run every group in every process: if all groups had the same
+     * voters, and there are no more groups than founders, all founders become voters of each group.
      *
      * @param files one backup for each group
-     * @param founders the addresses of the first members of the new cluster, by their ids. They may be those of the old
-     *     one
-     * @throws IOException if a file is no backup, or is damaged
+     * @param founders the addresses of the initial members of the new cluster, by member id. They may be the same as in
+     *     the old cluster
+     * @throws IOException if a file is not a backup, or is damaged
      */
     public static Restore of(List<Path> files, Map<Long, String> founders) throws IOException {
         return of(files, founders, Map.of());
     }
 
     /**
-     * Reads and checks backups as {@link #of(List, Map)} does, for groups with the voters that the caller chooses.
+     * Reads and verifies backups like {@link #of(List, Map)}, but lets the caller choose the voters of each group.
      *
-     * @param voters the ids of the founders that a group is to have, by the id of the group. A group that is not in the
-     *     map gets the usual ones
-     * @throws IllegalArgumentException if a group in the map has no backup, no voter, or one that is no founder
+     * @param voters the ids of the founders that become the voters of a group, by group id. A group that is not in the
+     *     map gets the default voters
+     * @throws IllegalArgumentException if a group in the map has no backup, no voter, or a voter that is not a founder
      * @since 0.4.0
      */
     public static Restore of(List<Path> files, Map<Long, String> founders, Map<Long, Set<Long>> voters)
@@ -87,26 +87,27 @@ public final class Restore {
         return new Restore(new NewCluster(files, members, voters));
     }
 
-    /** Returns what the files hold, in ascending order of their groups. */
+    /** Returns the descriptions of the backups, in ascending order of their group ids. */
     public List<Backup> backups() {
         return next.backups();
     }
 
     /**
-     * Returns an id for the new cluster, which {@link #into} accepts for a day. Call this once, and give all founders
-     * the result.
+     * Generates an id for the new cluster, which {@link #into} accepts for one day. Call this method once, and pass the
+     * result to all founders.
      */
     public long newCluster() {
         return next.idAt(Instant.now());
     }
 
     /**
-     * Writes the directory of one founder, with its groups: {@link RaftHost#groups} lists them. After a failure or a
-     * crash, the directory has no log, and the call can be repeated.
+     * Writes the data directory of one founder, with all of its groups; {@link RaftHost#groups} lists them after the
+     * start. If the call fails or the process crashes, the directory has no log, and the call can be repeated.
      *
-     * @param directory empty, or missing
-     * @param cluster what {@link #newCluster} has returned, in any process. <b>Once a founder has started, another
-     *     restore needs a new id</b>: with the same one, it would give out the same numbers again
+     * @param directory a directory that is empty or does not exist
+     * @param cluster the id that {@link #newCluster} returned, in any process. <b>Once a founder has started, another
+     *     restore needs a new id</b>: with the same id, the cluster would issue the same session ids, indexes and
+     *     fencing tokens again
      * @throws IllegalArgumentException if the id was made for other backups, founders or voters, or is too old
      * @throws IOException if the directory has data of a member, or cannot be written
      */
@@ -136,12 +137,13 @@ public final class Restore {
     }
 
     /**
-     * Lets the group of an {@link Application} begin with a state. Such an application has backups of its own. It must
-     * give all founders the same state and point, and the cluster a new id.
+     * Writes the initial state for the group of an {@link Application}, which has its own backup format. The
+     * application must give all founders the same state and point, and must give the cluster a new id.
      *
      * @param wal the log of a founder, in which the group has stored nothing
-     * @param point the place that the log continues from, and the founders. Its index and its term are at least 1
-     * @param state writes what {@link Application#read} reads
+     * @param point the point in the log from which the group continues, with the founders as its members. Its index and
+     *     its term must be at least 1
+     * @param state writes the state in the format that {@link Application#read} reads
      */
     public static void begin(Wal wal, SnapshotPoint point, SnapshotWriter state) throws IOException {
         NewCluster.begin(requireNonNull(wal, "wal"), requireNonNull(point, "point"), requireNonNull(state, "state"));

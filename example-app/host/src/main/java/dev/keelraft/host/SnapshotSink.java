@@ -4,27 +4,28 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Takes the file of a snapshot, piece by piece. The transport calls it on one thread at a time, and ends it by exactly
- * one call of {@link #finish} or {@link #abort}.
+ * Receives the file of an incoming snapshot in chunks. A {@link Transport} gets a sink from
+ * {@link TransportHandler#receiveSnapshot}, calls it from one thread at a time, and closes it with exactly one call of
+ * {@link #finish} or {@link #abort}.
  *
  * @since 0.2.0
  */
 public interface SnapshotSink {
     /**
-     * Takes the next bytes.
+     * Writes the next chunk of the file.
      *
-     * @param chunk read to its end; it may be used again afterwards
-     * @throws IOException if the rest is not wanted; {@link #abort} follows
+     * @param chunk the bytes, which this method consumes completely; the caller may reuse the buffer afterwards
+     * @throws IOException if the host does not want the rest of the file; the transport must then call {@link #abort}
      */
     void write(ByteBuffer chunk) throws IOException;
 
     /**
-     * Ends a complete file. When this returns, the host has accepted the snapshot.
+     * Completes the transfer after the last chunk. When this method returns, the host has accepted the snapshot.
      *
      * @throws IOException if the host refuses the snapshot; the sink is closed then
      */
     void finish() throws IOException;
 
-    /** Gives up: the rest of the file will not come. */
+    /** Aborts the transfer, because the rest of the file will not arrive. */
     void abort();
 }

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /**
- * Writes a state as it was at one moment. The host calls it once, on another thread, while commands go on to be
- * applied.
+ * Writes a point-in-time view of a state, as returned by {@link StateMachine#snapshot}. The host calls the writer once,
+ * on a background thread, while the state machine continues to apply commands.
  *
  * @since 0.2.0
  */
@@ -14,15 +14,16 @@ public interface SnapshotWriter {
     /**
      * Writes the state.
      *
-     * @param out buffered by the host. Closing it does no harm. Flush or close each stream that you put around it: the
-     *     host cannot see bytes that are left there
+     * @param out the destination, which the host buffers, and which you may close. Flush or close any stream that you
+     *     wrap around it, because the host cannot see bytes that remain in the wrapper
      * @throws IOException if {@code out} throws it
      */
     void writeTo(OutputStream out) throws IOException;
 
     /**
-     * Lets go of what keeps the state of that moment, such as a snapshot of a database. The host calls this once: after
-     * {@link #writeTo}, however that has ended, or in its place. By default it does nothing.
+     * Releases the resources that hold the point-in-time view, such as a database snapshot. The host calls this method
+     * once: after {@link #writeTo} has returned or thrown, or instead of {@code writeTo}. The default implementation
+     * does nothing.
      *
      * @since 0.3.0
      */

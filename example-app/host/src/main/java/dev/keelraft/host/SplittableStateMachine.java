@@ -10,12 +10,12 @@ import java.util.Optional;
  */
 public interface SplittableStateMachine<M extends StateMachine> extends StateMachine {
     /**
-     * Takes a part of the state out, for a new group. As {@link #apply}, this must be deterministic, and an exception
-     * ends the group.
+     * Removes a part of the state, and returns it as the state machine of a new group. Like {@link #apply}, this method
+     * must be deterministic, and an exception stops the group.
      *
-     * @param part what to take, as the caller of {@link RaftGroup#split} has described it
-     * @return a new state machine that has this part, and that this one does not change any more; empty to take
-     *     nothing, and begin no group. Null counts as empty
+     * @param part describes the part to remove; the argument of {@link RaftGroup#split}
+     * @return a new state machine with that part, which this state machine must no longer change; or empty to remove
+     *     nothing and create no group. Null is treated as empty
      */
     Optional<M> split(byte[] part);
 }

@@ -4,46 +4,49 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /**
- * What a group replicates: an object of the application that changes by commands. Every member has one, and all of them
- * get the same commands in the same order.
+ * The application state that a group replicates, and the commands that change it. Every member of the group has its own
+ * instance, and all instances execute the same commands in the same order. Implement this interface, start it with
+ * {@link RaftHost#group(long, java.util.function.Supplier, java.util.Map)}, and submit commands through the resulting
+ * {@link RaftGroup}.
  *
- * <p>The host calls an object from one thread at a time. Commands must be deterministic: no clock, no random numbers,
- * no reads of anything outside. Decide such things before the command is proposed, and put them into it.
+ * <p><b>Commands must be deterministic:</b> they must not read a clock, draw random numbers, or read anything outside
+ * of the state machine. Determine such values before you propose the command, and put them into it. The host calls an
+ * instance from one thread at a time.
  *
- * <p>The host executes each command once, also when it had to propose the command several times. <b>A state machine
- * must begin empty:</b> after a restart, a new object gets the last snapshot, and then the later commands again. One
- * that keeps its state in files or in a database is a {@link DiskStateMachine}.
+ * <p>The host executes each command once, even if it had to propose the command several times. <b>A state machine must
+ * start empty:</b> after a restart, the host restores the last snapshot into a new instance, and replays the later
+ * commands. To keep the state in files or in a database, implement {@link DiskStateMachine}.
  *
- * <p>{@link RaftHost} says what a failure of each method does.
+ * <p>{@link RaftHost} describes what happens if a method throws or blocks.
  *
  * @since 0.2.0
  */
 public interface StateMachine {
     /**
-     * Executes a command.
+     * Executes a committed command, and returns its result.
      *
-     * @param index grows with every command, and is the same on all members. It is no index of the log, because many
-     *     commands can share an entry
-     * @param command what a client has proposed, in an array that the state machine may keep
-     * @return the answer for the client. All members must return the same bytes. The host copies them; null counts as
-     *     no bytes
-     * @throws RuntimeException only for a defect. The group then ends on this member, and on all others that throw it
-     *     too. Answer what a client may get wrong with bytes that say so
+     * @param index a number that increases with every command, and is the same on all members. It is not the Raft log
+     *     index, because several commands can share one log entry
+     * @param command the bytes that a client proposed; the state machine may keep the array
+     * @return the result for the client, which must be the same on all members. The host copies the array, and treats
+     *     null as an empty array
+     * @throws RuntimeException only for a bug. The group then stops on this member, and on every other member that
+     *     throws too. Report an invalid command to the client in the result instead
      */
     byte[] apply(long index, byte[] command);
 
     /**
-     * Returns a writer of the state as it is now. It writes on another thread while commands go on to be executed, so
-     * it needs a copy, or data that do not change.
+     * Returns a writer for a snapshot of the current state. The writer runs on another thread while later commands are
+     * executed, so it needs a copy of the state, or immutable data.
      */
     SnapshotWriter snapshot();
 
     /**
-     * Reads a state that {@link #snapshot} has written. The host calls this on a new object only, before any command.
-     * It may close the stream.
+     * Restores the state from a snapshot that the writer of {@link #snapshot} wrote. The host calls this method only on
+     * a new instance, before any command.
      *
-     * @param in the bytes of the writer, to their end
-     * @throws IOException if they cannot be read
+     * @param in exactly the bytes that the writer wrote. This method may close the stream
+     * @throws IOException if the snapshot cannot be read
      */
     void restore(InputStream in) throws IOException;
 }

@@ -9,20 +9,22 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Carries messages, proposals and snapshots between the processes of a cluster: one connection for each pair of
- * processes, however many groups they share. A member has the same id in all of its groups.
+ * Carries messages, proposals and snapshots between the processes of a cluster, over one connection for each pair of
+ * processes, however many groups they share. A member has the same id in all of its groups. Most applications use
+ * {@link dev.keelraft.host.tcp.TcpTransport}; the package {@link dev.keelraft.host.transport} has building blocks for
+ * other implementations.
  *
- * <p>All methods but {@link #start} and {@link #close} may be called by any thread, also before the start and after the
- * close, and return at once.
+ * <p>All methods except {@link #start} and {@link #close} must be thread-safe and must not block. They may be called
+ * before the start and after the close.
  *
- * <p>The host logs what a transport throws, and goes on as if the network had failed. A call that does not return stops
- * the groups of the calling thread on this member: see {@link RaftHost}.
+ * <p>If a method throws, the host logs the exception and treats it as a network failure. A call that blocks stalls the
+ * groups of the calling thread on this member: see {@link RaftHost}.
  *
  * @since 0.2.0
  */
 public interface Transport extends AutoCloseable {
     /**
-     * Begins to listen and to connect.
+     * Starts listening for connections, and connecting to the other members.
      *
      * @param handler receives what the other members send
      * @throws IOException if the transport cannot listen at its address
@@ -30,25 +32,27 @@ public interface Transport extends AutoCloseable {
     void start(TransportHandler handler) throws IOException;
 
     /**
-     * Checks that the host of a member can use this transport. If not, the host neither starts nor closes it. By
-     * default it checks nothing.
+     * Checks that the host of a member can use this transport. If not, the host neither starts nor closes it. The
+     * default implementation checks nothing.
      *
-     * @throws IllegalArgumentException if it was made for another member, or was started before
+     * @throws IllegalArgumentException if the transport was created for another member, or was already started
      * @since 0.3.0
      */
     default void checkMember(long member) {}
 
     /**
-     * Checks the form of an address before it gets into the log. By default it accepts all.
+     * Checks the format of an address before the address is written to the log. The default implementation accepts
+     * every address.
      *
-     * @throws IllegalArgumentException if {@link #members} would refuse the address; the text goes to the caller
+     * @throws IllegalArgumentException if {@link #members} would refuse the address; the message is passed to the
+     *     caller
      * @since 0.3.0
      */
     default void checkAddress(String address) {}
 
     /**
-     * Returns how many bytes an encoded message may have. The host accepts no command that would not fit. By default
-     * there is no limit.
+     * Returns the maximum size of an encoded message, in bytes. The host refuses a command that would not fit. The
+     * default implementation sets no limit.
      *
      * @since 0.3.0
      */
@@ -57,11 +61,11 @@ public interface Transport extends AutoCloseable {
     }
 
     /**
-     * Tries whether a member answers at an address, without using the connection. With this, the host finds members
-     * that have moved: see {@link RaftHost#group(long, java.util.function.Supplier, Map)}. By default the answer is
-     * false, and the stored addresses count.
+     * Checks whether a member responds at an address, without using the regular connection. The host uses this to find
+     * members whose address has changed: see {@link RaftHost#group(long, java.util.function.Supplier, Map)}. The
+     * default implementation always yields false, so the stored addresses stay in use.
      *
-     * @return always completes, after a few seconds at most
+     * @return a future that always completes, within a few seconds
      * @since 0.3.0
      */
     default CompletableFuture<Boolean> probe(long member, String address) {
@@ -69,17 +73,18 @@ public interface Transport extends AutoCloseable {
     }
 
     /**
-     * Replaces the addresses of the other members. Connections to members whose address is unchanged stay open. Members
-     * that are no longer in the map are neither sent anything nor heard, unless they connect again and the handler
-     * {@linkplain TransportHandler#admits admits} them.
+     * Replaces the addresses of the other members. Connections to members whose address is unchanged stay open. The
+     * transport exchanges no messages with members that are no longer in the map, unless they connect again and the
+     * handler {@linkplain TransportHandler#admits admits} them.
      *
-     * @param addresses the address of each other member, by its id; the form is the transport's
+     * @param addresses the address of each other member, by member id, in the format of the transport
      */
     void members(Map<Long, String> addresses);
 
     /**
-     * Sends a message to the member {@link Message#to}, after all earlier messages of the same group to it, or loses
-     * it. So the heartbeats of a group need not wait for the large appends of other groups.
+     * Sends a message to the member {@link Message#to}. The message may be lost, but must not overtake earlier messages
+     * of the same group to that member. Messages of different groups may be reordered, so that the heartbeats of one
+     * group need not wait for the large appends of other groups.
      *
      * @param group the group that the message belongs to
      * @param message of any type but {@code INSTALL_SNAPSHOT}
@@ -87,14 +92,14 @@ public interface Transport extends AutoCloseable {
     void send(long group, Message message);
 
     /**
-     * Asks a member to propose.
+     * Forwards a proposal to the member that is believed to be the leader of a group.
      *
-     * @param group the group whose leader the member is believed to be
-     * @param member the id of the member
-     * @param data what to propose; not changed afterwards
-     * @param timeout how long to wait for the answer
-     * @return always completes, at the latest when the time is over. After a failure, the proposal may be in the log or
-     *     not
+     * @param group the id of the group
+     * @param member the id of the presumed leader
+     * @param data the proposal, which the host does not change afterwards
+     * @param timeout how long to wait for the response
+     * @return a future that always completes, at the latest when the timeout expires. After a failure, the proposal may
+     *     or may not be in the log
      */
     CompletableFuture<ProposalResult> propose(long group, long member, byte[] data, Duration timeout);
 
@@ -111,7 +116,7 @@ public interface Transport extends AutoCloseable {
     /** Returns whether a member has answered on a connection that is not known to be broken. */
     boolean isReachable(long member);
 
-    /** Closes all connections, and stops listening. Returns after a few seconds at most. */
+    /** Closes all connections, and stops listening. Returns within a few seconds. */
     @Override
     void close();
 }

@@ -7,8 +7,9 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Receives what a {@link Transport} brings. All methods but {@link #receiveSnapshot} return at once; the transport may
- * call them from several threads at a time.
+ * Receives the incoming traffic and the events of a {@link Transport}. The host implements this interface, and passes
+ * its handler to {@link Transport#start}. The transport may call the methods concurrently, and none of them blocks
+ * except {@link #receiveSnapshot}.
  *
  * @since 0.2.0
  */
@@ -21,37 +22,36 @@ public interface TransportHandler {
      *
      * @param group the group that the message belongs to
      * @param message of any type but {@code INSTALL_SNAPSHOT}
-     * @return false if the host does not take the message, because it has no room or does not want it; the message is
-     *     lost then
+     * @return false if the host drops the message, because its queue is full or it does not want the message
      */
     boolean received(long group, Message message);
 
     /**
-     * Proposes for another member, which takes this member for the leader.
+     * Handles a proposal that another member forwarded because it considers this member the leader.
      *
      * @param group the group to propose in
-     * @param data what to propose; the host's from now on
+     * @param data the proposal, which the host owns from now on
      * @param timeout how long the other member waits
-     * @return the result; the text of a failure goes to the other member
+     * @return the result; the transport passes the message of a failure to the other member
      */
     CompletableFuture<ProposalResult> propose(long group, byte[] data, Duration timeout);
 
     /**
-     * Begins to receive a snapshot. The transport calls this on a thread that may wait for files.
+     * Starts receiving a snapshot. The transport must call this method on a thread that may block on file I/O.
      *
      * @param group the group whose state the snapshot holds
      * @param message of the type {@code INSTALL_SNAPSHOT}. The kernel gets it when the file is complete: see {@link
      *     SnapshotSink#finish}
      * @param bytes the length of the file
-     * @return takes the bytes of the file
-     * @throws IOException if the host refuses the snapshot; the text goes to the other member
+     * @return the sink for the bytes of the file
+     * @throws IOException if the host refuses the snapshot; the transport passes the message to the other member
      */
     SnapshotSink receiveSnapshot(long group, Message message, long bytes) throws IOException;
 
     /**
-     * Returns whether a member that {@link Transport#members} has left out may connect again, like one that it has
-     * never named. A transport that does not ask keeps this member from following such a process in any group, and from
-     * telling it that it was removed. By default the answer is false.
+     * Returns whether a member that {@link Transport#members} no longer lists may connect again, like a member that was
+     * never listed. If a transport never calls this method, this member cannot follow such a process in any group, and
+     * cannot notify that process of its removal. The default implementation returns false.
      *
      * @since 0.4.0
      */
@@ -66,17 +66,18 @@ public interface TransportHandler {
     void unreachable(long member);
 
     /**
-     * Reports that the process of a member seems to be gone: the other side has closed the connection, and has refused
-     * or closed the next one. The groups that it has led elect a leader at once. A wrong report deposes no leader that
-     * a majority hears. Do not report silence, or a full queue.
+     * Reports that the process of a member seems to have died: the other side closed the connection, and then refused
+     * or closed the next one. The groups that this process led start an election immediately, for a fast failover. A
+     * false report does not depose a leader that is still in contact with a majority. Do not call this method for a
+     * silent connection or a full queue.
      *
      * @since 0.4.0
      */
     default void gone(long member) {}
 
     /**
-     * Reports that more bytes of one message or proposal have arrived, and that it is still incomplete. A transport
-     * that never calls this lets a large message on a slow line cause an election.
+     * Reports that more bytes of one message or proposal have arrived, and that it is still incomplete. If a transport
+     * never calls this method, a large message on a slow link can cause an election.
      *
      * @param soFar the time since the first bytes of that message
      * @since 0.4.0
@@ -84,12 +85,12 @@ public interface TransportHandler {
     default void receiving(long member, Duration soFar) {}
 
     /**
-     * Reports how {@link Transport#sendSnapshot} has ended, exactly once for each call.
+     * Reports the outcome of {@link Transport#sendSnapshot}, exactly once for each call.
      *
      * @param group the group whose state the snapshot holds
      * @param member the member that the snapshot was for
-     * @param arrived whether the member has accepted the whole snapshot. If false, the member may have it all the same,
-     *     because its answer can be lost
+     * @param arrived whether the member has accepted the whole snapshot. If false, the member may still have the
+     *     snapshot, because its response can be lost
      */
     void snapshotSent(long group, long member, boolean arrived);
 }

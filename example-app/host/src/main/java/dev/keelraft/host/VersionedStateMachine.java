@@ -1,31 +1,32 @@
 package dev.keelraft.host;
 
 /**
- * A state machine whose behaviour changes with new code. Members get new code one after the other, and must all go on
- * to do the same. So the group has a version, which begins at 1 and rises at one place in the log: when <b>all</b>
- * members, also those without a vote, have said that their code knows it. New code behaves like the old one until then.
+ * A state machine whose behaviour can change in a rolling upgrade. The members get new code one after the other, but
+ * must all continue to execute commands identically. So the group has a version, which starts at 1, and increases at
+ * one index of the log once <b>all</b> members, including non-voters, have reported that their code supports it. Until
+ * then, the new code must behave like the old code.
  *
- * <p>A new group whose founders all run begins with the highest version that they all know. With
+ * <p>If all founders of a new group are running, the group starts with the highest version that they all support. With
  * {@link HostOptions.Builder#raiseVersionOnRequest}, later versions wait for the operator.
  *
- * <p>A version never falls. On a member whose code does not know it, the group ends or does not start. Code without
- * this interface knows version 1.
+ * <p>A version never decreases. On a member whose code does not support the version of the group, the group stops or
+ * does not start. A state machine that does not implement this interface supports only version 1.
  *
  * @since 0.3.0
  */
 public interface VersionedStateMachine extends StateMachine {
-    /** Returns the highest version that this code knows; it must know all lower ones too. */
+    /** Returns the highest version that this code supports. The code must support all lower versions too. */
     int highestVersion();
 
     /**
-     * Tells the version of the group: first on each new object, before any command or snapshot, and then each time when
-     * it has risen.
+     * Sets the version whose behaviour this state machine must use. The host calls this method on each new instance
+     * before any command or snapshot, and again whenever the version increases.
      */
     void useVersion(int version);
 
     /**
-     * Changes the state for the next version, like a command: once, at the same place on all members.
-     * {@link #useVersion} follows. By default it does nothing.
+     * Migrates the state to the next version. Like a command, a migration runs once, at the same index on all members.
+     * The host then calls {@link #useVersion}. The default implementation does nothing.
      */
     default void migrateTo(int version) {}
 }

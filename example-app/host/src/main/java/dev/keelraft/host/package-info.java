@@ -1,15 +1,54 @@
 /**
- * Runs replicated state machines: threads, log, snapshots and network around the kernel. To use it, write a
- * {@link dev.keelraft.host.StateMachine}, open a {@link dev.keelraft.host.RaftHost}, and propose to its
- * {@link dev.keelraft.host.RaftGroup}. This package is the API, together with {@code tcp} and {@code transport}. The
- * rest of this page is for those who read the source.
+ * Runs replicated state machines on Keel's Raft kernel, and provides the threads, the durable log, the snapshots and
+ * the network around it.
  *
- * <h2>The layers</h2>
+ * <p>A <i>group</i> is a set of <i>members</i> that replicate one state machine. Each member is a process that runs a
+ * <i>host</i>, and one host can run many groups. All hosts that work together form a <i>cluster</i>.
  *
- * <p>Each layer uses only those below it, which {@code ArchitectureTest} holds. The packages in {@code internal} are
- * not exported, and may change with any release. Each has a {@code package-info} that names its classes.
+ * <h2>A first service</h2>
  *
- * <pre>{@code
+ * <ol>
+ *   <li>Implement {@link dev.keelraft.host.StateMachine}: how to execute a command, and how to write and read a
+ *       snapshot.
+ *   <li>Start it. {@link dev.keelraft.host.tcp.RaftNode} runs one group, and finds out by itself whether to bootstrap,
+ *       restart or join. For several groups or full control, open a {@link dev.keelraft.host.RaftHost} with a
+ *       {@link dev.keelraft.host.tcp.TcpTransport} and {@link dev.keelraft.host.HostOptions}.
+ *   <li>Propose commands and run reads through the {@link dev.keelraft.host.RaftGroup}. A request that fails reports a
+ *       {@link dev.keelraft.host.RequestFailure}.
+ * </ol>
+ *
+ * <h2>Further tasks</h2>
+ *
+ * <table class="striped">
+ *   <caption>Which type to use for which task</caption>
+ *   <tr><th>Task<th>Types
+ *   <tr><td>serve clients in other processes
+ *       <td>{@link dev.keelraft.host.tcp.ClientPort}, {@link dev.keelraft.host.tcp.RaftClient}
+ *   <tr><td>keep the state in a database <td>{@link dev.keelraft.host.DiskStateMachine}
+ *   <tr><td>change behaviour in a rolling upgrade <td>{@link dev.keelraft.host.VersionedStateMachine}
+ *   <tr><td>detect states that diverge <td>{@link dev.keelraft.host.DigestingStateMachine}
+ *   <tr><td>run a job only on the leader <td>{@link dev.keelraft.host.LeaderJob}
+ *   <tr><td>monitor and operate a host
+ *       <td>{@link dev.keelraft.host.Health}, {@link dev.keelraft.host.HostListener},
+ *       {@link dev.keelraft.host.AdminPort}
+ *   <tr><td>restore a backup, or recover from a lost majority
+ *       <td>{@link dev.keelraft.host.Restore}, {@link dev.keelraft.host.Rescue}
+ *   <tr><td>shard the state <td>{@link dev.keelraft.host.SplittableStateMachine}, {@link dev.keelraft.host.Placement}
+ *   <tr><td>keep existing formats of commands and snapshots
+ *       <td>{@link dev.keelraft.host.Application}, {@link dev.keelraft.host.GroupClient}
+ *   <tr><td>use another network protocol <td>{@link dev.keelraft.host.Transport}, {@link dev.keelraft.host.transport}
+ * </table>
+ *
+ * <p>The API consists of this package, {@code tcp} and {@code transport}.
+ */
+/*
+ * A tour for readers of the source.
+ *
+ * THE LAYERS
+ *
+ * Each layer uses only those below it, which ArchitectureTest enforces. The packages in internal are not exported, and
+ * may change with any release. Each has a package-info that names its classes.
+ *
  * tcp.ClientPort, tcp.RaftClient, tcp.RaftNode
  * internal.node        whether a process bootstraps, restarts or joins: Node
  * internal.client      clients in other processes: why their commands run once (Calls)
@@ -26,11 +65,9 @@
  * internal.placement   which members and leaders should move
  * the other types of this package
  * internal.threads     threads, their inboxes, the clock
- * }</pre>
  *
- * <h2>The way of one command, proposed at the leader</h2>
+ * THE PATH OF ONE COMMAND, PROPOSED AT THE LEADER
  *
- * <pre>{@code
  * thread
  * caller    RaftGroup.propose > GroupHandle.propose > ScheduledGroup.submit > Tray; the first one also > Inbox
  * loop      Writes.add; for all commands together: Writes.flush > Batch; Forwarding.propose > RawNode.propose
@@ -41,25 +78,21 @@
  * loop      ScheduledGroup.receive > GroupDriver.step > RawNode.step: the entry is committed
  * loop      GroupDriver.handle > Applier.run > MachineState.execute (SessionTable) > StateMachine.apply
  * loop      Effects.apply > Writes.applied > the caller's future
- * }</pre>
  *
- * <p>On another member, {@code Forwarding} calls {@code Transport.propose}, and the leader's {@code InboundHandler}
- * proposes. If the commands of a group are slow, {@code Applier} executes them on a thread of their own.
+ * On another member, Forwarding calls Transport.propose, and the leader's InboundHandler proposes. If the commands of a
+ * group are slow, Applier executes them on a thread of their own.
  *
- * <h2>The way of one linearizable read, on any member</h2>
+ * THE PATH OF ONE LINEARIZABLE READ, ON ANY MEMBER
  *
- * <pre>{@code
  * thread
  * caller    RaftGroup.read > GroupHandle.read > ScheduledGroup.submit > Inbox
  * loop      Reads.add; at the end of the turn, for all reads together: Reads.ask > RawNode.readIndex
  * network   the leader hears from a majority that it still leads; then InboundHandler.received > Inbox
  * loop      GroupDriver.handle > Reads.confirmed, with the commit index of the leader
  * loop      when that index is applied: ReplicatedState.commit; Reads.applied > the query > the caller's future
- * }</pre>
  *
- * <h2>The way of one snapshot</h2>
+ * THE PATH OF ONE SNAPSHOT
  *
- * <pre>{@code
  * thread
  * loop        Effects.takeSnapshotIfDue > Snapshots.takeIfDue > ReplicatedState.checkpoint > StateMachine.snapshot
  * snapshots   SnapshotFiles.write > the user's SnapshotWriter
@@ -70,11 +103,9 @@
  * loop        Storing.offer > RawNode.step; GroupDriver.handle > Storing.store
  * log         LogThread: the log refers to the file; sync > Inbox
  * loop        GroupDriver.persisted > Effects.install: the new state replaces the old one
- * }</pre>
  *
- * <p>The checkpoint of a {@code DiskState} is only a small file, which is written when its store has synced.
- * {@code SnapshotTransfers} writes a snapshot when a follower needs one, and {@code DiskStates} restores it there into
- * a new directory.
+ * The checkpoint of a DiskState is only a small file, which is written when its store has synced. SnapshotTransfers
+ * writes a snapshot when a follower needs one, and DiskStates restores it there into a new directory.
  */
 @NullMarked
 package dev.keelraft.host;
