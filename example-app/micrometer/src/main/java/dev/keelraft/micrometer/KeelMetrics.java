@@ -28,21 +28,24 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The meters of one host. All names begin with {@code keel.}; the page of operations lists them.
+ * Publishes the metrics of one host to a Micrometer registry. All meter names begin with {@code keel.}, and the
+ * documentation of keel-host lists them. Register this object as the listener of the host, and then watch the host and
+ * the groups:
  *
  * <pre>{@code
  * KeelMetrics metrics = new KeelMetrics(registry);
- * RaftHost host = RaftHost.open(directory, CLUSTER, id, transport, HostOptions.builder().listener(metrics).build());
+ * HostOptions options = HostOptions.builder().listener(metrics).build();
+ * RaftHost host = RaftHost.open(directory, CLUSTER, id, transport, options);
  * metrics.watch(host);
  * metrics.watch(group);
  * }</pre>
  *
- * <p>Only the groups that are watched have meters of their own. The events of all others count under the tag {@code
- * group=other}, so that 100,000 groups do not make a million series. The meters of a group stay until the group is
- * deleted, so a group that has failed or stopped still raises its alert.
+ * <p>Only watched groups have their own meters. The events of all other groups are counted under the tag
+ * {@code group=other}, so that 100,000 groups do not create a million time series. The meters of a group remain until
+ * the group is deleted, so a group that has failed or stopped still triggers its alert.
  *
- * <p>If a process has several hosts, give each its own {@code KeelMetrics} with its own tags. Hosts with equal tags
- * share their meters: timers and counters add up, and a gauge shows the worst value.
+ * <p>If a process has several hosts, give each host its own {@code KeelMetrics} with its own tags. Hosts with equal
+ * tags share their meters: timers and counters add up, and a gauge shows the worst value.
  *
  * @since 0.3.0
  */
@@ -70,18 +73,19 @@ public final class KeelMetrics implements HostListener, AutoCloseable {
     private @Nullable HostGauges watchedHost;
     private boolean hasBegun;
 
-    /** Asks the watched groups for their health every two seconds. */
+    /** Creates metrics without additional tags, which poll the health of the watched groups every two seconds. */
     public KeelMetrics(MeterRegistry registry) {
         this(registry, USUAL_PAUSE);
     }
 
-    /** Asks the watched groups for their health with this pause. */
+    /** Creates metrics without additional tags, which poll the health of the watched groups at the given interval. */
     public KeelMetrics(MeterRegistry registry, Duration pause) {
         this(registry, pause, Tags.empty());
     }
 
     /**
-     * Works as {@link #KeelMetrics(MeterRegistry, Duration, Iterable)} does, with a pause of two seconds.
+     * Creates metrics like {@link #KeelMetrics(MeterRegistry, Duration, Iterable)}, with a polling interval of two
+     * seconds.
      *
      * @since 0.4.0
      */
@@ -90,10 +94,13 @@ public final class KeelMetrics implements HostListener, AutoCloseable {
     }
 
     /**
-     * Adds tags to all meters, and asks the watched groups for their health with this pause.
+     * Creates metrics that add the given tags to all meters, and poll the health of the watched groups at the given
+     * interval.
      *
-     * @param tags distinguish this host from the other hosts in the registry, as {@code Tags.of("cluster", "orders")}
-     *     does. All hosts of a registry need the same keys, because Prometheus drops meters with other keys
+     * @param pause the polling interval; at least one millisecond
+     * @param tags distinguish this host from other hosts in the registry, for example
+     *     {@code Tags.of("cluster", "orders")}. All hosts of a registry need the same tag keys, because Prometheus
+     *     drops meters with different keys
      * @throws IllegalArgumentException if another host in the registry has other keys, or if a key is {@code group},
      *     {@code state}, {@code member}, {@code kind} or {@code failure}
      * @since 0.4.0
@@ -151,9 +158,9 @@ public final class KeelMetrics implements HostListener, AutoCloseable {
     }
 
     /**
-     * Adds the size of the log, until the host ends. The host also reports which groups are deleted. Without this call,
-     * the meters of a group go when this member is removed from it, and those of a failed group stay until
-     * {@link #close}.
+     * Publishes the size of the host's log, until the host stops. Watching the host also reveals which groups are
+     * deleted. Without this call, the meters of a group are removed when this member is removed from the group, and the
+     * meters of a failed group remain until {@link #close}.
      */
     public synchronized void watch(RaftHost host) {
         checkOpen();
@@ -163,7 +170,10 @@ public final class KeelMetrics implements HostListener, AutoCloseable {
         begin();
     }
 
-    /** Gives a group meters of its own, until it is deleted. Call it again for a group that was started again. */
+    /**
+     * Publishes separate meters for a group, until the group is deleted. If the group is started again, call this
+     * method again.
+     */
     public synchronized void watch(RaftGroup<?> group) {
         checkOpen();
         long id = requireNonNull(group, "group").id();
@@ -220,8 +230,9 @@ public final class KeelMetrics implements HostListener, AutoCloseable {
     }
 
     /**
-     * Ends the questions for the health, and removes the gauges. Timers and counters without tags of this host stay, so
-     * that the next host continues them. Those with such tags go too, because each host may have new ones.
+     * Stops polling the health of the groups, and removes the gauges. If this object has no tags of its own, its timers
+     * and counters remain, so that the next host continues them. Otherwise they are removed too, because the next host
+     * may have other tags.
      */
     @Override
     public synchronized void close() {

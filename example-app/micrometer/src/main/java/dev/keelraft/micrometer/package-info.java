@@ -1,4 +1,4 @@
-/** Binds keel-host to Micrometer: see {@link dev.keelraft.micrometer.KeelMetrics}. */
+/** Publishes the metrics of keel-host to Micrometer: see {@link dev.keelraft.micrometer.KeelMetrics}. */
 @NullMarked
 package dev.keelraft.micrometer;
 

@@ -19,8 +19,9 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * Tests a state machine on three real hosts in virtual time, with crashes, partitions and new members (deterministic
- * simulation). At the end of each run one member stays broken, and the other two must serve.
+ * Tests a state machine by deterministic simulation: it runs three real hosts in virtual time, and injects crashes,
+ * network partitions and member replacements. Each <i>run</i> derives its commands and faults from one seed. At the end
+ * of each run, one member stays broken, and the other two must still serve requests.
  *
  * <pre>{@code
  * GroupSimulation.onDisk(Bank::new)
@@ -29,14 +30,14 @@ import java.util.random.RandomGenerator;
  *         .run(20);
  * }</pre>
  *
- * <p>A run that passes prints nothing. One that fails throws a {@link SimulationFailure}. An object does not change,
- * and several threads may run it at a time.
+ * <p>A run that passes prints nothing, and a run that fails throws a {@link SimulationFailure}. Instances are
+ * immutable: each configuration method returns a new simulation, and several threads may run the same one concurrently.
  *
- * @param <M> the state machine
+ * @param <M> the type of the state machine
  * @since 0.3.0
  */
 public final class GroupSimulation<M extends StateMachine> {
-    /** The system property with which {@link #run} runs only one seed. */
+    /** The name of the system property that makes {@link #run} run only the given seed, to reproduce a failure. */
     public static final String SEED = "keel.seed";
 
     private final Service<M> service;
@@ -45,13 +46,14 @@ public final class GroupSimulation<M extends StateMachine> {
     private final Path pages;
 
     /**
-     * What the runs have done.
+     * Statistics of the runs of a simulation.
      *
+     * @param runs how many seeds were run
      * @param commands how many commands the groups have executed
-     * @param restarts how often a member has started again
+     * @param restarts how many times a member was restarted
      * @param snapshots how many snapshots members have restored
-     * @param isSyncChecked whether the simulator has seen {@link DiskStateMachine#sync} write to the disk. It can see
-     *     that only on Linux
+     * @param isSyncChecked whether the simulator observed that {@link DiskStateMachine#sync} writes to the disk, which
+     *     it can observe only on Linux
      */
     public record Summary(int runs, long commands, long restarts, long snapshots, boolean isSyncChecked) {}
 
@@ -71,32 +73,37 @@ public final class GroupSimulation<M extends StateMachine> {
                 Path.of("target", "simulations"));
     }
 
-    /** Tests a state machine on the heap, as {@link RaftHost#group(long, Supplier, Map)} runs it. */
+    /** Returns a simulation of a state machine on the heap, as {@link RaftHost#group(long, Supplier, Map)} runs it. */
     public static <M extends StateMachine> GroupSimulation<M> of(Supplier<M> machines) {
         requireNonNull(machines, "machines");
         return new GroupSimulation<>(directory -> machines.get(), false);
     }
 
-    /** Tests a state machine on the disk, as {@link RaftHost#groupOnDisk} runs it. It gets real directories. */
+    /**
+     * Returns a simulation of a state machine on disk, as {@link RaftHost#groupOnDisk} runs it. The stores use real
+     * directories.
+     */
     public static <M extends DiskStateMachine> GroupSimulation<M> onDisk(DiskStateMachine.Opener<M> opener) {
         return new GroupSimulation<M>(requireNonNull(opener, "opener")::open, true);
     }
 
     /**
-     * Sets where the commands come from; a run has about a hundred. Let them meet: use few names, and also commands
-     * that are refused.
+     * Returns a simulation that uses the given command generator, which every simulation needs. A run has about a
+     * hundred commands. Make them conflict with each other: use only a few keys, and include commands that the state
+     * machine rejects.
      *
-     * @param generator draws one command, with no other random numbers than these
+     * @param generator generates one command, and uses no randomness other than its argument
      */
     public GroupSimulation<M> commands(Function<RandomGenerator, byte[]> generator) {
         return new GroupSimulation<>(service, Optional.of(requireNonNull(generator, "generator")), checksFiles, pages);
     }
 
     /**
-     * Adds a rule that holds after any commands, in any order, and for the empty state.
+     * Returns a simulation that also checks the given invariant. An invariant must hold for the empty state, and after
+     * any commands in any order.
      *
-     * @param name what the failure calls it
-     * @param holds only reads. It may also throw, as an assertion does
+     * @param name the name of the invariant in the failure message
+     * @param holds checks the invariant, without changing the state. It may also throw, like an assertion
      */
     public GroupSimulation<M> invariant(String name, Predicate<M> holds) {
         return new GroupSimulation<>(
@@ -107,8 +114,9 @@ public final class GroupSimulation<M extends StateMachine> {
     }
 
     /**
-     * Sets how states are compared. By default that is the {@linkplain DigestingStateMachine#digest digest}, or else
-     * the bytes of a snapshot, in any order.
+     * Returns a simulation that compares states through the given view. By default, the simulation compares the
+     * {@linkplain DigestingStateMachine#digest digests} if the state machine has them, and otherwise the bytes of
+     * snapshots, ignoring their order.
      *
      * @param view returns a value that is equal for equal states, and that later commands do not change
      */
@@ -117,25 +125,29 @@ public final class GroupSimulation<M extends StateMachine> {
     }
 
     /**
-     * Leaves out the checks that look into the files of a store before the first run: that a commit is atomic, and that
-     * a sync reaches the disk. They can be wrong about a store that commits several data files with a journal which it
-     * then deletes, or whose data is on a server.
+     * Returns a simulation that skips the file checks. These checks inspect the files of a store before the first run,
+     * to verify that a commit is atomic and that a sync reaches the disk. They can fail wrongly for a store that
+     * commits several data files through a journal that it then deletes, or that keeps its data on a server.
      */
     public GroupSimulation<M> trustingFiles() {
         return new GroupSimulation<>(service, commands, false, pages);
     }
 
-    /** Sets where the page of a failure goes; by default into {@code target/simulations}. */
+    /**
+     * Returns a simulation that writes the HTML page of a failure into the given directory. Default:
+     * {@code target/simulations}.
+     */
     public GroupSimulation<M> pagesIn(Path directory) {
         return new GroupSimulation<>(service, commands, checksFiles, requireNonNull(directory, "directory"));
     }
 
     /**
-     * Lets the founders run the old code until their first restart, as in a rolling upgrade. The old code must give the
-     * same answers as the new one does for the old version, and the new code must open what the old one has stored. So a
-     * run fails if new behaviour does not wait for {@link dev.keelraft.host.VersionedStateMachine#useVersion}.
+     * Returns a simulation of a rolling upgrade, in which the initial members run the old code until their first
+     * restart. For the old version, the new code must return the same results as the old code, and it must be able to
+     * open what the old code has stored. So a run fails if new behaviour does not wait for
+     * {@link dev.keelraft.host.VersionedStateMachine#useVersion}.
      *
-     * @param oldCode makes the old state machine
+     * @param oldCode creates the old state machine
      * @since 0.4.0
      */
     public GroupSimulation<M> upgradingFrom(Supplier<? extends StateMachine> oldCode) {
@@ -144,7 +156,7 @@ public final class GroupSimulation<M extends StateMachine> {
     }
 
     /**
-     * Does what {@link #upgradingFrom(Supplier)} does, for a state machine on the disk.
+     * Returns a simulation of a rolling upgrade like {@link #upgradingFrom(Supplier)}, for a state machine on disk.
      *
      * @since 0.4.0
      */
@@ -154,10 +166,10 @@ public final class GroupSimulation<M extends StateMachine> {
     }
 
     /**
-     * Runs the seeds from 1 on, or only the one in the system property {@value #SEED}.
+     * Runs the seeds from 1 to {@code runs}. If the system property {@value #SEED} is set, runs only that seed.
      *
-     * @param runs how many; at least 1
-     * @throws SimulationFailure at the first seed that breaks a rule
+     * @param runs the number of seeds; at least 1
+     * @throws SimulationFailure at the first seed that violates a rule
      */
     public Summary run(int runs) {
         if (runs < 1) {
@@ -172,9 +184,9 @@ public final class GroupSimulation<M extends StateMachine> {
     }
 
     /**
-     * Runs one seed, for example one that jqwik has drawn.
+     * Runs one seed, for example one that jqwik has generated.
      *
-     * @throws SimulationFailure if it breaks a rule
+     * @throws SimulationFailure if the run violates a rule
      */
     public Summary runSeed(long seed) {
         return run(seed, 1);

@@ -6,7 +6,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A run has broken a rule. The message has the rule, the seed, the shortest story that was found, and its page.
+ * Signals that a run of a simulation has violated a rule. The message names the rule and the seed, lists the shortest
+ * failing <i>story</i> (sequence of commands and faults) that the simulator found, and links to an HTML page that
+ * replays it.
  *
  * @since 0.3.0
  */
@@ -40,14 +42,17 @@ public final class SimulationFailure extends AssertionError {
         return seed;
     }
 
-    /** Returns the steps that break the rule, one for each line. Empty if the store has failed without a group. */
+    /**
+     * Returns the steps that lead to the failure, one line for each step. The list is empty if the store failed the
+     * file checks, which run without a group.
+     */
     public List<String> story() {
         return story;
     }
 
     /**
-     * Returns the HTML file that shows the story in the playground; empty without a story, or if the file could not be
-     * written.
+     * Returns the HTML file that replays the story in the playground; empty if there is no story, or if the file could
+     * not be written.
      */
     public Optional<Path> page() {
         return page;

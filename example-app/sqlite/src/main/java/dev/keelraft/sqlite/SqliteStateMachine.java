@@ -14,8 +14,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A state machine whose state is an SQLite database. A subclass names the versions of its schema, and executes commands
- * and queries against a {@link Connection}. This class does the rest: transactions, syncs, snapshots and migrations.
+ * A state machine whose state is an SQLite database. A subclass supplies the SQL for each version of its schema, and
+ * executes commands and queries against a JDBC {@link Connection}. This class handles transactions, syncs, snapshots
+ * and migrations. Start the subclass with {@link dev.keelraft.host.RaftHost#groupOnDisk}.
  *
  * <pre>{@code
  * class Notes extends SqliteStateMachine {
@@ -32,27 +33,27 @@ import java.util.Map;
  * }
  * }</pre>
  *
- * <p><b>A command that throws changes nothing</b>, and gets the answer of {@link #refusal}. But if SQLite itself has
+ * <p><b>A command that throws is rolled back</b>, and its result comes from {@link #refusal}. But if SQLite itself has
  * failed, as on a full disk, the group stops on this member, even if the command has caught the exception. The next
  * start executes the command again.
  *
- * <p>The connection is valid only during the call, and its statements are closed afterwards. It refuses what would end
- * the transaction or differ between members: {@code COMMIT}, {@code ROLLBACK} other than to a savepoint, {@code PRAGMA},
- * {@code ATTACH}, {@code ANALYZE}, temporary tables, deferred constraints, {@code random()} and {@code CURRENT_TIMESTAMP}. It cannot see
- * the time {@code 'now'}: put the time into the command. Foreign keys are enforced. Names that begin with {@code keel_}
- * are reserved.
+ * <p>The connection is valid only during the call, and its statements are closed afterwards. It rejects SQL that would
+ * end the transaction or is not deterministic: {@code COMMIT}, {@code ROLLBACK} other than to a savepoint,
+ * {@code PRAGMA}, {@code ATTACH}, {@code ANALYZE}, temporary tables, deferred constraints, {@code random()} and
+ * {@code CURRENT_TIMESTAMP}. It cannot detect a use of the time value {@code 'now'}, so avoid that value, and put the
+ * time into the command. Foreign keys are enforced. Names that begin with {@code keel_} are reserved.
  *
  * @since 0.4.0
  */
 public abstract class SqliteStateMachine implements DiskStateMachine, VersionedStateMachine {
     /**
-     * Reads the database.
+     * A read-only query of the database.
      *
-     * @param <T> the result
+     * @param <T> the type of the result
      */
     @FunctionalInterface
     public interface Query<T> {
-        /** Returns a result that needs the connection no longer. */
+        /** Runs the query. The result must not depend on the connection, which is valid only during this call. */
         T run(Connection db) throws SQLException;
     }
 
@@ -63,9 +64,9 @@ public abstract class SqliteStateMachine implements DiskStateMachine, VersionedS
     /**
      * Opens the database in a directory, or creates it.
      *
-     * @param directory what {@link DiskStateMachine.Opener#open} has got
+     * @param directory the directory that was passed to {@link DiskStateMachine.Opener#open}
      * @param schema the SQL that creates version 1, and then for each later version the SQL that migrates to it. Never
-     *     change an element that has run; append one
+     *     change a migration that has already run; append a new one
      * @throws IllegalArgumentException if the SQL fails on an empty database
      */
     protected SqliteStateMachine(Path directory, String... schema) throws IOException {
@@ -75,14 +76,17 @@ public abstract class SqliteStateMachine implements DiskStateMachine, VersionedS
     }
 
     /**
-     * Executes a command, and returns its answer. All members must do the same: see
-     * {@link dev.keelraft.host.StateMachine#apply}.
+     * Executes a command, and returns its result. This method must be deterministic: see {@link StateMachine#apply}.
      *
-     * @param db has the schema of the present {@link #version}
+     * @param db a connection to the database, which has the schema of the current {@link #version}
      */
     protected abstract byte[] apply(Connection db, long index, byte[] command) throws SQLException;
 
-    /** Returns the answer to a command that has thrown an exception: by default "error: " and the message. */
+    /**
+     * Returns the result for a command that has thrown an exception. The default implementation returns
+     * {@code "error: "} followed by the exception's message, or by its class name if it has no message that is the same
+     * on all members.
+     */
     protected byte[] refusal(Exception failure) {
         // The JVM leaves out the messages of these once their code is compiled.
         boolean isOfJvm = failure instanceof NullPointerException
@@ -97,13 +101,17 @@ public abstract class SqliteStateMachine implements DiskStateMachine, VersionedS
                 .getBytes(UTF_8);
     }
 
-    /** Returns the version of the schema. It rises when all members have the new code, so check it before you use a new column. */
+    /**
+     * Returns the current version of the schema. The version increases only when all members run the new code, so check
+     * it before you use a new column.
+     */
     public final int version() {
         return version;
     }
 
     /**
-     * Runs a query, which cannot write. Call this within a read of the group: {@code group.read(state -> state.query(...))}.
+     * Runs a read-only query. Call this method within a read of the group:
+     * {@code group.read(state -> state.query(...))}.
      *
      * @throws IllegalStateException if the query throws an {@link SQLException}
      */

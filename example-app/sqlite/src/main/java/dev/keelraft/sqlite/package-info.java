@@ -1,8 +1,10 @@
 /**
- * A replicated state in SQLite. Extend {@link dev.keelraft.sqlite.SqliteStateMachine}.
- *
- * <p>{@code Database} has the transactions, {@code Guard} and {@code Rules} stand between the user's code and the
- * connection, and {@code Dump} writes and reads snapshots.
+ * Replicates an SQLite database with keel-host. Extend {@link dev.keelraft.sqlite.SqliteStateMachine}, and start the
+ * subclass with {@link dev.keelraft.host.RaftHost#groupOnDisk}.
+ */
+/*
+ * For readers of the source: Database manages the transactions, Guard and Rules stand between the user's code and the
+ * connection, and Dump writes and reads snapshots.
  */
 @NullMarked
 package dev.keelraft.sqlite;

@@ -1,6 +1,6 @@
 package dev.keelraft.tool;
 
-/** Ends the tool with a message and an exit code. */
+/** Terminates the tool with a message and an exit code. */
 final class Failure extends RuntimeException {
     static final int FAILED = 1;
     static final int USAGE = 2;
