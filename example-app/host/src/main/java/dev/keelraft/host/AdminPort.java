@@ -76,8 +76,7 @@ public final class AdminPort implements AutoCloseable {
         InetSocketAddress address = AdminWire.address(requireNonNull(listen, "listen"));
         if (tls.isEmpty() && !address.isUnresolved() && !address.getAddress().isLoopbackAddress()) {
             throw new IllegalArgumentException(
-                    "without TLS, the port for operators listens only at a loopback address, such as 127.0.0.1: "
-                            + listen);
+                    "without TLS, the admin port listens only on a loopback address, such as 127.0.0.1: " + listen);
         }
         ServerSocket server = new ServerSocket();
         try {
@@ -119,7 +118,7 @@ public final class AdminPort implements AutoCloseable {
         try {
             connection.serve(tls);
         } catch (SSLException | RuntimeException e) {
-            LOG.log(Level.WARNING, "the port for operators has refused a connection: " + e);
+            LOG.log(Level.WARNING, "the admin port has refused a connection: " + e);
         } catch (IOException e) {
             // The tool has gone.
         } finally {
@@ -139,7 +138,7 @@ public final class AdminPort implements AutoCloseable {
         try {
             server.close();
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "the port for operators does not close: " + e);
+            LOG.log(Level.WARNING, "cannot close the admin port: " + e);
         }
         connections.forEach(AdminConnection::close);
     }

@@ -305,7 +305,7 @@ public final class HostOptions {
          */
         public Builder loopThreads(int count) {
             if (count < 1) {
-                throw new IllegalArgumentException("a host needs at least one thread for its groups: " + count);
+                throw new IllegalArgumentException("loopThreads must be at least 1: " + count);
             }
             loopThreads = count;
             return this;
@@ -474,8 +474,8 @@ public final class HostOptions {
          */
         public HostOptions build() {
             if (tick.multipliedBy(electionTicks).toDays() > 365) {
-                throw new IllegalArgumentException(
-                        "electionTicks " + electionTicks + " of " + tick + " are more than a year");
+                throw new IllegalArgumentException("electionTicks " + electionTicks + " of " + tick
+                        + " make the election timeout longer than a year");
             }
             return new HostOptions(this);
         }

@@ -203,7 +203,7 @@ public final class RaftGroup<M extends StateMachine> {
         requireNonNull(command, "command");
         checkNumbers(requireNonNull(name, "name").session(), name.sequence());
         if (name.acknowledgedBelow() > name.sequence()) {
-            throw new IllegalArgumentException("a command cannot acknowledge its own answer: " + name);
+            throw new IllegalArgumentException("acknowledgedBelow must not be higher than sequence: " + name);
         }
         return proposeOnce(command.length, () -> Proposal.oneOfMany(name, command), name.session(), name.sequence());
     }

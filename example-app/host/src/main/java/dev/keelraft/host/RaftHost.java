@@ -638,7 +638,8 @@ public final class RaftHost implements AutoCloseable {
         threads.interrupt(jobs);
         boolean haveEnded = threads.await(jobs, PATIENCE);
         threads.running(jobs)
-                .forEach(thread -> LOG.log(Level.ERROR, "a thread of the host does not end", Watchdog.stackOf(thread)));
+                .forEach(thread ->
+                        LOG.log(Level.ERROR, "a thread of the host does not terminate", Watchdog.stackOf(thread)));
         return haveEnded;
     }
 
@@ -664,7 +665,7 @@ public final class RaftHost implements AutoCloseable {
         if (threads.mayWait()) {
             await(done, timing.election().toNanos());
             if (!done.isDone() && !ended.isDone()) {
-                LOG.log(Level.INFO, "no other member has taken over in time");
+                LOG.log(Level.INFO, "the leadership transfer has timed out: no other member has taken over");
             }
         }
     }

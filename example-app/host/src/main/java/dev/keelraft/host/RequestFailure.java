@@ -27,7 +27,7 @@ public enum RequestFailure {
      */
     SESSION_EXPIRED(true, "the session of the client has expired"),
     /** The request timed out. */
-    TIMEOUT(true, "the request took too long"),
+    TIMEOUT(true, "the request timed out"),
     /** The leader that received the command has failed, and the group has no other leader. */
     LEADER_FAILED(true, "the leader has failed, and there is no other"),
     /** The disk of the member completes no writes, so the member cannot apply what the answer depends on. */

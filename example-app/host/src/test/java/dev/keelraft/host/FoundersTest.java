@@ -166,7 +166,7 @@ class FoundersTest {
 
         assertThat(warnings)
                 .hasSize(2)
-                .anyMatch(line -> line.contains("member 2 was started with other founders than [1, 2]."));
+                .anyMatch(line -> line.contains("member 2 was started with founders that differ from [1, 2]."));
     }
 
     /** Members of other releases compare this number with their own. */

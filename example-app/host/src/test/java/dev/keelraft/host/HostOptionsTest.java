@@ -50,7 +50,7 @@ class HostOptionsTest {
     void a_host_without_a_thread_for_its_groups_is_refused() {
         assertThatThrownBy(() -> HostOptions.builder().loopThreads(0))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("at least one thread");
+                .hasMessageContaining("loopThreads must be at least 1");
     }
 
     @Test

@@ -607,7 +607,7 @@ class OnDiskTest {
                             }
                         },
                         members.upTo(1)))
-                .hasMessageContaining("must return the rows that commit has got");
+                .hasMessageContaining("must return the rows that were passed to commit");
         assertThatThrownBy(() -> host.groupOnDisk(3, given -> new MvStoreBank(elsewhere), members.upTo(1)))
                 .hasMessageContaining("must keep all of its data in the directory that it is given");
     }

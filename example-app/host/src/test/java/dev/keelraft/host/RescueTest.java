@@ -135,7 +135,7 @@ class RescueTest {
 
         assertThatThrownBy(() -> rescue(members, 4, Set.of(1L, 2L, 3L))).hasMessageContaining("do not belong to it");
         assertThat(rescueAll(members, Set.of(2L, 3L), 1, 4))
-                .contains("member 4 rescues it", "become [1, 4]", "is no member in its own log");
+                .contains("member 4 rescues it", "become [1, 4]", "is not a member in its own log");
 
         members.startMember(1);
         members.startMember(4);

@@ -195,7 +195,7 @@ class RestoreTest {
                         () -> restore.into(data, TcpMembers.CLUSTER, 1)))
                 .allSatisfy(call -> assertThatThrownBy(call)
                         .hasMessageContaining("is not that of a new cluster with these backups"));
-        assertThatThrownBy(() -> restore.into(data, id, 3)).hasMessageContaining("is none of the founders");
+        assertThatThrownBy(() -> restore.into(data, id, 3)).hasMessageContaining("is not one of the founders");
         assertThatThrownBy(() -> Restore.of(List.of(file, file), founders)).hasMessageContaining("both of group 1");
         assertThatThrownBy(() -> restore.into(clusters.get(0).directory(1), id, 1))
                 .hasMessageContaining("has the data of a member");
@@ -241,7 +241,7 @@ class RestoreTest {
         TcpMembers.write(group);
         Backup first = group.backup(backups.resolve("1")).join();
 
-        assertThatThrownBy(group.backup(other)::join).hasMessageContaining("exists, and is no backup");
+        assertThatThrownBy(group.backup(other)::join).hasMessageContaining("exists, and is not a backup");
         assertThatThrownBy(group.backup(backups)::join).hasMessageContaining("is a directory");
         assertThatThrownBy(group.backup(backups.resolve("no/1"))::join).hasMessageContaining("does not exist");
         script.afterWriting = out -> {

@@ -52,7 +52,7 @@ class SessionsTest {
         assertThat(members.thrown(members.group(1).propose(session, 2, Diary.bytes("other"))))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> propose(1, session, 3, 4, "c").join())
-                .hasMessageContaining("cannot acknowledge its own answer");
+                .hasMessageContaining("must not be higher than sequence");
     }
 
     @Test

@@ -148,7 +148,7 @@ class UpgradesTest {
         assertThat(hosts.answer(group(right).backup(directory.resolve("right"))).isCurrent())
                 .isTrue();
         assertThat(hosts.thrown(group(hosts.leaderOf(groups)).transferLeadership(wrong)))
-                .hasMessageContaining("another state than the majority");
+                .hasMessageContaining("differs from that of the majority");
 
         start(wrong, 1);
         assertThat(hosts.failure(group(wrong).readLocal(0, any -> 1)))

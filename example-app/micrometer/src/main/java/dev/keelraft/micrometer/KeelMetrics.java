@@ -107,7 +107,8 @@ public final class KeelMetrics implements HostListener, AutoCloseable {
      */
     public KeelMetrics(MeterRegistry registry, Duration pause, Iterable<Tag> tags) {
         if (requireNonNull(pause, "pause").toMillis() < 1) {
-            throw new IllegalArgumentException("the pause must be a millisecond or longer: " + pause);
+            throw new IllegalArgumentException(
+                    "the pause between health checks must be a millisecond or longer: " + pause);
         }
         this.registry = requireNonNull(registry, "registry");
         this.tags = Tags.of(requireNonNull(tags, "tags"));

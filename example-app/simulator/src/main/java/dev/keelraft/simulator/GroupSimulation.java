@@ -179,7 +179,7 @@ public final class GroupSimulation<M extends StateMachine> {
         try {
             return only.isEmpty() ? run(1, runs) : run(Long.parseLong(only), 1);
         } catch (NumberFormatException e) {
-            throw new IllegalArgumentException("the system property " + SEED + " is no number: " + only, e);
+            throw new IllegalArgumentException("the system property " + SEED + " is not a number: " + only, e);
         }
     }
 

@@ -66,7 +66,7 @@ final class Member<M extends StateMachine> {
         this.directory = directory;
         this.hasNewCode = hasNewCode;
         this.turns =
-                new Turns(run.network, () -> run.found(new Problem("a host has ended", toString(), failure()), id));
+                new Turns(run.network, () -> run.found(new Problem("a host has stopped", toString(), failure()), id));
     }
 
     private @Nullable Throwable failure() {
@@ -151,7 +151,7 @@ final class Member<M extends StateMachine> {
 
     private void failed(Running failing, Throwable failure) {
         if (!(failure instanceof Watched.PlannedFailure || failure instanceof MemberRemovedException)) {
-            run.found(new Problem("the group has ended on a member", this + ": " + failure, failure), id);
+            run.found(new Problem("the group has stopped on a member", this + ": " + failure, failure), id);
         } else if (failing.equals(running)) {
             stop();
         }

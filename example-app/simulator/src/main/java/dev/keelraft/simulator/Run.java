@@ -35,7 +35,7 @@ final class Run<M extends StateMachine> {
     /** How long a group may need for an answer while one member is broken: 30 election timeouts. */
     private static final int FAILOVER_MILLIS = 30_000;
 
-    private static final String RECOVERS = "the group does not go on after its faults";
+    private static final String RECOVERS = "the group does not recover from its faults";
 
     /** Syncs cost nothing there. Containers often have only 64 MB of it. */
     private static final Path MEMORY = Path.of("/dev/shm");

@@ -84,7 +84,7 @@ record Service<M extends StateMachine>(
             return answer == null ? new byte[0] : answer.clone();
         } catch (Throwable thrown) {
             throw new Problem(
-                    "apply has failed, which would end the group", Problem.textOf(command) + ": " + thrown, thrown);
+                    "apply has failed, which would stop the group", Problem.textOf(command) + ": " + thrown, thrown);
         }
     }
 

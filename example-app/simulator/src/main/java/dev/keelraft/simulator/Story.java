@@ -36,7 +36,7 @@ record Story(long seed, List<Step> steps) {
     enum Kind {
         COMMAND("gets the command "),
         KILL("is killed"),
-        POWER_LOSS("loses its power"),
+        POWER_LOSS("loses power"),
         FAILED_COMMAND("fails at the end of its next command"),
         ISOLATE("is cut off"),
         LOSE_MESSAGES("and the others lose messages"),

@@ -137,7 +137,7 @@ class WrongBanksTest {
     void the_faults_of_a_run_find_such_mistakes_too() {
         String rule = "does not belong to the host's rows";
 
-        assertFinds("index in a later commit, by crashes", TWO_COMMITS.trustingFiles(), rule, "loses its power");
+        assertFinds("index in a later commit, by crashes", TWO_COMMITS.trustingFiles(), rule, "loses power");
         assertFinds(
                 "close that commits, by crashes",
                 CLOSE_COMMITS.trustingFiles(),

@@ -81,8 +81,9 @@ final class Guard {
             throw new SQLException("the connection is valid only during its command or query");
         }
         if (REFUSED.contains(name) || (name.equals("rollback") && arguments == null)) {
-            throw new SQLException(name
-                    + " is not allowed: keel-sqlite has the transaction. To take a command back, throw an exception");
+            throw new SQLException(
+                    name
+                            + " is not allowed: keel-sqlite manages the transaction. To roll a command back, throw an exception");
         }
         if (arguments != null && arguments[0] instanceof String sql && WITH_SQL.contains(name)) {
             Rules.check(sql, isCommand);

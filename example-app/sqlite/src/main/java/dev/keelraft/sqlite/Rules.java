@@ -49,7 +49,7 @@ final class Rules {
         Matcher transaction = TRANSACTION.matcher(code);
         if (transaction.find()) {
             throw new SQLException(transaction.group().replace(';', ' ').strip()
-                    + " is not allowed: keel-sqlite has the transaction, and one database");
+                    + " is not allowed: keel-sqlite manages the transaction, and has only one database");
         }
         Matcher chance = CHANCE.matcher(code);
         if (!chance.find()) {

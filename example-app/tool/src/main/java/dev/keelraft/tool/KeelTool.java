@@ -17,7 +17,7 @@ import picocli.CommandLine.ScopeType;
         mixinStandardHelpOptions = true,
         scope = ScopeType.INHERIT,
         versionProvider = KeelTool.Version.class,
-        description = "Operates a service on keel-host.",
+        description = "Administers a service that runs on keel-host.",
         subcommands = {
             RunningCommands.Status.class,
             RunningCommands.Health.class,
@@ -33,9 +33,9 @@ import picocli.CommandLine.ScopeType;
         },
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
-            "0:done",
+            "0:success",
             "1:refused, failed, or not ready",
-            "2:wrong arguments",
+            "2:invalid arguments",
             "3:no member answers",
             "4:not confirmed"
         })

@@ -49,24 +49,26 @@ final class Remote {
             paramLabel = "HOST:PORT",
             defaultValue = "${env:KEEL_AT:-127.0.0.1:7200}",
             description =
-                    "Ports for operators; the first one that answers is used. Default: KEEL_AT, or 127.0.0.1:7200.")
+                    "Admin ports; the first one that responds is used. Default: the environment variable KEEL_AT, or 127.0.0.1:7200.")
     List<String> addresses = List.of();
 
-    @Option(names = "--group", paramLabel = "ID", description = "The group, if the member has several.")
+    @Option(names = "--group", paramLabel = "ID", description = "Id of the group, if the member runs several groups.")
     @Nullable
     Long group;
 
     @Option(
             names = "--keystore",
             paramLabel = "FILE",
-            description = "Turns TLS on: a PKCS12 file with the operator's key. Its password is in " + PASSWORD + ".")
+            description =
+                    "PKCS12 file with the operator's key; enables TLS. The password is read from the environment variable "
+                            + PASSWORD + ".")
     @Nullable
     Path keystore;
 
     @Option(
             names = "--truststore",
             paramLabel = "FILE",
-            description = "A PKCS12 file with the authority of the members. Default: the keystore.")
+            description = "PKCS12 file with the certificate authority of the members. Default: the keystore.")
     @Nullable
     Path truststore;
 
@@ -94,12 +96,12 @@ final class Remote {
                     if (!AdminWire.NOT_LEADER.equals(e.getMessage())) {
                         throw e;
                     }
-                    problems.add(address + ": " + e.getMessage() + "; name the leader's port too");
+                    problems.add(address + ": " + e.getMessage() + "; add the leader's admin port to --at");
                     exitCode = Failure.FAILED;
                 }
             }
         }
-        throw new Failure(exitCode, "no member has taken the request. " + String.join("; ", problems));
+        throw new Failure(exitCode, "no member has accepted the request. " + String.join("; ", problems));
     }
 
     private static String describe(IOException failure) {
@@ -107,7 +109,7 @@ final class Remote {
             return "the host name is unknown";
         }
         if (failure instanceof ConnectException) {
-            return "nothing listens there. Does the member run, and does it open an AdminPort?";
+            return "nothing listens there. Is the member running, and does it open an AdminPort?";
         }
         return failure instanceof SSLException
                 ? "TLS has failed, so the port has no TLS, or one side does not trust the other: "
@@ -145,8 +147,8 @@ final class Remote {
         if (magic != AdminWire.MAGIC) {
             throw new IOException(
                     magic == OTHER_PORT
-                            ? "this is a port for members or clients, and not the one for operators"
-                            : "this is no port of Keel");
+                            ? "this is a port for members or clients, and not the admin port"
+                            : "this is not a port of Keel");
         }
         return in;
     }
@@ -174,7 +176,7 @@ final class Remote {
         } catch (EOFException | SocketException | SocketTimeoutException | SSLException e) {
             throw new Failure(
                     Failure.UNREACHABLE,
-                    address + " has stopped answering, and a change may or may not be made: " + describe(e));
+                    address + " has stopped answering, and the change may or may not have been made: " + describe(e));
         }
     }
 

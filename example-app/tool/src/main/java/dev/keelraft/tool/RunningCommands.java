@@ -28,7 +28,7 @@ final class RunningCommands {
                     OutputStream.nullOutputStream(),
                     () -> terminal()
                             .progress(() -> "waiting for " + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begin)
-                                    + " s; the member's log says for what"),
+                                    + " s; the member's log says why"),
                     verb,
                     arguments);
         }
@@ -57,7 +57,9 @@ final class RunningCommands {
         }
     }
 
-    @Command(name = "status", description = "Shows what one member knows, without asking the others.")
+    @Command(
+            name = "status",
+            description = "Shows the local status of one member, without contacting the other members.")
     static final class Status extends Asking {
         @Override
         public Integer call() throws IOException {
@@ -65,7 +67,7 @@ final class RunningCommands {
         }
     }
 
-    @Command(name = "health", description = "Shows whether a member can serve. Exits with 1 if it cannot.")
+    @Command(name = "health", description = "Shows whether a member can serve clients. Exits with 1 if it cannot.")
     static final class Health extends Asking {
         @Override
         public Integer call() throws IOException {
@@ -78,7 +80,7 @@ final class RunningCommands {
     @Command(
             name = "members",
             description =
-                    "Shows all members: their lag in entries, the group's version, and the highest version that their code knows.")
+                    "Lists all members, with their lag in entries, the group's version, and the highest version that their code supports.")
     static final class Members extends Asking {
         @Override
         public Integer call() throws IOException {
@@ -91,10 +93,16 @@ final class RunningCommands {
             description =
                     "Adds a member that was started with RaftHost.join, and waits until it votes. A RaftNode joins by itself.")
     static final class Add extends Asking {
-        @Parameters(index = "0", paramLabel = "ID", description = "An id that the group has never had.")
+        @Parameters(
+                index = "0",
+                paramLabel = "ID",
+                description = "Id of the new member, which the group must never have used.")
         long id;
 
-        @Parameters(index = "1", paramLabel = "ADDRESS", description = "Where the other members reach it.")
+        @Parameters(
+                index = "1",
+                paramLabel = "ADDRESS",
+                description = "Address at which the other members reach the new member.")
         String address = "";
 
         @Override
@@ -105,10 +113,10 @@ final class RunningCommands {
 
     @Command(name = "remove", description = "Removes a member.")
     static final class Remove extends Asking {
-        @Parameters(paramLabel = "MEMBER", description = "Its id or its address.")
+        @Parameters(paramLabel = "MEMBER", description = "Id or address of the member.")
         String member = "";
 
-        @Option(names = "--yes", description = "Does not ask.")
+        @Option(names = "--yes", description = "Skips the confirmation prompt.")
         boolean isConfirmed;
 
         @Override
@@ -134,9 +142,11 @@ final class RunningCommands {
         }
     }
 
-    @Command(name = "transfer", description = "Transfers the leadership. --at must include the port of the leader.")
+    @Command(
+            name = "transfer",
+            description = "Transfers the leadership. --at must include the admin port of the current leader.")
     static final class Transfer extends Asking {
-        @Parameters(paramLabel = "MEMBER", description = "The id or the address of the next leader.")
+        @Parameters(paramLabel = "MEMBER", description = "Id or address of the new leader.")
         String member = "";
 
         @Override
@@ -149,7 +159,10 @@ final class RunningCommands {
             name = "backup",
             description = "Writes a backup to a file on this machine. Exits with 1 if the backup is not current.")
     static final class TakeBackup extends Asking {
-        @Parameters(paramLabel = "FILE", description = "It may be an earlier backup of the same history.")
+        @Parameters(
+                paramLabel = "FILE",
+                description =
+                        "File to write. An existing file is replaced only if it is an earlier backup of the same history.")
         Path file = Path.of("");
 
         private long bytes;
@@ -178,7 +191,7 @@ final class RunningCommands {
             if (!backup.isCurrent()) {
                 terminal()
                         .note(
-                                "keel-tool: the backup is stored, but is not current. It may lack answered commands, or have the wrong state of a member that differs: see keel-tool health");
+                                "keel-tool: the backup is stored, but is not current. It may lack acknowledged commands, or come from a member whose state has diverged: see keel-tool health");
             }
             return backup.isCurrent() ? 0 : Failure.FAILED;
         }
@@ -196,12 +209,13 @@ final class RunningCommands {
 
     @Command(
             name = "raise-version",
-            description = "Raises the version of the state machine. No member can go back to older code afterwards.")
+            description =
+                    "Raises the version of the state machine. Afterwards, no member can be rolled back to older code.")
     static final class RaiseVersion extends Asking {
         @Parameters(paramLabel = "VERSION", description = "The new version.")
         int version;
 
-        @Option(names = "--yes", description = "Does not ask.")
+        @Option(names = "--yes", description = "Skips the confirmation prompt.")
         boolean isConfirmed;
 
         @Override
@@ -212,7 +226,8 @@ final class RunningCommands {
                     .max()
                     .orElse(1);
             if (version < present) {
-                throw new Failure(Failure.FAILED, "the group has version " + present + ", and a version never falls");
+                throw new Failure(
+                        Failure.FAILED, "the group has version " + present + ", and a version cannot be lowered");
             }
             List<String> lacking = members.stream()
                     .filter(member ->
@@ -220,7 +235,7 @@ final class RunningCommands {
                     .map(member -> describe(member)
                             + (cell(member, "code").isEmpty()
                                     ? " does not answer"
-                                    : " knows only version " + cell(member, "code")))
+                                    : " supports only version " + cell(member, "code")))
                     .toList();
             if (version > present && !lacking.isEmpty()) {
                 throw new Failure(

@@ -32,7 +32,7 @@ final class StoppedCommands {
     private StoppedCommands() {}
 
     abstract static class InDirectory extends Subcommand {
-        @Parameters(index = "0", paramLabel = "DIRECTORY", description = "The directory of the member.")
+        @Parameters(index = "0", paramLabel = "DIRECTORY", description = "Data directory of the member.")
         Path directory = Path.of("");
 
         final WalIdentity identity() throws IOException {
@@ -42,7 +42,7 @@ final class StoppedCommands {
                             directory
                                     + (Files.isDirectory(directory)
                                             ? " is not the directory of a member: it has no folder raft"
-                                            : " is no directory")));
+                                            : " is not a directory")));
         }
 
         final String report() throws Exception {
@@ -96,20 +96,28 @@ final class StoppedCommands {
         }
     }
 
-    @Command(name = "restore", description = "Writes the directory of one first member of a new cluster from backups.")
+    @Command(
+            name = "restore",
+            description = "Restores backups into the directory of one initial member of a new cluster.")
     static final class RestoreFounder extends InDirectory {
         static final class Cluster {
-            @Option(names = "--new-cluster", description = "For the first directory: makes the id of the new cluster.")
+            @Option(
+                    names = "--new-cluster",
+                    description = "Generates the id of the new cluster. Use it for the first member only.")
             boolean isNew;
 
             @Option(
                     names = "--cluster",
                     paramLabel = "ID",
-                    description = "For the other directories: the id that the first call has printed.")
+                    description = "Id of the new cluster, as printed by the call with --new-cluster.")
             long id;
         }
 
-        @Option(names = "--backup", required = true, paramLabel = "FILE", description = "One for each group.")
+        @Option(
+                names = "--backup",
+                required = true,
+                paramLabel = "FILE",
+                description = "Backup file. Repeat the option for each group.")
         List<Path> backups = new ArrayList<>();
 
         @Option(
@@ -117,14 +125,14 @@ final class StoppedCommands {
                 required = true,
                 split = ",",
                 paramLabel = "[ID=]ADDRESS",
-                description = "The first members. A RaftNode needs no ids.")
+                description = "Initial members of the new cluster. Omit the ids for a RaftNode.")
         List<String> members = new ArrayList<>();
 
         @Option(
                 names = "--address",
                 required = true,
                 paramLabel = "ADDRESS",
-                description = "The first member that gets this directory.")
+                description = "Address of the member that this directory is for; one of --members.")
         String address = "";
 
         @ArgGroup(multiplicity = "1")
@@ -146,7 +154,7 @@ final class StoppedCommands {
                             backup -> terminal()
                                     .note(
                                             backup.file()
-                                                    + " was not current: it may lack answered commands, or be from a member that differs"));
+                                                    + " was not current: it may lack acknowledged commands, or come from a member whose state has diverged"));
             long id = cluster.isNew ? restore.newCluster() : cluster.id;
             terminal().during("restoring", () -> {
                 restore.into(directory, id, member);
@@ -179,16 +187,16 @@ final class StoppedCommands {
     @Command(
             name = "rescue",
             description =
-                    "Lets the remaining members continue without a majority. Each member without a report is given up.")
+                    "Forces the remaining members to continue after the loss of a majority. Each member without a report is treated as permanently lost.")
     static final class RescueMember extends InDirectory {
         @Option(
                 names = "--report",
                 paramLabel = "FILE",
                 description =
-                        "What inspect --report has printed, for each remaining member. None if this one is the last.")
+                        "Output of inspect --report. Repeat the option for each remaining member, or omit it if this member is the only one left.")
         List<Path> files = new ArrayList<>();
 
-        @Option(names = "--yes", description = "Does not ask.")
+        @Option(names = "--yes", description = "Skips the confirmation prompt.")
         boolean isConfirmed;
 
         @Override
@@ -215,7 +223,7 @@ final class StoppedCommands {
                             () -> Rescue.plan(directory, own.clusterId(), own.memberId(), lost, reports));
             terminal()
                     .confirm(
-                            plan + "Commands that only the lost members had are lost, even answered ones.",
+                            plan + "Commands that only the lost members had are lost, even acknowledged ones.",
                             isConfirmed);
             plan.apply();
             return print(List.of(Terminal.row(List.of(
@@ -230,7 +238,7 @@ final class StoppedCommands {
         /* PowerShell redirects output as UTF-16. */
         private static String textOf(Path file) throws IOException {
             if (!Files.isRegularFile(file) || Files.size(file) > REPORT_BYTES_MAX) {
-                throw new Failure(Failure.USAGE, "--report " + file + " is no file with a report");
+                throw new Failure(Failure.USAGE, "--report " + file + " is not a file with a report");
             }
             byte[] bytes = Files.readAllBytes(file);
             return new String(bytes, bytes.length > 0 && (bytes[0] & 0xfe) == 0xfe ? StandardCharsets.UTF_16 : UTF_8);

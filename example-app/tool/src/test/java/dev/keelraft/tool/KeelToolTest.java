@@ -92,10 +92,10 @@ class KeelToolTest {
         Call.of("add", at, "4", "db-3").failed(1, "invalid address \"db-3\"");
         Call.of("remove", at, "7").failed(1, "no member is \"7\"; the members are [1 at " + peer);
         Call.of("remove", at, peer, "--yes").failed(1, "is the last voter");
-        Call.of("raise-version", at, "3").failed(1, "knows only version 2");
-        Call.of("raise-version", at, "1").failed(1, "never falls");
+        Call.of("raise-version", at, "3").failed(1, "supports only version 2");
+        Call.of("raise-version", at, "1").failed(1, "cannot be lowered");
         Call.of("backup", at, directory.resolve("missing/backup")).failed(1, "does not exist");
-        Call.of("backup", at, text).failed(1, "is no backup");
+        Call.of("backup", at, text).failed(1, "is not a backup");
         Call.of("inspect", directory).failed(1, "is not the directory of a member");
         Call.of("inspect", data).failed(1, "is already open");
         Call.of("restore", directory.resolve("new"), "--backup", text, "--members", peer, "--address", peer)
@@ -121,7 +121,7 @@ class KeelToolTest {
                         "--address",
                         peer,
                         "--new-cluster")
-                .failed(1, "no backup of keel-host");
+                .failed(1, "not a backup of keel-host");
         host.close();
         Call.of("health", at).failed(3, "nothing listens there");
         Call.of("rescue", data).failed(1, "no member is lost");
@@ -142,7 +142,7 @@ class KeelToolTest {
         assertThat(Call.of("health", at).out()).contains("STOPPED", "UNIQUE constraint failed");
         Path backup = directory.resolve("backup");
         Call.of("backup", at, current).failed(1, "choose another name");
-        Call.of("backup", at, backup).failed(1, "may lack answered commands");
+        Call.of("backup", at, backup).failed(1, "may lack acknowledged commands");
         failing.close();
 
         start(Bank::new, "transfer a c 1").close();
@@ -179,7 +179,7 @@ class KeelToolTest {
     @Test
     void beyond_loopback_the_port_needs_tls_and_the_tool_a_trusted_certificate() throws Exception {
         RaftHost host = start(Bank::new, "open a 5 Ada");
-        assertThatThrownBy(() -> AdminPort.open(host, "0.0.0.0:0")).hasMessageContaining("only at a loopback address");
+        assertThatThrownBy(() -> AdminPort.open(host, "0.0.0.0:0")).hasMessageContaining("only on a loopback address");
         KeyStore key = Certificates.make(directory, "operator", "localhost,ip:127.0.0.1");
         Certificates.make(directory, "stranger", "localhost,ip:127.0.0.1");
         SSLContext context = Certificates.context(key, key);
@@ -196,7 +196,8 @@ class KeelToolTest {
                         directory.resolve("stranger"),
                         "--truststore",
                         directory.resolve("operator"))
-                .failed(3, "no member has taken the request");
-        Call.of("status", at, "--keystore", directory.resolve("operator")).failed(3, "no member has taken the request");
+                .failed(3, "no member has accepted the request");
+        Call.of("status", at, "--keystore", directory.resolve("operator"))
+                .failed(3, "no member has accepted the request");
     }
 }

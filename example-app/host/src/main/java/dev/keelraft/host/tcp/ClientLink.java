@@ -119,8 +119,8 @@ final class ClientLink implements FrameChannel.Receiver {
                     "TLS has failed: " + e.getMessage() + "; the member must trust the certificate of this client");
         }
         if (hello.purpose() != Hello.CLIENT || hello.cluster() != context.identity.cluster() || hello.from() == 0) {
-            throw new RefusedException("the other process is no port for the clients of cluster "
-                    + Hello.name(context.identity.cluster()));
+            throw new RefusedException(
+                    "the other process is not a client port of cluster " + Hello.name(context.identity.cluster()));
         }
         context.sockets.checkMember(connection, hello.from());
         return hello;

@@ -59,7 +59,7 @@ final class Connection implements Closeable {
             // They may arrive one by one.
         }
         if (target.position() == 0) {
-            throw new IOException("the other process has closed the connection without a word; it may expect TLS");
+            throw new IOException("the other process has closed the connection without a response; it may expect TLS");
         }
         if (!Arrays.equals(first, START)) {
             throw new RefusedException(describe(first));

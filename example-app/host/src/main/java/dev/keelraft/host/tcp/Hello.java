@@ -71,7 +71,7 @@ record Hello(
             int versionMin = Short.toUnsignedInt(content.getShort());
             int version = Short.toUnsignedInt(content.getShort());
             if (versionMin > VERSION || version < VERSION_MIN || version < versionMin) {
-                throw new RefusedException("the versions of the protocol do not fit: one process supports " + versionMin
+                throw new RefusedException("the protocol versions are incompatible: one process supports " + versionMin
                         + " to " + version + ", the other one " + VERSION_MIN + " to " + VERSION
                         + "; upgrade the older one");
             }

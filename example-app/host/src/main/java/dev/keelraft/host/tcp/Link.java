@@ -184,7 +184,7 @@ final class Link {
                 group,
                 timeout,
                 () -> new TimeoutException(
-                        "no result of the proposal within " + timeout + "; it may be in the log or not"));
+                        "no result of the proposal within " + timeout + "; it may or may not be in the log"));
         if (added.isEmpty()) {
             return failed("too many proposals wait for member " + Hello.name(member));
         }
@@ -506,7 +506,7 @@ final class Link {
     /** Returns why a connection has ended, and counts a malformed frame. */
     private String describe(Throwable cause) {
         if (cause instanceof SocketTimeoutException) {
-            return "no sign of life for " + context.options.silenceTimeout;
+            return "nothing received for " + context.options.silenceTimeout;
         }
         if (cause instanceof MalformedFrameException) {
             context.traffic.drop(Drop.MALFORMED, 1);
@@ -568,7 +568,7 @@ final class Link {
                         why);
             }
             String text = "the connection to member " + name(member) + " is lost: " + why
-                    + "; the proposal may be in the log or not";
+                    + "; the proposal may or may not be in the log";
             lost.forEach(proposal -> proposal.future().completeExceptionally(new IOException(text)));
         };
     }

@@ -248,7 +248,7 @@ final class Network {
                 own.close();
             }
         } catch (IOException e) {
-            log.warn("The selector does not close: " + e);
+            log.warn("Cannot close the selector: " + e);
         }
     }
 

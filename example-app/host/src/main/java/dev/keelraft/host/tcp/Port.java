@@ -70,7 +70,7 @@ final class Port {
         try {
             server.close();
         } catch (IOException e) {
-            context.log.warn("The port does not close: " + e);
+            context.log.warn("Cannot close the port: " + e);
         }
     }
 

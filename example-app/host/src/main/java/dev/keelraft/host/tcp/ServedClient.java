@@ -124,7 +124,8 @@ final class ServedClient implements FrameChannel.Receiver {
             freeRoom(bytes);
             refusal = new Refusal(
                     RequestFailure.TOO_MANY_REQUESTS,
-                    "the port has " + options.queueMessages + " requests or " + options.queueBytes + " bytes at work");
+                    "the port has " + options.queueMessages + " requests or " + options.queueBytes
+                            + " bytes in flight");
         }
     }
 
@@ -158,7 +159,7 @@ final class ServedClient implements FrameChannel.Receiver {
             return false;
         }
         Optional<Request> read = body.get() == FrameType.REQUEST ? Request.read(body) : Optional.empty();
-        Request request = read.orElseThrow(() -> new MalformedFrameException("a frame is no request"));
+        Request request = read.orElseThrow(() -> new MalformedFrameException("a frame is not a valid request"));
         reservedBytes = 0;
         service.answer(request, answer -> {
             freeRoom(bytes);

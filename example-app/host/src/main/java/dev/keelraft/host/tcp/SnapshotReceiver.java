@@ -236,7 +236,7 @@ final class SnapshotReceiver {
         try {
             snapshot.abort();
         } catch (RuntimeException e) {
-            context.log.warn("The host has failed to give up a snapshot: " + e);
+            context.log.warn("The host has failed to abort a snapshot: " + e);
         }
     }
 }

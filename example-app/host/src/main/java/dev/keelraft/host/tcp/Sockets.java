@@ -59,7 +59,7 @@ final class Sockets {
         setOptions(wire);
         int first = wire.peek();
         if (first < 0) {
-            throw new IOException("the other process has closed the connection without a word");
+            throw new IOException("the other process has closed the connection without a response");
         }
         if (tls != null && first == Tls.HANDSHAKE) {
             Connection secured = new Connection(this, wire, tls.server(wire));

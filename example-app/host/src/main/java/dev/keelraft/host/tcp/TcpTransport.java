@@ -112,7 +112,7 @@ public final class TcpTransport implements Transport {
     public synchronized void start(TransportHandler handler) throws IOException {
         requireNonNull(handler, "handler");
         if (started || closed) {
-            throw new IllegalStateException("a transport can be started once, and not after its end");
+            throw new IllegalStateException("the transport was already started or closed: create a new one");
         }
         Acceptor acceptor =
                 new Acceptor(context, this::linkFrom, new SnapshotReceivers(context, links::containsKey), queries);

@@ -71,7 +71,7 @@ public final class OutgoingSnapshot {
         try {
             file.close();
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "the file of a snapshot does not close", e);
+            LOG.log(Level.WARNING, "cannot close the file of a snapshot", e);
         }
         report.accept(handler -> handler.snapshotSent(group, message.to(), arrived));
     }

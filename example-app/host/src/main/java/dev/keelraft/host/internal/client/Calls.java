@@ -187,7 +187,7 @@ public final class Calls {
                         future,
                         new RequestFailedException(
                                 RequestFailure.TOO_MANY_REQUESTS,
-                                "this command would not be answered in its time: " + group.calls.size()
+                                "this command would not complete within its timeout: " + group.calls.size()
                                         + " requests wait in this client"));
             } else {
                 begin(group, kind, 0, data, timeout, future);
@@ -444,7 +444,7 @@ public final class Calls {
     private static RequestFailedException expired() {
         return new RequestFailedException(
                 RequestFailure.SESSION_EXPIRED,
-                "find out what has become of the commands without an answer; after RemoteGroup.renewSession, the next one opens a new session");
+                "check whether the commands without a result were executed; after RemoteGroup.renewSession, the next command opens a new session");
     }
 
     private void endCommands(Group group, RequestFailedException why) {

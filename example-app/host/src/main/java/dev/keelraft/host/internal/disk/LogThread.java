@@ -185,7 +185,7 @@ public final class LogThread {
                 wal.begin(group, stored.snapshot(), prepared);
                 begun = true;
             } catch (WalSpaceExhausted e) {
-                LOG.log(Level.ERROR, "the disk has no room for group " + group + ": " + e.getMessage());
+                LOG.log(Level.ERROR, "no disk space for group " + group + ": " + e.getMessage());
             }
             release(group, stored.file());
             done.accept(begun);
@@ -215,7 +215,7 @@ public final class LogThread {
             try {
                 wal.release(group.id(), newest.snapshot().index());
             } catch (WalSpaceExhausted e) {
-                LOG.log(Level.ERROR, "the disk has no room to release a log: " + e.getMessage());
+                LOG.log(Level.ERROR, "no disk space to compact a log: " + e.getMessage());
             }
             tell(group.inbox(), () -> group.listener().saved(newest, false));
             return true;
@@ -401,7 +401,7 @@ public final class LogThread {
                 isBlocked = true;
                 LOG.log(
                         Level.ERROR,
-                        "the disk is full; this member accepts no writes until there is room: " + e.getMessage());
+                        "the disk is full; this member accepts no writes until disk space is freed: " + e.getMessage());
             }
             return false;
         }
@@ -472,7 +472,7 @@ public final class LogThread {
             attempts = 0;
             if (!isLow) {
                 isLow = true;
-                LOG.log(Level.WARNING, "this member accepts no writes until there is room: " + spare);
+                LOG.log(Level.WARNING, "this member accepts no writes until disk space is freed: " + spare);
             }
         } else if (spare.state() != SpareStatus.State.PREPARING || attempts > MAX_ATTEMPTS) {
             isLow = false;
@@ -482,7 +482,7 @@ public final class LogThread {
         if (full != toldFull) {
             toldFull = full;
             if (!full) {
-                LOG.log(Level.INFO, "the disk has room again");
+                LOG.log(Level.INFO, "the disk has free space again");
             }
             watchers.forEach(watcher -> tell(watcher.inbox, () -> watcher.isFull.accept(full)));
         }
@@ -505,7 +505,7 @@ public final class LogThread {
             if (!saved) {
                 observer.undone(group.id());
             }
-            LOG.log(Level.ERROR, "the disk has no room to store a snapshot: " + e.getMessage());
+            LOG.log(Level.ERROR, "no disk space to store a snapshot: " + e.getMessage());
         }
         release(group.id(), stored.file());
         boolean good = saved;

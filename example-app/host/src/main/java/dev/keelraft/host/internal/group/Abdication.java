@@ -39,8 +39,7 @@ final class Abdication {
         stuckTicks = match == successorMatch && silentTicks == 0 ? stuckTicks + 1 : 0;
         successorMatch = match;
         if (stuckTicks > patience * context.timing().electionTicks()) {
-            context.log(
-                    Level.WARNING, "this member cannot serve, and no transfer succeeds: it gives up its leadership");
+            context.log(Level.WARNING, "this member cannot serve, and no leadership transfer succeeds: it steps down");
             silentTicks = SILENT_TIMEOUTS * context.timing().electionTicks();
             // If no other member can lead, this one may at least serve reads.
             patience = Math.min(2 * patience, MOST_PATIENCE);

@@ -183,7 +183,7 @@ public final class Bootstrap {
         if (answer == Knowledge.BOOTSTRAPS && !hasSameFounders) {
             answers.remove(member);
             if (differing.add(member)) {
-                warn("member " + name(member) + " was started with other founders than " + founders
+                warn("member " + name(member) + " was started with founders that differ from " + founders
                         + ". Start all founders with the same ones");
             }
             return;
@@ -236,7 +236,7 @@ public final class Bootstrap {
         return lacksRestore
                 ? "the id of the cluster is from Restore.newCluster, but no restore has written this directory. This"
                         + " member waits for a leader. If none comes, stop it, empty the directory, and call Restore.into"
-                : "it is not founded yet: " + agreeing + " of the founders " + founders
+                : "it is not bootstrapped yet: " + agreeing + " of the founders " + founders
                         + " have started it, and it needs " + (needsAll ? "all" : "a majority");
     }
 

@@ -178,7 +178,7 @@ final class DigestProbes {
             if (candidate != digest && !context.differs()) {
                 context.log(
                         Level.ERROR,
-                        "this member has another state than the majority, and serves no clients: replace it");
+                        "the state of this member differs from that of the majority, so it serves no clients: replace it");
             }
             context.host().known().noteDiffers(context.group(), candidate != digest);
         }

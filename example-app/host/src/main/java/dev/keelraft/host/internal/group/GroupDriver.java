@@ -664,7 +664,7 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
                 ? new RequestFailedException(RequestFailure.STOPPED)
                 : new RequestFailedException(
                         RequestFailure.STOPPED,
-                        "group " + id() + " has ended here: " + applied.describe(end.failure.get()));
+                        "group " + id() + " has stopped on this member: " + applied.describe(end.failure.get()));
     }
 
     /**

@@ -111,7 +111,8 @@ public final class LeadershipTransfers {
             appoint(view.leaderTerm());
             done.complete(null);
         } else if (!view.leads() || !context.applied().confState().voters().contains(member)) {
-            String why = view.leads() ? "member " + Ids.text(member) + " has no vote" : "this member does not lead";
+            String why =
+                    view.leads() ? "member " + Ids.text(member) + " is not a voter" : "this member is not the leader";
             done.completeExceptionally(new RequestFailedException(RequestFailure.CHANGE_REFUSED, why));
         } else {
             requests = Stream.concat(requests.stream(), Stream.of(new Request(member, deadlineNanos, done)))
@@ -230,7 +231,7 @@ public final class LeadershipTransfers {
     private void transferTo(long member) {
         context.log(
                 context.loop().hasManyGroups() ? Level.DEBUG : Level.INFO,
-                "leadership goes to member " + Ids.text(member));
+                "transferring the leadership to member " + Ids.text(member));
         context.node().transferLeadership(member);
         successor = member;
         // The kernel gives up after an election timeout.

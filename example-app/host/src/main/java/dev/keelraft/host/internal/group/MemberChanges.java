@@ -246,9 +246,9 @@ public final class MemberChanges {
 
     private String whyLate(Request request) {
         if (!request.hasCaughtUp) {
-            return "this member has no leader, or is behind it";
+            return "this member has no leader, or lags behind the leader";
         }
-        return request.hindrance.map(Hindrance::toString).orElse("a change of the members is not committed yet");
+        return request.hindrance.map(Hindrance::toString).orElse("a membership change is not committed yet");
     }
 
     /** Tries again at once, because a member has reported, or this one has caught up. */
@@ -335,7 +335,7 @@ public final class MemberChanges {
                 request.done.completeExceptionally(
                         new RequestFailedException(
                                 RequestFailure.TIMEOUT,
-                                "the changes have no effect: Application.members must return the address that withMember has got"));
+                                "the changes have no effect: Application.members must return the address that was passed to withMember"));
                 continue;
             }
             request.isProposed = true;

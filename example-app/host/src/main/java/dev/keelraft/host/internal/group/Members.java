@@ -306,7 +306,7 @@ final class Members implements MemberChanges.Group {
 
     @Override
     public void waitsFor(String reason) {
-        context.log(Level.INFO, "a change of the members waits: " + reason);
+        context.log(Level.INFO, "a membership change waits: " + reason);
     }
 
     @Override

@@ -120,7 +120,7 @@ final class Versions {
                                 .toList() + " have older code, or do not answer");
             }
         } else if (!isNew && asked.stream().anyMatch(this::waitsForRequest)) {
-            waits("it rises only on request; all members have the code for version " + common);
+            waits("it is raised only on request; all members have the code for version " + common);
         } else {
             endNanos = now;
             context.log(Level.INFO, "all members have the code for version " + common + " of the state machine");

@@ -116,7 +116,7 @@ final class WaitingWrites {
     }
 
     static void refuse(Write write) {
-        write.fail(RequestFailure.TOO_MANY_REQUESTS, "this command would not be answered in its time");
+        write.fail(RequestFailure.TOO_MANY_REQUESTS, "this command would not complete within its timeout");
     }
 
     /** Removes the command whose turn it is. There must be one. */

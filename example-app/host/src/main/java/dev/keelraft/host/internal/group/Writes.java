@@ -245,7 +245,7 @@ public final class Writes {
         } else if (proposer.backlogNanos() > write.timeoutNanos) {
             write.fail(
                     RequestFailure.TOO_MANY_REQUESTS,
-                    "this member is too far behind to answer this command in its time");
+                    "this member is too far behind to complete this command within its timeout");
         } else if (waiting == null && hasRoom()) {
             leaveUnlessLate(write, nowNanos);
         } else {
@@ -423,7 +423,7 @@ public final class Writes {
     /** Returns the failure of a command that no log accepts. */
     public static RequestFailedException tooLarge(long bytes, int maxEntryBytes) {
         return new RequestFailedException(
-                RequestFailure.TOO_LARGE, "it has " + bytes + " bytes, and an entry may have " + maxEntryBytes);
+                RequestFailure.TOO_LARGE, "it has " + bytes + " bytes, and the limit for an entry is " + maxEntryBytes);
     }
 
     /** Lets all commands that are out leave again. What is not in the log of the new leader would otherwise be lost. */

@@ -98,7 +98,7 @@ public final class RequestValidator {
     public static long checkGroup(long group) {
         if (group == PeerHeartbeat.GROUP) {
             throw new IllegalArgumentException(
-                    "the id " + group + " is the host's own: choose another one for the group");
+                    "the id " + group + " is reserved for the host: choose another one for the group");
         }
         return group;
     }
@@ -107,7 +107,7 @@ public final class RequestValidator {
     public static void checkLength(String address) {
         if (requireNonNull(address, "address").length() > MAX_ADDRESS_CHARS) {
             throw new IllegalArgumentException(
-                    "an address has " + address.length() + " characters, and may have " + MAX_ADDRESS_CHARS);
+                    "an address has " + address.length() + " characters, and the limit is " + MAX_ADDRESS_CHARS);
         }
     }
 

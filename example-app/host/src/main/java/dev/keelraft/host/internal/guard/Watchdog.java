@@ -111,7 +111,7 @@ public final class Watchdog {
         Throwable stack = stackOf(thread);
         LOG.log(
                 Level.ERROR,
-                "the thread " + thread.getName() + " (" + worker.job() + ") has not got further for "
+                "the thread " + thread.getName() + " (" + worker.job() + ") has made no progress for "
                         + TimeUnit.NANOSECONDS.toMillis(now - before.sinceNanos) + " ms",
                 stack);
         worker.relieve();
@@ -121,7 +121,7 @@ public final class Watchdog {
 
     /** Returns the stack of a thread in a form that loggers print. */
     public static Throwable stackOf(Thread thread) {
-        Throwable stack = new Throwable("the thread " + thread.getName() + " is here");
+        Throwable stack = new Throwable("the thread " + thread.getName() + " is stuck here");
         stack.setStackTrace(thread.getStackTrace());
         return stack;
     }

@@ -115,7 +115,7 @@ public final class GroupHandle {
             }
             if (driver.context().differs()) {
                 answer.completeExceptionally(new RequestFailedException(
-                        RequestFailure.NOT_READY, "this member has another state than the majority"));
+                        RequestFailure.NOT_READY, "the state of this member differs from that of the majority"));
                 return;
             }
             Worker.clearInterrupt();

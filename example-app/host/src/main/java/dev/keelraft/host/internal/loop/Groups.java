@@ -262,7 +262,8 @@ public final class Groups {
         long id = failed.driver().id();
         return claimed(id, () -> {
             if (groups.get(id) != failed) {
-                throw new IOException("group " + id + " was started again or deleted: take the backup of its new run");
+                throw new IOException(
+                        "group " + id + " was started again or deleted: take the backup from the restarted group");
             }
             Stored newest = afterEarlierRun(failed.driver());
             WalStorage log = shared.wal.storage(id);
@@ -282,7 +283,7 @@ public final class Groups {
         List<Long> founders = List.copyOf(new TreeSet<>(members.keySet()));
         if (!founders.contains(host.member())) {
             throw new IllegalArgumentException("this member is " + host.member() + ", and the founders are " + founders
-                    + ". A member that is not one of them joins.");
+                    + ". Start a member that is not a founder with RaftHost.join.");
         }
         return founders;
     }
@@ -319,8 +320,8 @@ public final class Groups {
         }
         if (!settled.isDone()) {
             throw new IllegalStateException(
-                    "group " + id + " has ended, but its last command or its last write to the log has"
-                            + " not. Start it again later, and not from within RaftHost.turn");
+                    "group " + id + " has stopped, but its last command or its last write to the log is"
+                            + " still running. Start it again later, and not from within RaftHost.turn");
         }
         WalStorage storage = shared.wal.storage(id);
         storage.readInBackground(Runnable::run, () -> {});
@@ -407,7 +408,7 @@ public final class Groups {
             RequestValidator.forward(removed, deleted);
         });
         ScheduledGroup group = groups.get(id);
-        Runnable stopped = () -> removed.completeExceptionally(new IllegalStateException("the member stops"));
+        Runnable stopped = () -> removed.completeExceptionally(new IllegalStateException("the member is stopping"));
         LoopThread loop = group == null ? shared.loops.first() : group.thread();
         if (!loop.inbox().add(Inbox.Task.of(() -> delete(id, group, removed), stopped))) {
             stopped.run();

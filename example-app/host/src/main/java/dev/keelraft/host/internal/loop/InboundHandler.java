@@ -185,7 +185,7 @@ public final class InboundHandler implements TransportHandler {
         try {
             if (own == null && !receiver.state().isCommand(data)) {
                 // No member could apply it.
-                throw new IllegalArgumentException("the data is no command");
+                throw new IllegalArgumentException("the data is not a command");
             }
         } catch (Throwable thrown) {
             return CompletableFuture.failedFuture(thrown);
@@ -207,13 +207,13 @@ public final class InboundHandler implements TransportHandler {
                 () -> {
                     receiver.run(propose);
                     if (!answer.isDone()) {
-                        answer.completeExceptionally(new IllegalStateException("the group has ended on this member"));
+                        answer.completeExceptionally(new IllegalStateException("the group has stopped on this member"));
                     }
                 },
-                () -> answer.completeExceptionally(new IllegalStateException("the member stops")));
+                () -> answer.completeExceptionally(new IllegalStateException("the member is stopping")));
         return receiver.inbox().offer(task, data.length)
                 ? answer
-                : CompletableFuture.failedFuture(new IllegalStateException("the member has too much to do"));
+                : CompletableFuture.failedFuture(new IllegalStateException("the member is overloaded"));
     }
 
     @Override
@@ -306,13 +306,14 @@ public final class InboundHandler implements TransportHandler {
                         () -> {
                             // The leader waits half a minute for a member that has accepted a snapshot, and drops it.
                             if (group.driver().hasEnded() || !group.driver().takesSnapshots()) {
-                                taken.completeExceptionally(new IllegalStateException("the member takes no snapshot"));
+                                taken.completeExceptionally(
+                                        new IllegalStateException("the member does not accept the snapshot"));
                             } else if (claimed.compareAndSet(false, true)) {
                                 group.run(() -> group.driver().step(arrived));
                                 taken.complete(true);
                             }
                         },
-                        () -> taken.completeExceptionally(new IllegalStateException("the member stops"))));
+                        () -> taken.completeExceptionally(new IllegalStateException("the member is stopping"))));
         try {
             if (added) {
                 taken.get(patience.toNanos(), TimeUnit.NANOSECONDS);
@@ -325,7 +326,7 @@ public final class InboundHandler implements TransportHandler {
         }
         if (claimed.compareAndSet(false, true)) {
             throw new IOException(
-                    "the member has no time or no disk space for a snapshot, or does not take part in the group");
+                    "the member is too busy for a snapshot, lacks disk space, or does not take part in the group");
         }
     }
 

@@ -20,7 +20,7 @@ public record Hindrance(Reason reason, long member) {
         OLD_CODE(6, "runs code that does not know the version or the format of this group; upgrade it"),
         LOST(7, "was given up in a rescue; a new member needs a new id"),
         JUST_REMOVED(8, "was removed a moment ago"),
-        DIFFERS(9, "has another state than the majority; replace it"),
+        DIFFERS(9, "has a state that differs from that of the majority; replace it"),
         OUTVOTES_FIRST(
                 10,
                 "would leave the first members a minority of the voters. First restart all processes with a list that names at least half of the voters after this change");

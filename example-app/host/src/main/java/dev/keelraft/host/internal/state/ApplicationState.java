@@ -56,7 +56,7 @@ public final class ApplicationState<S> implements ReplicatedState {
         if (Protocol.classify(data) != null || !application.isCommand(encoded)) {
             throw new IllegalArgumentException(
                     "Application." + method + " has returned " + data.length
-                            + " bytes that are no command: they are empty, begin with 0xff, or Application.isCommand refuses them");
+                            + " bytes that are not a command: they are empty, begin with 0xff, or Application.isCommand refuses them");
         }
         return data;
     }

@@ -237,7 +237,7 @@ public final class AppliedState {
             return call.get();
         } catch (Throwable thrown) {
             return out -> {
-                throw new IOException("the application has given no writer: " + thrown, thrown);
+                throw new IOException("the application has returned no snapshot writer: " + thrown, thrown);
             };
         }
     }

@@ -127,7 +127,7 @@ public final class BackupFile {
             return;
         }
         Source earlier = sourceOf(file)
-                .orElseThrow(() -> new IOException(file + " exists, and is no backup: choose another name"));
+                .orElseThrow(() -> new IOException(file + " exists, and is not a backup: choose another name"));
         SnapshotPoint old = earlier.point;
         SnapshotPoint point = source.point;
         if (old.group() != point.group()) {
@@ -193,7 +193,7 @@ public final class BackupFile {
             @Override
             public void write(byte[] bytes, int offset, int length) throws IOException {
                 if (!isWanted.getAsBoolean()) {
-                    throw new IOException("the backup is no longer wanted");
+                    throw new IOException("the backup was cancelled");
                 }
                 out.write(bytes, offset, length);
             }
@@ -207,14 +207,14 @@ public final class BackupFile {
      */
     static Backup read(Path file, Reader reader) throws IOException {
         if (!Files.isRegularFile(file)) {
-            throw new IOException("the backup " + file + (Files.exists(file) ? " is no file" : " does not exist"));
+            throw new IOException("the backup " + file + (Files.exists(file) ? " is not a file" : " does not exist"));
         }
         MessageDigest digest = sha256();
         try (InputStream all = Files.newInputStream(file)) {
             DataInputStream in = new DataInputStream(new BufferedInputStream(
                     new DigestInputStream(first(Files.size(file) - CHECKSUM_BYTES, all), digest), 64 << 10));
             if (!isMagic(in.readNBytes(Long.BYTES))) {
-                throw new IOException("it is no backup of keel-host. If it is compressed, unpack it first");
+                throw new IOException("it is not a backup of keel-host. If it is compressed, unpack it first");
             }
             SnapshotFormat.readFormat(in, "backup", FORMAT);
             boolean isCurrent = in.readBoolean();

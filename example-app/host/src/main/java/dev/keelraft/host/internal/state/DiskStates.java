@@ -152,7 +152,7 @@ public final class DiskStates implements StateSource {
             found.store().close();
             throw new IOException(
                     "the new store in " + directories.of(0) + " has lost its first commit: after close and"
-                            + " another open, DiskStateMachine.hostRows must return the rows that commit has got");
+                            + " another open, DiskStateMachine.hostRows must return the rows that were passed to commit");
         }
         return found;
     }

@@ -188,7 +188,7 @@ final class GroupRescue {
                         + " those after entry " + log.last() + " of the log are lost"
                         + (log.members().all().contains(owner)
                                 ? ""
-                                : ". Member " + Ids.text(owner) + " is no member in its own log, and becomes one")
+                                : ". Member " + Ids.text(owner) + " is not a member in its own log, and becomes one")
                         + (owner == withState
                                 ? ""
                                 : ". Member " + Ids.text(owner) + " has lost its state, and gets that of member "

@@ -127,8 +127,9 @@ public final class NewCluster {
     /** Throws unless a member may be restored with this id now. */
     public void check(long cluster, long member, Instant now) {
         if (!founders.containsKey(member)) {
-            throw new IllegalArgumentException("member " + Long.toUnsignedString(member) + " is none of the founders "
-                    + founders.keySet() + ". A later member needs no restore: it joins with an empty directory");
+            throw new IllegalArgumentException(
+                    "member " + Long.toUnsignedString(member) + " is not one of the founders " + founders.keySet()
+                            + ". A later member needs no restore: it joins with an empty directory");
         }
         long second = secondOf(cluster);
         if (second - secondAt(now) > LONGEST_LEAD.toSeconds()) {

@@ -21,7 +21,7 @@ final class OpenStores {
     /** Returns a future that the caller completes when it has stopped working on the directories. */
     synchronized CompletableFuture<Boolean> reserve() throws IOException {
         if (isClosed) {
-            throw new IOException("the group has ended on this member");
+            throw new IOException("the group has stopped on this member");
         }
         awaited.removeIf(CompletableFuture::isDone);
         CompletableFuture<Boolean> done = new CompletableFuture<>();

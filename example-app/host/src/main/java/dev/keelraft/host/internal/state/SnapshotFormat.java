@@ -105,7 +105,7 @@ final class SnapshotFormat {
                     "the state of this group is in a store on the disk: start it with groupOnDisk or joinOnDisk");
         }
         if (magic != SNAPSHOT) {
-            throw new IOException("the file is no snapshot of a Keel host");
+            throw new IOException("the file is not a snapshot of a Keel host");
         }
         int own = readFormat(in, "snapshot", WITH_BATCHES);
         int version = own >= WITH_VERSION ? in.readInt() : HostData.FIRST_VERSION;
@@ -173,7 +173,8 @@ final class SnapshotFormat {
     private static void checkPoint(DataInputStream in, SnapshotPoint point) throws IOException {
         SnapshotPoint found = readPoint(in);
         if (!found.equals(point)) {
-            throw new IOException("the file holds the snapshot at " + found + ", expected is the one at " + point);
+            throw new IOException(
+                    "the file holds the snapshot at " + found + ", instead of the expected one at " + point);
         }
     }
 

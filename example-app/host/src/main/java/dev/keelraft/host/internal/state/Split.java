@@ -31,11 +31,11 @@ public record Split(byte[] result, @Nullable SplitOff<ReplicatedState> part) {
     public static CompletableFuture<Boolean> answerIn(byte[] result) {
         if (result.length == 0) {
             return CompletableFuture.failedFuture(new UnsupportedOperationException(
-                    "the state machine is no SplittableStateMachine, so its group cannot be split"));
+                    "the state machine is not a SplittableStateMachine, so its group cannot be split"));
         }
         return result[0] == SAME_OBJECT
                 ? CompletableFuture.failedFuture(new IllegalStateException(
-                        "SplittableStateMachine.split has returned the state machine itself, so no group has begun"))
+                        "SplittableStateMachine.split has returned the state machine itself, so no group was created"))
                 : CompletableFuture.completedFuture(hasBegunGroup(result));
     }
 }

@@ -120,7 +120,7 @@ public final class UnfinishedBackup implements Closeable {
         try {
             files = StoreDirectories.list(directoryOf(backup));
         } catch (IOException | RuntimeException e) {
-            LOG.log(Level.WARNING, "cannot look for unfinished backups beside " + backup + ": " + e);
+            LOG.log(Level.WARNING, "cannot look for unfinished backups in the directory of " + backup + ": " + e);
         }
         for (Path file : files) {
             Matcher name = NAME.matcher(nameOf(file));

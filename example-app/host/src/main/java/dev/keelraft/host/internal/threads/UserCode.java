@@ -27,7 +27,7 @@ public final class UserCode {
     public void failed(String place, Throwable thrown) {
         long count = failures.computeIfAbsent(place, any -> new AtomicLong()).incrementAndGet();
         if (Long.bitCount(count) == 1) {
-            LOG.log(Level.ERROR, place + " has failed (failure " + count + "); the host goes on", thrown);
+            LOG.log(Level.ERROR, place + " has failed (failure " + count + "); the host continues", thrown);
         }
     }
 

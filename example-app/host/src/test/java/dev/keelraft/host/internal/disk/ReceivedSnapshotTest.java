@@ -194,13 +194,13 @@ class ReceivedSnapshotTest {
         take(CLUSTER + 1);
         ReceivedSnapshot<ReplicatedState> other = begin();
         send(other, bytes);
-        assertRefusedAtTheEnd(other, "expected is the one at");
+        assertRefusedAtTheEnd(other, "instead of the expected one at");
 
         take(CLUSTER);
         ReceivedSnapshot<ReplicatedState> further =
                 begin(new Snapshot(snapshot.index() + 1, 3, MEMBERS, snapshot.data()), bytes.length);
         send(further, bytes);
-        assertRefusedAtTheEnd(further, "expected is the one at");
+        assertRefusedAtTheEnd(further, "instead of the expected one at");
     }
 
     @Test

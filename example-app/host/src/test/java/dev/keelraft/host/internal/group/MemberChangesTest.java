@@ -580,7 +580,7 @@ class MemberChangesTest {
         changes.tick(1000);
 
         assertThat(errorOf(done)).isEqualTo(RequestFailure.TIMEOUT);
-        assertThatThrownBy(done::join).hasMessageEndingWith("this member has no leader, or is behind it");
+        assertThatThrownBy(done::join).hasMessageEndingWith("this member has no leader, or lags behind the leader");
     }
 
     @Test

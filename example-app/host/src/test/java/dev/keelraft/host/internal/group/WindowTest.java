@@ -102,7 +102,7 @@ class WindowTest {
                         .future
                         .handle((answer, failure) -> failure)
                         .join())
-                .hasMessageContaining("would not be answered in its time");
+                .hasMessageContaining("would not complete within its timeout");
     }
 
     @Test

@@ -308,7 +308,7 @@ class WriteLimitsTest implements Writes.Proposer {
 
     @Test
     void a_command_that_is_too_large_says_how_large_it_may_be() {
-        assertThat(Writes.tooLarge(11, 10)).hasMessageEndingWith("it has 11 bytes, and an entry may have 10");
+        assertThat(Writes.tooLarge(11, 10)).hasMessageEndingWith("it has 11 bytes, and the limit for an entry is 10");
     }
 
     // Encoding

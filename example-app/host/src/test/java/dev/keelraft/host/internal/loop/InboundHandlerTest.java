@@ -136,7 +136,7 @@ class InboundHandlerTest {
                 inbound().propose(SingleMember.GROUP, NO_COMMAND, SingleMember.PATIENCE);
         assertThat(failureOf(answer))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("no command");
+                .hasMessageContaining("not a command");
         assertThat(inbox().poll()).isNull();
 
         CompletableFuture<ProposalResult> unanswered =
@@ -197,7 +197,7 @@ class InboundHandlerTest {
         }
         assertThat(inbound().received(SingleMember.GROUP, heartbeat())).isFalse();
         assertThat(failureOf(inbound().propose(SingleMember.GROUP, COMMAND, SingleMember.PATIENCE)))
-                .hasMessageContaining("too much to do");
+                .hasMessageContaining("overloaded");
         inbox().poll();
         assertThat(inbound().received(SingleMember.GROUP, heartbeat())).isTrue();
     }
@@ -252,7 +252,7 @@ class InboundHandlerTest {
     void a_snapshot_that_waits_too_long_for_the_host_s_thread_is_given_up() throws IOException {
         SnapshotSink sink = receive();
         sink.write(ByteBuffer.wrap(bytes));
-        assertThatThrownBy(sink::finish).isInstanceOf(IOException.class).hasMessageContaining("no time");
+        assertThatThrownBy(sink::finish).isInstanceOf(IOException.class).hasMessageContaining("too busy");
         assertThat(names(receiver)).isEmpty();
         receive().abort();
 
@@ -269,7 +269,7 @@ class InboundHandlerTest {
         SnapshotSink sink = receive(patient);
         sink.write(ByteBuffer.wrap(bytes));
         inbox().close();
-        assertThatThrownBy(sink::finish).isInstanceOf(IOException.class).hasMessageContaining("no time");
+        assertThatThrownBy(sink::finish).isInstanceOf(IOException.class).hasMessageContaining("too busy");
         assertThat(names(receiver)).isEmpty();
     }
 }

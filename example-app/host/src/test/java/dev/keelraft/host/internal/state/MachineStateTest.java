@@ -250,7 +250,7 @@ class MachineStateTest {
             assertThatThrownBy(() -> read(bytes, other))
                     .as("%s", other)
                     .isInstanceOf(IOException.class)
-                    .hasMessageContaining("expected is the one at " + other);
+                    .hasMessageContaining("instead of the expected one at " + other);
         }
         assertThat(writesOf(read(bytes, POINT))).isEmpty();
     }
@@ -260,7 +260,7 @@ class MachineStateTest {
         byte[] bytes = bytesOf(state, POINT);
         byte[] otherProgram = bytes.clone();
         otherProgram[0]++;
-        assertThatThrownBy(() -> read(otherProgram, POINT)).hasMessageContaining("no snapshot of a Keel host");
+        assertThatThrownBy(() -> read(otherProgram, POINT)).hasMessageContaining("not a snapshot of a Keel host");
         byte[] nextVersion = bytes.clone();
         nextVersion[11] = 4;
         assertThatThrownBy(() -> read(nextVersion, POINT)).hasMessageContaining("format 4");
