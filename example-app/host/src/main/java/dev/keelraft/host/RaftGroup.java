@@ -147,7 +147,7 @@ public final class RaftGroup<M extends StateMachine> {
         if (needsDrawnSessions()) {
             return open(Proposal.drawnClient(shared.options.maxSessions()));
         }
-        // This member may hear of a rescue only with the answer.
+        // This member may learn of a rescue only with the answer.
         return open(Proposal.newClient())
                 .thenCompose(
                         session -> needsDrawnSessions() ? openSession() : CompletableFuture.completedFuture(session));

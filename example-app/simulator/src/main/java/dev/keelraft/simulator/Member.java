@@ -173,7 +173,7 @@ final class Member<M extends StateMachine> {
         running = null;
         turns.of(null);
         if (stopped != null) {
-            // A hand-over would wait in real time.
+            // A leadership transfer would wait in real time.
             stopped.host.stop();
             stopped.host.close();
         }

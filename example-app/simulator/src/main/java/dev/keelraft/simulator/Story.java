@@ -12,7 +12,7 @@ import java.util.random.RandomGenerator;
 /**
  * What happens to a group in one run. Each step makes sense without the others, so that a story can be shortened.
  *
- * @param seed also draws the delays of the network, the time-outs, and what a loss of power takes
+ * @param seed also draws the delays of the network, the timeouts, and what a loss of power takes
  */
 record Story(long seed, List<Step> steps) {
     private static final int STEPS = 120;

@@ -250,7 +250,7 @@ final class Database {
         }
     }
 
-    /* A second connection keeps the view of its first read, while commands go on. */
+    /* A second connection keeps the view of its first read, while commands continue. */
     SnapshotWriter snapshot() {
         try {
             return new Dump(open(false));

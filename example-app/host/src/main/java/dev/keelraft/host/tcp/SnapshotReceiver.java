@@ -75,7 +75,7 @@ final class SnapshotReceiver {
         }
     }
 
-    /** Any thread: goes on over a new connection. */
+    /** Any thread: continues over a new connection. */
     synchronized void continueWith(Connection next) {
         if (ended) {
             next.close();

@@ -31,7 +31,7 @@ final class SnapshotReceivers {
 
     /**
      * Receives a snapshot over a connection, and closes the connection. If the transfer has begun over an earlier
-     * connection, the thread that has begun it goes on.
+     * connection, the thread that has begun it continues.
      */
     void accepted(Connection connection, Hello hello) {
         try {

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * An address needs a port.
  */
 public final class VirtualNetwork {
-    /** Hears of each message that is on its way. */
+    /** Is notified of each message that is on its way. */
     public interface Listener {
         void sent(Message message, long arrivalMillis);
     }
@@ -49,7 +49,7 @@ public final class VirtualNetwork {
 
     private record Link(long from, long to) {}
 
-    /** How often a receiver hears of a frame that is still arriving. */
+    /** How often a receiver is notified of a frame that is still arriving. */
     private static final int PART_MILLIS = 20;
 
     private static final int SNAPSHOT_PART_BYTES = 64 << 10;
@@ -124,7 +124,7 @@ public final class VirtualNetwork {
                 && (cuts.isEmpty() || !cuts.contains(new Link(from, to)));
     }
 
-    /** Gives the link from one member to another a delay and a bandwidth, for good. Other links take a few milliseconds. */
+    /** Gives the link from one member to another a delay and a bandwidth, permanently. Other links take a few milliseconds. */
     public Line narrow(long from, long to, long delayMillis, long bytesPerMilli) {
         Line line = new Line(delayMillis, bytesPerMilli);
         lines.put(new Link(from, to), line);
@@ -295,7 +295,7 @@ public final class VirtualNetwork {
             });
         }
 
-        /** Returns when the last byte of a frame is through a line. Until then, the receiver hears of its parts. */
+        /** Returns when the last byte of a frame is through a line. Until then, the receiver is notified of its parts. */
         private long pass(Line line, int bytes, Port receiver) {
             long first = line.freeAt(millis) + line.delayMillis;
             line.add(bytes, millis);

@@ -7,19 +7,19 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Decides what this member may still take when its disk is full. Belongs to one loop thread, and shares the room with
+ * Decides what this member may still take when its disk is full. Belongs to one loop thread, and shares the space with
  * those of its other threads.
  *
- * <p>The disk counts as full when the log finds no room for its next segment. The last segment has some room left then,
+ * <p>The disk counts as full when the log finds no space for its next segment. The last segment has some space left then,
  * which is reserved for what keeps the groups alive: terms, votes, the first entry of a leader, and changes of the
- * members. So leaders go on to lead and to serve reads, and elections are possible, although all disks are full. The
- * member accepts no commands. As a follower it takes the entries that it lacks as long as there is enough room, because
+ * members. So leaders continue to lead and to serve reads, and elections are possible, although all disks are full. The
+ * member accepts no commands. As a follower it takes the entries that it lacks as long as there is enough space, because
  * a leader needs a majority that has them. It drops later entries, as if the network had lost them, and the leader
  * sends them again.
  */
 public final class DiskSpace {
     /**
-     * How many Readys may wait for a log that has no room. Each is small, but there is one for each heartbeat, for
+     * How many Readys may wait for a log that has no space. Each is small, but there is one for each heartbeat, for
      * days.
      */
     public static final int MAX_READYS_OUT = 4096;
@@ -46,7 +46,7 @@ public final class DiskSpace {
      * Watches the disk of a log.
      *
      * @param inbox of the thread that this object belongs to
-     * @param pauseTicks the time between two attempts to find room; each may write a whole segment
+     * @param pauseTicks the time between two attempts to find space; each may write a whole segment
      */
     public DiskSpace(LogThread log, Inbox inbox, int pauseTicks) {
         this(log, inbox, pauseTicks, new LongAdder());
@@ -65,7 +65,7 @@ public final class DiskSpace {
     }
 
     /**
-     * Lets a tick pass, on one thread of the host only. When the disk is full, the log looks for room now and then.
+     * Lets a tick pass, on one thread of the host only. When the disk is full, the log looks for space now and then.
      * What it has in hand it tries again by itself.
      */
     public void tick() {
@@ -93,20 +93,20 @@ public final class DiskSpace {
         return isFull;
     }
 
-    /** Returns whether a Ready waits for room. */
+    /** Returns whether a Ready waits for space. */
     public boolean isBlocked() {
         return isFull && log.isBlocked();
     }
 
     /**
      * Returns whether too much waits for a disk that has been full for hours. The member then ignores the others, which
-     * go on without it.
+     * continue without it.
      */
     public boolean standsStill() {
         return isFull && readysOut >= MAX_READYS_OUT;
     }
 
-    /** Returns whether the kernel may have entries of a leader, or their room is reserved. */
+    /** Returns whether the kernel may have entries of a leader, or their space is reserved. */
     public boolean hasSpaceFor(List<Entry> entries) {
         return !isFull
                 || entries.stream().allMatch(DiskSpace::isVital)

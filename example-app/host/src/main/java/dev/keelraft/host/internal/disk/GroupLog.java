@@ -25,7 +25,7 @@ public final class GroupLog {
         /**
          * A snapshot is stored.
          *
-         * @param saved false if there was no room, or a leader has sent a newer snapshot meanwhile
+         * @param saved false if there was no space, or a leader has sent a newer snapshot meanwhile
          */
         void saved(Stored stored, boolean saved);
     }
@@ -109,7 +109,7 @@ public final class GroupLog {
         return thread.prepare(id, file);
     }
 
-    /** Returns what hears of this host. */
+    /** Returns the listener of this host. */
     public HostListener hostListener() {
         return thread.listener();
     }
@@ -124,7 +124,7 @@ public final class GroupLog {
         return id;
     }
 
-    /** Returns where {@link #listener} hears of the log. */
+    /** Returns the inbox through which the log notifies {@link #listener}. */
     Inbox inbox() {
         return inbox;
     }

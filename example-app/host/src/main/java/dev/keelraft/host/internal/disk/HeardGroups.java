@@ -8,7 +8,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when the application hears of a group that a leader sends for, and that this member does not run. Belongs to
+ * Decides when the application is notified of a group that a leader sends for, and that this member does not run. Belongs to
  * the monitor of {@link NewGroups}.
  *
  * <p>The application may be about to start the group itself, and that start would fail if {@code onNewGroup} came

@@ -29,7 +29,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The thread that writes the log of all groups. While it waits for the disk, the loop threads go on to tick, to receive
+ * The thread that writes the log of all groups. While it waits for the disk, the loop threads continue to tick, to receive
  * messages and to send heartbeats, and hear through their inboxes what is durable.
  *
  * <p>It does its jobs in the order in which they come. The Readys that arrive during a sync share the next sync,
@@ -50,13 +50,13 @@ public final class LogThread {
 
     /** Something to do with the log. */
     private interface Job {
-        /** Returns false if there is no room for it. Then it has had no effect, and must be tried again. */
+        /** Returns false if there is no space for it. Then it has had no effect, and must be tried again. */
         boolean run();
     }
 
     private record Durable(GroupLog group, List<Ready> readys) {}
 
-    /** A thread of the host that wants to hear of a full disk. */
+    /** A thread of the host that wants to be notified of a full disk. */
     private record Watcher(Inbox inbox, Consumer<Boolean> isFull) {}
 
     private final Wal wal;
@@ -81,13 +81,13 @@ public final class LogThread {
 
     private boolean mustSync;
 
-    /** Whether there was no room for the next job. */
+    /** Whether there was no space for the next job. */
     private volatile boolean isBlocked;
 
-    /** Whether there is no room for the next segment. */
+    /** Whether there is no space for the next segment. */
     private boolean isLow;
 
-    /** The attempts to find room for the next segment since the log last reported that there is none. */
+    /** The attempts to find space for the next segment since the log last reported that there is none. */
     private int attempts;
 
     /** Whether the disk is full, as the loop threads have been told, or are about to be. */
@@ -115,8 +115,8 @@ public final class LogThread {
     // For the loop threads
 
     /**
-     * Tells a thread of the host whether the disk is full: now, and each time when this changes, in order with
-     * everything else that it hears of the log. The thread also wakes up if the log fails.
+     * Tells a thread of the host whether the disk is full: now, and each time when this changes, in order with all
+     * other notifications from the log. The thread also wakes up if the log fails.
      */
     void watch(Inbox inbox, Consumer<Boolean> isFull) {
         // In this order: a change between the two is told twice, and not lost.
@@ -175,7 +175,7 @@ public final class LogThread {
     /**
      * Begins the log of a group with a snapshot.
      *
-     * @param done hears on this thread whether there was room for it
+     * @param done is told on this thread whether there was space for it
      */
     void begin(long group, Stored stored, PreparedSnapshot prepared, Consumer<Boolean> done) {
         submit(() -> {
@@ -236,7 +236,7 @@ public final class LogThread {
         });
     }
 
-    /** Tries again to find room for the next segment. */
+    /** Tries again to find space for the next segment. */
     void lookForSpace() {
         submit(() -> {
             attempts++;
@@ -245,7 +245,7 @@ public final class LogThread {
         });
     }
 
-    /** Returns what hears of this host. */
+    /** Returns the listener of this host. */
     public HostListener listener() {
         return listener;
     }
@@ -260,14 +260,14 @@ public final class LogThread {
     }
 
     /**
-     * Returns how many bytes the log can surely take: the rest of its last segment if there is no room for the next
+     * Returns how many bytes the log can surely take: the rest of its last segment if there is no space for the next
      * one, and otherwise more than any entry has. Any thread.
      */
     long room() {
         return room;
     }
 
-    /** Returns whether a Ready waits for room on the disk, and everything after it. Any thread. */
+    /** Returns whether a Ready waits for disk space, and everything after it. Any thread. */
     public boolean isBlocked() {
         return isBlocked;
     }
@@ -356,7 +356,7 @@ public final class LogThread {
     /**
      * Does the jobs that wait, and reports them.
      *
-     * @return false if there is no room for the next job, which must be tried again after a pause
+     * @return false if there is no space for the next job, which must be tried again after a pause
      */
     public boolean runPending() {
         Worker worker = Worker.current();
@@ -364,13 +364,13 @@ public final class LogThread {
             worker.works();
             // The jobs that arrive meanwhile share the next sync.
         } while (runNext());
-        // In this order: a client that hears of its command may send the next one at once.
+        // In this order: a client that gets the result of its command may send the next one at once.
         lookAhead();
         confirm();
         return !isBlocked;
     }
 
-    /** Does the next job, and does not report it yet. Returns false if there is no job, or no room for it. */
+    /** Does the next job, and does not report it yet. Returns false if there is no job, or no space for it. */
     public boolean runNext() {
         next = next == null ? jobs.poll() : next;
         if (next == null || stopping || !next.run()) {
@@ -388,14 +388,14 @@ public final class LogThread {
         return true;
     }
 
-    /** Returns false if there is no room. */
+    /** Returns false if there is no space. */
     private boolean write(GroupLog group, Ready ready, Runnable append) {
         observer.appends(group.id(), ready);
         try {
             append.run();
         } catch (WalSpaceExhausted e) {
             observer.undone(group.id());
-            // There was room for what was appended before.
+            // There was space for what was appended before.
             confirm();
             if (!isBlocked) {
                 isBlocked = true;
@@ -463,8 +463,8 @@ public final class LogThread {
     }
 
     /*
-     * The disk counts as full as soon as there is no room for the next segment. The last segment still has room for
-     * what is on its way then, and for what the groups need to go on.
+     * The disk counts as full as soon as there is no space for the next segment. The last segment still has space for
+     * what is on its way then, and for what the groups need to continue.
      */
     private void lookAhead() {
         SpareStatus spare = wal.spareStatus();

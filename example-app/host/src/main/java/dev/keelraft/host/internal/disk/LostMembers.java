@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 
 /**
  * The members that a rescue has given up. Two of them could elect a leader of the old group, whose entries contradict
- * the rescued log. Their ids are in the file {@code lost-members} beside the log, one in each line. Any thread.
+ * the rescued log. Their ids are in the file {@code lost-members} next to the log, one in each line. Any thread.
  */
 public final class LostMembers {
     private static final Logger LOG = System.getLogger(LostMembers.class.getName());

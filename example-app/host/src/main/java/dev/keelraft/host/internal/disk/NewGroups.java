@@ -47,7 +47,7 @@ public final class NewGroups {
      *
      * @param background writes the files, and calls the application
      * @param runs returns whether a group runs on this member
-     * @param application hears of the groups
+     * @param application is notified of the groups
      * @param electionNanos the shortest election timeout
      */
     public NewGroups(

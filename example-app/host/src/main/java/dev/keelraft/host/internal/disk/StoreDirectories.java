@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The directories of the stores of one group, {@code stores/GROUP/NUMBER} beside the log. The newest checkpoint in the
+ * The directories of the stores of one group, {@code stores/GROUP/NUMBER} next to the log. The newest checkpoint in the
  * log names the one that counts; without a checkpoint it is number 0. Any thread may call all methods, for different
  * numbers.
  */

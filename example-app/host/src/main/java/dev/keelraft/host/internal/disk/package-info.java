@@ -6,7 +6,7 @@
  *       (group commit).
  *   <li>{@link dev.keelraft.host.internal.disk.GroupLog} is what one group can ask of that thread.
  *   <li>{@link dev.keelraft.host.internal.disk.DiskSpace} decides <b>what a full disk does</b>: commands are refused,
- *       and elections and reads go on.
+ *       and elections and reads continue.
  *   <li>{@link dev.keelraft.host.internal.disk.SnapshotFiles} writes, checks and deletes the files of snapshots.
  *   <li>{@link dev.keelraft.host.internal.disk.ReceivedSnapshot} stores and reads a leader's snapshot, before the
  *       kernel sees it.

@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link #tick} and {@link #step(Message)} go into the kernel, and {@link #turn} takes its Readys: it sends,
  * {@linkplain Storing stores} and {@linkplain Effects applies}. {@link #persisted} continues when a Ready is durable.
- * Meanwhile the loop goes on with the next one.
+ * Meanwhile the loop continues with the next one.
  */
 public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Work, ReplicatedState.Sender {
     /**
@@ -155,7 +155,7 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
         preferred = host.priority() == 0 ? null : new PreferredLeader(context, view, leadershipTransfers);
     }
 
-    /** Begins: the transport hears of the members. */
+    /** Begins: the transport is notified of the members. */
     public void begin() {
         bootstrapper.begin();
         members.changed();
@@ -355,7 +355,7 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
 
     /** Proposes for a member that takes this one for the leader. */
     public ProposalResult propose(byte[] data) {
-        // A leader without room refuses the commands of its own clients too.
+        // A leader without disk space refuses the commands of its own clients too.
         if (context.disk().isFull()) {
             return new ProposalResult(ProposalResult.Outcome.NO_LEADER, 0, 0, NodeId.NONE);
         }

@@ -200,7 +200,7 @@ public final class MemberChanges {
     }
 
     /**
-     * Continues after entries were applied. The kernel has heard of it: before that it accepts no other change of the
+     * Continues after entries were applied. The kernel has been notified of it: before that it accepts no other change of the
      * members.
      */
     void applied() {
@@ -258,7 +258,7 @@ public final class MemberChanges {
 
     /**
      * Completes the requests that the removal of this member fulfils. The leader stops sending to a member that it has
-     * removed, so that member may hear of it from another one, and never apply the entry.
+     * removed, so that member may learn of it from another one, and never apply the entry.
      */
     void removed(long self) {
         List<GroupMember> others =
@@ -301,7 +301,7 @@ public final class MemberChanges {
             Wish wish = request.wish;
             boolean isMember = isMember(wish.member);
             if (!isMember && wish.goal != Goal.REMOVED && (request.wasMember || wish.address.isEmpty())) {
-                // Somebody has removed the member. It must not come back, as its id is used up.
+                // Another request has removed the member. It must not come back, as its id is used up.
                 requests.remove();
                 fail(request, RequestFailure.CHANGE_REFUSED);
                 continue;

@@ -32,8 +32,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of a group and their addresses. A leader accepts only those changes of them after which the group can go
- * on; {@link MemberChanges} chooses the changes. Belongs to the loop thread.
+ * The members of a group and their addresses. A leader accepts only those changes of them after which the group can
+ * continue; {@link MemberChanges} chooses the changes. Belongs to the loop thread.
  */
 final class Members implements MemberChanges.Group {
 
@@ -91,7 +91,7 @@ final class Members implements MemberChanges.Group {
         }
         context.host().addresses().update(context.group(), addresses);
         reports.forget();
-        // Before the callers hear of it, who may look at the status at once.
+        // Before the callers are notified, because they may look at the status at once.
         view.members(members, changes.replicas());
         changes.changed();
     }

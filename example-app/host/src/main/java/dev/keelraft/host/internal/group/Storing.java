@@ -27,7 +27,7 @@ final class Storing {
     private final DiskSpace disk;
     private final GroupLog log;
 
-    /** How many Readys the log has, and the kernel has not heard of as durable. */
+    /** How many Readys the log has, that have not been reported to the kernel as durable. */
     private int storing;
 
     /** Those of them that are durable. */
@@ -112,7 +112,7 @@ final class Storing {
     }
 
     /**
-     * Removes and returns the next Ready that the kernel may hear of as durable; null if there is none.
+     * Removes and returns the next Ready that may be reported to the kernel as durable; null if there is none.
      *
      * @param hasAppliedAll whether no committed entry waits. A snapshot replaces the state, and so it waits for all
      *     entries before it
@@ -131,7 +131,7 @@ final class Storing {
         return Objects.requireNonNull(installing).remove();
     }
 
-    /** Returns whether the kernel has heard of all Readys as durable. */
+    /** Returns whether all Readys have been reported to the kernel as durable. */
     boolean isEmpty() {
         return storing == 0;
     }
@@ -144,7 +144,7 @@ final class Storing {
      * @return whether the kernel wants it
      */
     boolean offer(Arrived<ReplicatedState> snapshot, Runnable work) {
-        // On a full disk the snapshot would have to wait for room, together with everything after it.
+        // On a full disk the snapshot would have to wait for space, together with everything after it.
         if (disk.isFull()) {
             return false;
         }
@@ -164,7 +164,7 @@ final class Storing {
 
     // A disk in trouble
 
-    /** Returns whether the kernel may have a message: not if the disk has no room for the entries in it. */
+    /** Returns whether the kernel may have a message: not if the disk has no space for the entries in it. */
     boolean admits(Message message) {
         if (disk.standsStill()) {
             return false;

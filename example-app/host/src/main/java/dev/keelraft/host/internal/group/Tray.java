@@ -21,7 +21,7 @@ public final class Tray {
         REFUSED
     }
 
-    /** About how much memory a command takes beside its bytes. */
+    /** About how much memory a command takes in addition to its bytes. */
     private static final int OVERHEAD_BYTES = 192;
 
     private final Inbox inbox;

@@ -66,7 +66,7 @@ public final class Writes {
     enum Obstacle {
         /** The group has had no leader for a while. */
         NO_LEADER(RequestFailure.NO_LEADER, Optional.of(RequestFailure.LEADER_FAILED)),
-        /** The disk of this member is full. It may have room at any time, and then store what has been sent. */
+        /** The disk of this member is full. It may have space at any time, and then store what has been sent. */
         DISK_FULL(RequestFailure.NO_SPACE, Optional.empty()),
         /** The disk has been full for so long that this member has given up its leadership. */
         DISK_REMAINS_FULL(RequestFailure.NO_SPACE, Optional.of(RequestFailure.APPLY_STALLED)),
@@ -82,7 +82,7 @@ public final class Writes {
          * Describes an obstacle.
          *
          * @param notExecuted the failure of a command that has not been executed
-         * @param unknown the failure of a command that may have been; empty if such a command should go on to wait
+         * @param unknown the failure of a command that may have been; empty if such a command should continue to wait
          */
         Obstacle(RequestFailure notExecuted, Optional<RequestFailure> unknown) {
             this.notExecuted = notExecuted;
@@ -396,7 +396,7 @@ public final class Writes {
             }
             write.sending = null;
             write.mayBeInOtherLog |= attempt == Attempt.UNKNOWN;
-            // An earlier leader may have had room. Then the command goes on to wait.
+            // An earlier leader may have had disk space. Then the command continues to wait.
             boolean canFail = !write.mayBeInOtherLog && !write.isRegistration();
             if (attempt == Attempt.TOO_LARGE && sending.writes.size() > 1) {
                 batchBytes = Math.min(batchBytes, sending.bytes / 2);

@@ -57,7 +57,7 @@ import org.jspecify.annotations.Nullable;
 public final class Groups {
     private static final Logger LOG = System.getLogger(Groups.class.getName());
 
-    /** What a message needs beside the data of one entry. */
+    /** What a message needs in addition to the data of one entry. */
     private static final int MESSAGE_OVERHEAD_BYTES = 256;
 
     /** Each lone command is a message. At a round trip of 100 ms, this is enough for 40,000 of them a second. */
@@ -102,7 +102,7 @@ public final class Groups {
         }
     }
 
-    /** What a start needs beside the parts that groups share. */
+    /** What a start needs in addition to the parts that groups share. */
     public record Shared(
             Settings settings, Wal wal, LoopThreads loops, RequestValidator validator, Executor logReader) {}
 

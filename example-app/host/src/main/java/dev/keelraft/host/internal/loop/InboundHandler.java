@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
 public final class InboundHandler implements TransportHandler {
     private static final Logger LOG = System.getLogger(InboundHandler.class.getName());
 
-    /** About how much memory an entry takes beside its data, and a message beside its entries. */
+    /** About how much memory an entry takes in addition to its data, and a message in addition to its entries. */
     private static final long OVERHEAD_BYTES = 64;
 
     /** How long a received snapshot waits for the loop thread. */

@@ -26,7 +26,7 @@ import java.util.function.Consumer;
  *
  * <p>One turn takes the tasks that have arrived, lets a tick pass if one is due, and then lets each group work that has
  * been touched. A group that has more to do than {@linkplain Applier#TURN_NANOS a turn may take} works on in the next
- * turn, after the others. {@link Quiescence} get no ticks. A group that fails ends alone; the others go on.
+ * turn, after the others. {@link Quiescence} get no ticks. A group that fails ends alone; the others continue.
  */
 public final class LoopThread {
     /** How many tasks one turn takes if no tick is due. It bounds how large a batch becomes. */
@@ -265,7 +265,7 @@ public final class LoopThread {
         return groups;
     }
 
-    /** Returns the groups of this thread that are not founded yet. */
+    /** Returns the groups of this thread that are not bootstrapped yet. */
     PendingBootstraps bootstraps() {
         return bootstraps;
     }

@@ -14,11 +14,11 @@ import java.util.function.Consumer;
  * that thread.
  */
 final class PendingBootstraps {
-    /** How many groups hear of the time in one tick. */
+    /** How many groups are notified of the time in one tick. */
     private static final int MOST_TICKING = 2000;
 
     /**
-     * About how many groups ask again in one tick, beside those that a client waits for. If many groups wait, their
+     * About how many groups ask again in one tick, in addition to those that a client waits for. If many groups wait, their
      * answers are usually on their way, and more questions would only delay them.
      */
     private static final int MOST_ASKING = 64;
@@ -47,7 +47,7 @@ final class PendingBootstraps {
         decideAfter(group, bootstrap -> bootstrap.begin(now));
     }
 
-    /** Returns whether a group may begin that nobody waits for. */
+    /** Returns whether a group may begin that no client waits for. */
     boolean hasRoom() {
         return open.size() < MOST_OPEN;
     }

@@ -227,7 +227,7 @@ public final class ScheduledGroup implements Scheduler {
         }
     }
 
-    /* The last answers to the heartbeats of a leader that is quiescent by now wake nobody. */
+    /* The last answers to the heartbeats of a leader that is quiescent by now wake no member. */
     private void step(Message message) {
         if (!driver.quiescence().isQuiescent() || message.type() != MessageType.HEARTBEAT_RESPONSE) {
             thread.groups().prepareFor(driver.quiescence(), message.type());

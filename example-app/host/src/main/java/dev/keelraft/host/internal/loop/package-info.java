@@ -10,7 +10,7 @@
  *   <li>{@link dev.keelraft.host.internal.loop.GroupHandle} takes the requests of this process.
  *   <li>{@link dev.keelraft.host.internal.loop.InboundHandler} takes what the transport brings.
  *   <li>{@link dev.keelraft.host.internal.loop.Groups} starts and deletes groups.
- *   <li>{@link dev.keelraft.host.internal.loop.PendingBootstraps} has the groups that are not founded yet.
+ *   <li>{@link dev.keelraft.host.internal.loop.PendingBootstraps} has the groups that are not bootstrapped yet.
  *   <li>{@link dev.keelraft.host.internal.loop.Backups} takes the state of a group between two commands, and writes it
  *       on another thread.
  *   <li>{@link dev.keelraft.host.internal.loop.AbsentGroups} handles the messages for groups that do not run here.

@@ -280,7 +280,7 @@ public final class GroupView {
 
     private GroupStatus statusNow() {
         DiskSpace disk = context.disk();
-        // A member that stands still does not know who leads.
+        // A member that is stalled does not know who leads.
         long known = disk.standsStill() || !hasLeader() ? NodeId.NONE : leader;
         long applied = context.applied().commandIndex();
         long commit = hardState.commit() + applied - context.applied().index();

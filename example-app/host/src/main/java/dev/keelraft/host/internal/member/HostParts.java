@@ -59,7 +59,7 @@ public record HostParts(
         int priority,
         AtomicBoolean hasHandedOver) {
 
-    /** Returns what hears of this host. */
+    /** Returns the listener of this host. */
     public HostListener listener() {
         return log.listener();
     }

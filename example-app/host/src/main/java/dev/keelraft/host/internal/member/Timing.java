@@ -8,7 +8,7 @@ import java.time.Duration;
  *
  * @param tickNanos the length of a tick
  * @param electionTicks the shortest election timeout. A question without an answer counts as lost after that
- * @param leaderlessTicks how long a group may be without a leader before its clients hear of it
+ * @param leaderlessTicks how long a group may be without a leader before its clients are notified of it
  * @param diskStallTicks after how many ticks without progress a disk counts as stalled
  */
 public record Timing(long tickNanos, int electionTicks, long leaderlessTicks, long diskStallTicks) {

@@ -28,7 +28,7 @@ final class PeerMonitor {
     /** How many pieces of news a message may have. */
     private static final int MAX_NEWS = 4096;
 
-    /** Hears of the other processes. */
+    /** Receives the events about the other processes. */
     interface Listener {
         /** A process has sent news of a group. */
         void heard(long member, News news);

@@ -45,7 +45,7 @@ public final class QuiescibleGroup {
         /** Returns about how many requests wait for the group. */
         long waitingRequests();
 
-        /** Returns whether the group has nothing to do beside what its kernel has. */
+        /** Returns whether the group has nothing to do apart from what its kernel has. */
         boolean isIdle();
 
         /** Returns whether the log has a Ready of the group that is not confirmed yet. */

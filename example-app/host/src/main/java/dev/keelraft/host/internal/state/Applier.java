@@ -229,7 +229,7 @@ public final class Applier {
                 }
             } while (last == null && now - deadline < 0 && !isStopped);
         } finally {
-            // Also if a later command has thrown something, as if each had its own entry.
+            // Even if a later command has thrown something, as if each had its own entry.
             earlier.forEach(group::executed);
         }
         if (last != null) {

@@ -60,7 +60,7 @@ public final class BackupFile {
      * Writes a backup under another name, syncs it, and renames it. So a failure leaves an earlier backup as it was.
      *
      * @param isWanted stops the work when it returns false
-     * @throws IOException also if the file exists, and is no earlier backup of the same history
+     * @throws IOException if the backup fails, or if the file exists and is not an earlier backup of the same history
      */
     public static Backup write(Path file, Source source, SnapshotWriter writer, BooleanSupplier isWanted)
             throws IOException {

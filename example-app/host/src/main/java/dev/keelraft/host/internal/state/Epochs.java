@@ -4,7 +4,7 @@ import java.time.Instant;
 
 /**
  * The ranges of terms and indexes after a rescue and after a restore. Both cut off the end of a history, whose numbers
- * clients may still have. So the group goes on far ahead, where no group comes by itself.
+ * clients may still have. So the group continues far ahead, where no group comes by itself.
  */
 public final class Epochs {
     /** The lowest term after a rescue or a restore. */

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What the host replicates beside a state machine, as a snapshot or a store has it.
+ * What the host replicates in addition to a state machine, as a snapshot or a store has it.
  *
  * @param sessions those of the members' processes
  * @param clients those of their clients

@@ -26,7 +26,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link StateMachine} of the user, and the {@link HostData} beside it: the sessions, by which each command is
+ * A {@link StateMachine} of the user, and the {@link HostData} next to it: the sessions, by which each command is
  * executed once, the members, and the version. {@link Proposal} has the bytes of its entries, and
  * {@link SnapshotFormat} those of its snapshots.
  */

@@ -73,7 +73,7 @@ public interface ReplicatedState {
     /** Returns what the queries of the user get. Any thread may call this. */
     Object view();
 
-    // What the host replicates beside the user's data
+    // What the host replicates in addition to the user's data
 
     Map<Long, MemberInfo> members();
 

@@ -83,7 +83,7 @@ public final class SessionTable {
         }
     }
 
-    /** Hears of each change, in order to store it. */
+    /** Is notified of each change, in order to store it. */
     interface Listener {
         Listener NONE = new Listener() {};
 

@@ -110,7 +110,7 @@ public final class UnfinishedBackup implements Closeable {
     }
 
     /**
-     * Deletes the files that dead processes have left beside a backup, whatever their backups were called. A failure is
+     * Deletes the files that dead processes have left next to a backup, whatever their backups were called. A failure is
      * only logged.
      *
      * @return how many files the directory had

@@ -145,7 +145,7 @@ public final class HostThreads {
         } finally {
             workers.remove(worker);
             worker.leave(before);
-            // The thread goes on to sync the file, which an interrupt would close.
+            // The thread continues to sync the file, which an interrupt would close.
             Thread.interrupted();
         }
     }

@@ -31,7 +31,7 @@ public final class UserCode {
         }
     }
 
-    /** Returns whether the JVM may be damaged after something was thrown. Then the host cannot go on either. */
+    /** Returns whether the JVM may be damaged after something was thrown. Then the host cannot continue either. */
     public static boolean isFatal(Throwable thrown) {
         return thrown instanceof VirtualMachineError && !(thrown instanceof StackOverflowError);
     }

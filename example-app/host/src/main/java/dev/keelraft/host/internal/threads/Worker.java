@@ -29,7 +29,7 @@ public final class Worker {
      *
      * @param host any object that stands for the host
      * @param job what the thread does, for messages
-     * @param mayWait false if requests of the host cannot go on while this thread waits
+     * @param mayWait false if requests of the host cannot continue while this thread waits
      */
     public Worker(Object host, String job, boolean mayWait) {
         this.host = host;
