@@ -146,8 +146,8 @@ public final class RaftHost implements AutoCloseable {
     private static final Logger LOG = System.getLogger(RaftHost.class.getName());
 
     /**
-     * How long the host waits for a thread before it takes the next step: it interrupts the thread, or continues without
-     * it.
+     * How long the host waits for a thread before it takes the next step: it interrupts the thread, or continues
+     * without it.
      */
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 

@@ -63,7 +63,9 @@ final class GroupGauges {
         refreshing = executor.scheduleWithFixedDelay(this::refresh, 0, pauseNanos, TimeUnit.NANOSECONDS);
     }
 
-    /** Asks the group, unless the last question has no answer yet. The gauges of other members follow one call later. */
+    /**
+     * Asks the group, unless the last question has no answer yet. The gauges of other members follow one call later.
+     */
     private synchronized void refresh() {
         if (isClosed) {
             return;

@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Checks the promises of a store by looking at its files: nothing gets into them without the host's rows, a commit of several files is atomic, and a
- * sync reaches the disk. One store executes some commands for that, without a group.
+ * Checks the promises of a store by looking at its files: nothing gets into them without the host's rows, a commit of
+ * several files is atomic, and a sync reaches the disk. One store executes some commands for that, without a group.
  *
  * @param <M> the state machine, which is a {@link DiskStateMachine}
  */
@@ -142,7 +142,10 @@ final class FileChecks<M extends StateMachine> {
         return left.isEmpty();
     }
 
-    /* Files that cannot be read may be a mixture that the store never leaves. If a real crash leaves such files, the runs find that. */
+    /*
+     * Files that cannot be read may be a mixture that the store never leaves. If a real crash leaves such files, the
+     * runs find that.
+     */
     private boolean isWrong(Image files) throws IOException {
         Path directory = root.resolve("crashed");
         files.writeTo(directory);

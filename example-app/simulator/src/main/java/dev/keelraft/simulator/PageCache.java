@@ -10,8 +10,9 @@ import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 
 /**
- * Finds out whether pages of a file are on the disk, on Linux. The system adds a page to {@code write_bytes} of a thread when that thread makes it
- * dirty ({@code proc(5)}). So if writing the same bytes again adds nothing, the page was dirty, and not on the disk.
+ * Finds out whether pages of a file are on the disk, on Linux. The system adds a page to {@code write_bytes} of a
+ * thread when that thread makes it dirty ({@code proc(5)}). So if writing the same bytes again adds nothing, the page
+ * was dirty, and not on the disk.
  */
 final class PageCache {
     private static final Path COUNTS = Path.of("/proc/thread-self/io");

@@ -14,11 +14,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is right: a state machine outside of the group, which executes each command once and never restarts. The members must have its answers and
- * its states.
+ * What is right: a state machine outside of the group, which executes each command once and never restarts. The members
+ * must have its answers and its states.
  *
- * <p>A second one is restored from a snapshot of the first every few commands, and must do the same too. That snapshot is written only when later
- * commands were executed, as it can be in a host.
+ * <p>A second one is restored from a snapshot of the first every few commands, and must do the same too. That snapshot
+ * is written only when later commands were executed, as it can be in a host.
  *
  * @param <M> the state machine
  */

@@ -7,9 +7,15 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** The rows for a commit, which tell when the store looks at them. That is the one moment within a commit at which the simulator can see the files. */
+/**
+ * The rows for a commit, which tell when the store looks at them. That is the one moment within a commit at which the
+ * simulator can see the files.
+ */
 final class Rows extends AbstractMap<Integer, byte[]> {
-    /** The row in which the simulator keeps how many commands a store has. The rows of the host get the next higher numbers. */
+    /**
+     * The row in which the simulator keeps how many commands a store has. The rows of the host get the next higher
+     * numbers.
+     */
     static final int COUNT = 0;
 
     private final Map<Integer, byte[]> rows;

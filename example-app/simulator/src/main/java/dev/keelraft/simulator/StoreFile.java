@@ -12,9 +12,9 @@ import java.nio.file.Path;
 /** Reads a file of an open store, even if the store has locked the file. */
 /*
  * On Windows, a lock forbids reads through all other handles, also in the same process. MVStore locks its whole file.
- * RocksDB keeps an empty file that cannot even be opened. A lock does not apply to a mapping of the file (see LockFileEx
- * in the Windows API). But a mapped file cannot be deleted or truncated there, so the mapping must end at once. Java 17
- * has no API for that, and the API of Java 22 can only be called by reflection from here.
+ * RocksDB keeps an empty file that cannot even be opened. A lock does not apply to a mapping of the file (see
+ * LockFileEx in the Windows API). But a mapped file cannot be deleted or truncated there, so the mapping must end at
+ * once. Java 17 has no API for that, and the API of Java 22 can only be called by reflection from here.
  */
 final class StoreFile {
     private static final int FIRST_JAVA_WITH_ARENAS = 22;

@@ -14,8 +14,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The state machine of the user, as a simulated member runs it: each answer and each state is compared with the {@link Reference}. For that it
- * counts the commands, and keeps the count in its snapshots.
+ * The state machine of the user, as a simulated member runs it: each answer and each state is compared with the
+ * {@link Reference}. For that it counts the commands, and keeps the count in its snapshots.
  *
  * @param <M> the state machine
  */

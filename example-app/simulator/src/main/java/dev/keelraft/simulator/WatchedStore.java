@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A {@link Watched} state machine on the disk. It keeps its count in a row of its own, and remembers what a loss of power could leave of its files:
- * those of any moment since the last sync.
+ * A {@link Watched} state machine on the disk. It keeps its count in a row of its own, and remembers what a loss of
+ * power could leave of its files: those of any moment since the last sync.
  *
  * @param <M> the state machine, which is a {@link DiskStateMachine}
  */

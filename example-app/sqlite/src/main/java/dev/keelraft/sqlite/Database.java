@@ -21,7 +21,8 @@ import org.sqlite.SQLiteConnection;
 
 /** The file of a {@link SqliteStateMachine}, and its one open transaction. For one thread at a time. */
 /*
- * Each command has a savepoint. If SQLite has rolled the transaction back, that savepoint is gone, and its release fails.
+ * Each command has a savepoint. If SQLite has rolled the transaction back, that savepoint is gone, and its release
+ * fails.
  *
  * While a transaction is open, keel_open has a row that violates a deferred foreign key. So SQLite refuses each commit
  * but ours, and the data never gets into the file without the rows of the host.
@@ -85,7 +86,9 @@ final class Database {
         }
     }
 
-    /** Runs all versions of a schema in memory, so that a mistake shows at the start, and not when the version rises. */
+    /**
+     * Runs all versions of a schema in memory, so that a mistake shows at the start, and not when the version rises.
+     */
     static void check(List<String> schema) {
         if (schema.isEmpty()) {
             throw new IllegalArgumentException("the schema needs the SQL of version 1");
@@ -259,7 +262,9 @@ final class Database {
         }
     }
 
-    /* The rows arrive in any order, so foreign keys are off. Virtual tables notice their data only on a new connection. */
+    /*
+     * The rows arrive in any order, so foreign keys are off. Virtual tables notice their data only on a new connection.
+     */
     void restore(InputStream in) throws IOException {
         close();
         try (Connection filling = open(false)) {

@@ -30,8 +30,9 @@ import java.util.stream.Stream;
  *   ROW      a value for each column: its type, and nothing, an i64, an f64, or bytes
  *   END
  *
- * Texts and bytes have a u32 length. Tables and indexes come first, because a later index would be sorted in temporary files. Views and
- * triggers follow the rows, so that no trigger runs. Rows keep their rowids, which decide the order of a query without ORDER BY, and the next rowid.
+ * Texts and bytes have a u32 length. Tables and indexes come first, because a later index would be sorted in temporary
+ * files. Views and triggers follow the rows, so that no trigger runs. Rows keep their rowids, which decide the order of
+ * a query without ORDER BY, and the next rowid.
  */
 final class Dump implements SnapshotWriter {
     private static final byte FORMAT = 1;

@@ -29,7 +29,10 @@ final class Guard {
         }
     }
 
-    /** The result codes that depend only on the SQL and the data: none (the driver's), ERROR, LOCKED (by an open result of this connection), TOOBIG, CONSTRAINT, MISMATCH, RANGE, DONE. */
+    /**
+     * The result codes that depend only on the SQL and the data: none (the driver's), ERROR, LOCKED (by an open result
+     * of this connection), TOOBIG, CONSTRAINT, MISMATCH, RANGE, DONE.
+     */
     private static final Set<Integer> SAME_EVERYWHERE = Set.of(0, 1, 6, 18, 19, 20, 25, 101);
 
     /** The driver reports the failure of a batch without its code. */

@@ -62,7 +62,9 @@ final class Rules {
         }
     }
 
-    /** Throws if a migration drops a table that a remaining one refers to. SQLite would delete the rows there, or fail. */
+    /**
+     * Throws if a migration drops a table that a remaining one refers to. SQLite would delete the rows there, or fail.
+     */
     static void checkDrops(String sql, Statement before) throws SQLException {
         List<String> dropped = DROP.matcher(sql)
                 .results()

@@ -1,6 +1,8 @@
 package dev.keelraft.simulator.internal;
 
-/** One direction between two members that has a delay and a bandwidth. What is sent waits for all that was sent before. */
+/**
+ * One direction between two members that has a delay and a bandwidth. What is sent waits for all that was sent before.
+ */
 public final class Line {
     /** As much as the queue of the TCP transport holds. */
     private static final long QUEUE_BYTES = 64 << 20;

@@ -6,7 +6,10 @@ import dev.keelraft.host.RaftHost;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Turns the host of one member in the time of a {@link VirtualNetwork}: when the host asks for it, and when its time has come. */
+/**
+ * Turns the host of one member in the time of a {@link VirtualNetwork}: when the host asks for it, and when its time
+ * has come.
+ */
 public final class Turns {
     /** A host that has more to do in a row is in a loop. */
     private static final int MOST_TURNS = 10_000;
@@ -45,7 +48,10 @@ public final class Turns {
         }
     }
 
-    /** Runs something that waits for the next turn, as the thread of a real transport would. Loses it if the host does not run. */
+    /**
+     * Runs something that waits for the next turn, as the thread of a real transport would. Loses it if the host does
+     * not run.
+     */
     public void whileTurning(Runnable action) {
         if (network.millis() >= pausedUntil && turn()) {
             turnsAtOnce = true;

@@ -124,7 +124,10 @@ public final class VirtualNetwork {
                 && (cuts.isEmpty() || !cuts.contains(new Link(from, to)));
     }
 
-    /** Gives the link from one member to another a delay and a bandwidth, permanently. Other links take a few milliseconds. */
+    /**
+     * Gives the link from one member to another a delay and a bandwidth, permanently. Other links take a few
+     * milliseconds.
+     */
     public Line narrow(long from, long to, long delayMillis, long bytesPerMilli) {
         Line line = new Line(delayMillis, bytesPerMilli);
         lines.put(new Link(from, to), line);
@@ -295,7 +298,9 @@ public final class VirtualNetwork {
             });
         }
 
-        /** Returns when the last byte of a frame is through a line. Until then, the receiver is notified of its parts. */
+        /**
+         * Returns when the last byte of a frame is through a line. Until then, the receiver is notified of its parts.
+         */
         private long pass(Line line, int bytes, Port receiver) {
             long first = line.freeAt(millis) + line.delayMillis;
             line.add(bytes, millis);

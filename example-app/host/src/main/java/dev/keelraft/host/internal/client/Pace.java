@@ -2,7 +2,10 @@ package dev.keelraft.host.internal.client;
 
 import java.util.concurrent.TimeUnit;
 
-/** Counts the results of one group, to tell how long its waiting requests will take. Belongs to the lock of {@link Calls}. */
+/**
+ * Counts the results of one group, to tell how long its waiting requests will take. Belongs to the lock of
+ * {@link Calls}.
+ */
 final class Pace {
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
 

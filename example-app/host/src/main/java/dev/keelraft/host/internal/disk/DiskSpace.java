@@ -10,12 +10,12 @@ import java.util.concurrent.atomic.LongAdder;
  * Decides what this member may still take when its disk is full. Belongs to one loop thread, and shares the space with
  * those of its other threads.
  *
- * <p>The disk counts as full when the log finds no space for its next segment. The last segment has some space left then,
- * which is reserved for what keeps the groups alive: terms, votes, the first entry of a leader, and changes of the
- * members. So leaders continue to lead and to serve reads, and elections are possible, although all disks are full. The
- * member accepts no commands. As a follower it takes the entries that it lacks as long as there is enough space, because
- * a leader needs a majority that has them. It drops later entries, as if the network had lost them, and the leader
- * sends them again.
+ * <p>The disk counts as full when the log finds no space for its next segment. The last segment has some space left
+ * then, which is reserved for what keeps the groups alive: terms, votes, the first entry of a leader, and changes of
+ * the members. So leaders continue to lead and to serve reads, and elections are possible, although all disks are full.
+ * The member accepts no commands. As a follower it takes the entries that it lacks as long as there is enough space,
+ * because a leader needs a majority that has them. It drops later entries, as if the network had lost them, and the
+ * leader sends them again.
  */
 public final class DiskSpace {
     /**

@@ -8,8 +8,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when the application is notified of a group that a leader sends for, and that this member does not run. Belongs to
- * the monitor of {@link NewGroups}.
+ * Decides when the application is notified of a group that a leader sends for, and that this member does not run.
+ * Belongs to the monitor of {@link NewGroups}.
  *
  * <p>The application may be about to start the group itself, and that start would fail if {@code onNewGroup} came
  * first. So a group is named after one election timeout, and later while the application seems to be starting its

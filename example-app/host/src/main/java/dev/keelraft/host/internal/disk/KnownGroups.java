@@ -29,9 +29,9 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * What this member knows of groups whose data it lacks: that they exist, that it has lost their data, or that its state is wrong. A supervisor
- * restarts each process that ends, and the member that knew may be down then. So this is in the file
- * {@code known-groups} next to the log. Any thread, unless a method says otherwise.
+ * What this member knows of groups whose data it lacks: that they exist, that it has lost their data, or that its state
+ * is wrong. A supervisor restarts each process that ends, and the member that knew may be down then. So this is in the
+ * file {@code known-groups} next to the log. Any thread, unless a method says otherwise.
  */
 /*
  * member 3 of cluster 7      the file counts only for this member

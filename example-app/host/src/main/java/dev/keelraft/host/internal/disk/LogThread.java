@@ -29,8 +29,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The thread that writes the log of all groups. While it waits for the disk, the loop threads continue to tick, to receive
- * messages and to send heartbeats, and hear through their inboxes what is durable.
+ * The thread that writes the log of all groups. While it waits for the disk, the loop threads continue to tick, to
+ * receive messages and to send heartbeats, and hear through their inboxes what is durable.
  *
  * <p>It does its jobs in the order in which they come. The Readys that arrive during a sync share the next sync,
  * whatever group they belong to (group commit). The kernels bound how much can wait: a leader bounds the entries that

@@ -22,10 +22,11 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * Receives a leader's snapshot. The kernel may be notified of it only when all of its bytes are here, checked and durable.
+ * Receives a leader's snapshot. The kernel may be notified of it only when all of its bytes are here, checked and
+ * durable.
  *
- * <p>The state is read, and the file compared and synced for the log, before the loop thread is notified of it. That thread
- * then only has to exchange one state for another.
+ * <p>The state is read, and the file compared and synced for the log, before the loop thread is notified of it. That
+ * thread then only has to exchange one state for another.
  *
  * @param <S> the state
  */

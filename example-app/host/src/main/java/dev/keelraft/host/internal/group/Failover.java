@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
  * Elects a leader at once, because the process of the last one is gone. Belongs to the loop thread.
  *
  * <p>This member forgets its leader, so it votes for others, and asks for pre-votes. A voter that still hears the
- * leader ignores that, so a false alarm deposes no leader. The survivors ask in the same order on all members, one shortly
- * after the other: the first one may have the shorter log, or ask before the others have noticed the loss. After an
- * election timeout, or when a term has begun, the kernel's own timeouts take over.
+ * leader ignores that, so a false alarm deposes no leader. The survivors ask in the same order on all members, one
+ * shortly after the other: the first one may have the shorter log, or ask before the others have noticed the loss.
+ * After an election timeout, or when a term has begun, the kernel's own timeouts take over.
  */
 final class Failover {
     /** The time between two members is this part of a tick. */

@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Transfers the leadership of this member: when a client asks for it; when the member is about to stop, so that the
- * group need not wait for an election timeout; when it has lost its state; when another member has a higher priority; and when its disk is full and that of
- * another member is not. A transfer stops all writes, so it begins only when the successor has {@linkplain Reports
- * reported} that it can lead. Belongs to the loop thread.
+ * group need not wait for an election timeout; when it has lost its state; when another member has a higher priority;
+ * and when its disk is full and that of another member is not. A transfer stops all writes, so it begins only when the
+ * successor has {@linkplain Reports reported} that it can lead. Belongs to the loop thread.
  *
  * <p>If all disks are full, the leader continues, because an election would only interrupt the reads that it serves.
  */
@@ -121,7 +121,9 @@ public final class LeadershipTransfers {
         }
     }
 
-    /** Transfers to the member with the highest priority above this one's, if one can lead within an election timeout. */
+    /**
+     * Transfers to the member with the highest priority above this one's, if one can lead within an election timeout.
+     */
     void giveToBetter() {
         betterTicks = betterTicks == 0 ? context.timing().electionTicks() : betterTicks;
         proceed();
@@ -164,7 +166,9 @@ public final class LeadershipTransfers {
         }
     }
 
-    /** Returns the successor with the highest priority that meets a need, and among those the one with the most entries. */
+    /**
+     * Returns the successor with the highest priority that meets a need, and among those the one with the most entries.
+     */
     private Optional<Long> best(Reports.Need need, boolean waitsForAll) {
         List<Status.Peer> all = successors().toList();
         List<Status.Peer> ready = all.stream()

@@ -200,8 +200,8 @@ public final class MemberChanges {
     }
 
     /**
-     * Continues after entries were applied. The kernel has been notified of it: before that it accepts no other change of the
-     * members.
+     * Continues after entries were applied. The kernel has been notified of it: before that it accepts no other change
+     * of the members.
      */
     void applied() {
         // A member tells the group of its incarnation with a command.

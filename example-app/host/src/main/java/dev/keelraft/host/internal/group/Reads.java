@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * that question before the read arrived, and a write between the two, which another client has seen acknowledged, would
  * be missing.
  *
- * <p>A read is always safe to repeat. So a question that has no answer, or has lost its leader, is asked again until the
- * time of its reads is over. Without a leader, reads wait as long as an election may take.
+ * <p>A read is always safe to repeat. So a question that has no answer, or has lost its leader, is asked again until
+ * the time of its reads is over. Without a leader, reads wait as long as an election may take.
  */
 public final class Reads {
     /** How many reads may wait. */

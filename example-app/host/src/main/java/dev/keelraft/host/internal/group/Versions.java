@@ -56,7 +56,9 @@ final class Versions {
         this.firstTicks = !hasHadLeader && isNew() ? context.timing().electionTicks() : 0;
     }
 
-    /* Each process opens a session before its first command. A group that was split off has none, but has a snapshot. */
+    /*
+     * Each process opens a session before its first command. A group that was split off has none, but has a snapshot.
+     */
     private boolean isNew() {
         ReplicatedState state = context.applied().state();
         return state.version() < state.highestVersion()

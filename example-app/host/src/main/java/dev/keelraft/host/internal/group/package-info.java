@@ -31,7 +31,8 @@
  *       fails, {@link dev.keelraft.host.internal.group.Abdication} ends it.
  *   <li>{@link dev.keelraft.host.internal.group.Failover} elects a leader at once if the last one is gone.
  *   <li>{@link dev.keelraft.host.internal.group.PreferredLeader} claims the leadership for a higher priority.
- *   <li>{@link dev.keelraft.host.internal.group.Bootstrap} keeps founders without data from bootstrapping a group again.
+ *   <li>{@link dev.keelraft.host.internal.group.Bootstrap} keeps founders without data from bootstrapping a group
+ *       again.
  *   <li>{@link dev.keelraft.host.internal.group.Bootstrapper} asks and answers for it.
  *   <li>{@link dev.keelraft.host.internal.group.OtherHistories} ends a group that was bootstrapped again nevertheless.
  * </ul>

@@ -90,7 +90,9 @@ public final class Backups {
         group.submit(current, 0, () -> group.driver().reads().add(validator.deadline(readTimeout), current));
     }
 
-    /** Returns the future of a read. The loop thread completes it between two commands, and so begins the backup there. */
+    /**
+     * Returns the future of a read. The loop thread completes it between two commands, and so begins the backup there.
+     */
     private <T> CompletableFuture<Object> stateFor(
             ScheduledGroup group,
             boolean isCurrent,

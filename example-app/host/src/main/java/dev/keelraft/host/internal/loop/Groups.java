@@ -257,7 +257,9 @@ public final class Groups {
         T run(AppliedState applied) throws IOException;
     }
 
-    /** Builds the state of a group that has failed again, and closes it after some work. No start can come in between. */
+    /**
+     * Builds the state of a group that has failed again, and closes it after some work. No start can come in between.
+     */
     <T> T withLastState(ScheduledGroup failed, StateWork<T> work) throws IOException {
         long id = failed.driver().id();
         return claimed(id, () -> {

@@ -58,7 +58,9 @@ public final class LoopThread {
     /** The groups that take part from one of the next turns on. */
     private final Queue<ScheduledGroup> arrived = new ConcurrentLinkedQueue<>();
 
-    /** The members whose bytes are slow in this tick, and whether one frame has taken all of it. Other threads add them. */
+    /**
+     * The members whose bytes are slow in this tick, and whether one frame has taken all of it. Other threads add them.
+     */
     private final Map<Long, Boolean> slowSenders = new ConcurrentSkipListMap<>();
 
     private record Timer(long dueNanos, long number, Runnable task) {}

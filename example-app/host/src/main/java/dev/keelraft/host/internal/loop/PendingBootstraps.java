@@ -18,8 +18,8 @@ final class PendingBootstraps {
     private static final int MOST_TICKING = 2000;
 
     /**
-     * About how many groups ask again in one tick, in addition to those that a client waits for. If many groups wait, their
-     * answers are usually on their way, and more questions would only delay them.
+     * About how many groups ask again in one tick, in addition to those that a client waits for. If many groups wait,
+     * their answers are usually on their way, and more questions would only delay them.
      */
     private static final int MOST_ASKING = 64;
 

@@ -155,9 +155,9 @@ public final class GroupView {
     }
 
     /**
-     * Notes, before a tick, that the messages of the leader's process arrive slowly, and returns whether that explains a
-     * silence of the leader. Its heartbeats wait behind its own appends, and those behind the appends of other groups.
-     * But the group may also have ended there, so those count only for a while.
+     * Notes, before a tick, that the messages of the leader's process arrive slowly, and returns whether that explains
+     * a silence of the leader. Its heartbeats wait behind its own appends, and those behind the appends of other
+     * groups. But the group may also have ended there, so those count only for a while.
      */
     public boolean excusesLeader(boolean isOneMessage) {
         boolean excuses = isOneMessage

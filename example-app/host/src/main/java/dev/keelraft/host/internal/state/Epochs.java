@@ -11,8 +11,8 @@ public final class Epochs {
     public static final long FIRST = 1L << 41;
 
     /**
-     * An epoch begins four million entries further for each second. No group executes that many commands, so each epoch passes all
-     * earlier ones.
+     * An epoch begins four million entries further for each second. No group executes that many commands, so each epoch
+     * passes all earlier ones.
      */
     private static final int BITS_PER_SECOND = 22;
 

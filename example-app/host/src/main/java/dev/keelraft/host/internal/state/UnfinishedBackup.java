@@ -110,8 +110,8 @@ public final class UnfinishedBackup implements Closeable {
     }
 
     /**
-     * Deletes the files that dead processes have left next to a backup, whatever their backups were called. A failure is
-     * only logged.
+     * Deletes the files that dead processes have left next to a backup, whatever their backups were called. A failure
+     * is only logged.
      *
      * @return how many files the directory had
      */
