@@ -76,7 +76,8 @@ public abstract class SqliteStateMachine implements DiskStateMachine, VersionedS
     }
 
     /**
-     * Executes a command, and returns its result. This method must be deterministic: see {@link StateMachine#apply}.
+     * Executes a command, and returns its result. This method must be deterministic: see
+     * {@link dev.keelraft.host.StateMachine#apply}.
      *
      * @param db a connection to the database, which has the schema of the current {@link #version}
      */

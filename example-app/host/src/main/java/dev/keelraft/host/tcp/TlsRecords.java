@@ -11,7 +11,7 @@ import java.nio.channels.ByteChannel;
 import java.nio.channels.ClosedChannelException;
 
 /**
- * The encrypted side of a {@link TlsChannel}: the socket that its {@link SSLSocket} is layered over. This socket never
+ * The encrypted side of a {@link TlsChannel}: the socket that its {@code SSLSocket} is layered over. This socket never
  * waits, unless the channel below does. It collects what is written until {@link #flush}. It lets only whole records be
  * read, and says otherwise that its timeout is over, which leaves an {@code SSLSocket} usable.
  */

@@ -38,7 +38,7 @@ public final class Turns {
         turnIn(0);
     }
 
-    /** The action for {@link HostOptions.Builder#turnedByHand}. */
+    /** The action for {@link dev.keelraft.host.HostOptions.Builder#turnedByHand}. */
     public void wakeUp() {
         if (turnsAtOnce) {
             turnsAtOnce = false;

@@ -7,8 +7,8 @@ import dev.keelraft.host.internal.protocol.LeadershipClaim;
 import java.util.List;
 
 /**
- * Brings the leadership to the member with the highest {@linkplain HostOptions.Builder#priority priority}. Belongs to
- * the loop thread.
+ * Brings the leadership to the member with the highest {@linkplain dev.keelraft.host.HostOptions.Builder#priority
+ * priority}. Belongs to the loop thread.
  *
  * <p>A follower with a priority claims the leadership of each new leader, until that one hands over or says that it
  * stays. So a group without priorities pays nothing, and a quiescent one wakes only for a transfer. The leader decides

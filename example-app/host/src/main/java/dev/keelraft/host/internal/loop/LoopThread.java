@@ -250,7 +250,7 @@ public final class LoopThread {
         groups.awake().forEach(group -> group.scheduler().run(() -> group.reportUnreachable(member)));
     }
 
-    /** See {@link TransportHandler#receiving}. Any thread. */
+    /** See {@link dev.keelraft.host.TransportHandler#receiving}. Any thread. */
     void receiving(long member, Duration soFar) {
         if (soFar.toNanos() >= host.timing().tickNanos() / SLOW_PARTS_OF_TICK) {
             slowSenders.put(member, soFar.toNanos() >= host.timing().tickNanos());
