@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A member of a replicated job queue: {@code QueueServer DIRECTORY ADDRESS FIRST_MEMBERS CLIENT_ADDRESS ADMIN_ADDRESS}. */
+/** A member of a replicated job queue: {@code QueueServer DIRECTORY ADDRESS INITIAL_MEMBERS CLIENT_ADDRESS ADMIN_ADDRESS}. */
 public final class QueueServer {
     /** A setting, because the clients of a restored cluster need its new id. */
     static final long CLUSTER = Long.getLong("cluster", 77);

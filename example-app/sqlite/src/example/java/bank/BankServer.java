@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A member of the bank: {@code BankServer DIRECTORY ADDRESS FIRST_MEMBERS CLIENT_ADDRESS ADMIN_ADDRESS}. */
+/** A member of the bank: {@code BankServer DIRECTORY ADDRESS INITIAL_MEMBERS CLIENT_ADDRESS ADMIN_ADDRESS}. */
 public final class BankServer {
     public static final long CLUSTER = 78;
 

@@ -113,7 +113,7 @@ class HostLoopTest {
     // end::host-loop
 
     // tag::rescue
-    /** Has a member go on without members that are lost for good. It must not run. */
+    /** Lets a member continue without members that are permanently lost. It must not be running. */
     static void rescue(Path data, WalIdentity identity, List<Long> lost) {
         try (Wal wal = Wal.open(data, identity, WalOptions.defaults())) {
             Snapshot snapshot = wal.recovered().snapshot();

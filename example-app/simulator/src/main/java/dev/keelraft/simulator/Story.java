@@ -120,7 +120,7 @@ record Story(long seed, List<Step> steps) {
     }
 
     List<String> lines() {
-        List<String> lines = new ArrayList<>(List.of("the members 1, 2 and 3 found the group"));
+        List<String> lines = new ArrayList<>(List.of("the members 1, 2 and 3 bootstrap the group"));
         int[] ids = {1, 2, 3};
         int lastId = ids.length;
         for (Step step : steps) {

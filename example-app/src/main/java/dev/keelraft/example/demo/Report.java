@@ -50,7 +50,7 @@ record Report(
         narration.line("  p50           %12.1f ms %12.1f ms", before.p50Millis(), after.p50Millis());
         narration.line("  p99           %12.1f ms %12.1f ms", before.p99Millis(), after.p99Millis());
         narration.line("  longest stall %12.1f ms %12.1f ms", before.longestGapMillis(), after.longestGapMillis());
-        narration.line("Fail-over");
+        narration.line("Failover");
         narration.line("  new leader after %.2f s; writes stalled for %.2f s", electionSeconds, stallSeconds());
         narration.line("  killed member caught up %.2f s after its restart", catchUpSeconds);
         narration.line("  attempts without an answer, repeated: %,d; already executed: %,d", repeated, foundDone);

@@ -74,7 +74,7 @@ public final class Shards {
         return COUNT / groups + (place < COUNT % groups ? 1 : 0);
     }
 
-    /** Returns whether a group has ended for good: its nodes delete it. */
+    /** Returns whether a group has ended permanently: its nodes delete it. */
     static boolean hasEnded(Configuration configuration, long group) {
         return group > CONTROLLER
                 && group <= configuration.getLastGroup()

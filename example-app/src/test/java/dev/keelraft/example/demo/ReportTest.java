@@ -36,7 +36,7 @@ class ReportTest {
                         "  p50                    1.3 ms          1.3 ms",
                         "  p99                    9.9 ms         10.0 ms",
                         "  longest stall         25.5 ms       1234.5 ms",
-                        "Fail-over",
+                        "Failover",
                         "  new leader after 1.10 s; writes stalled for 1.23 s",
                         "  killed member caught up 0.90 s after its restart",
                         "  attempts without an answer, repeated: 14; already executed: 3",

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.keelraft.host.Rescue;
 import dev.keelraft.host.Restore;
 import dev.keelraft.host.internal.admin.AdminWire;
-import dev.keelraft.host.internal.node.FirstMembers;
+import dev.keelraft.host.internal.node.InitialMembers;
 import dev.keelraft.host.internal.state.LogEnds;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalIdentity;
@@ -166,7 +166,7 @@ final class StoppedCommands {
         private Map<Long, String> founders() {
             try {
                 Map<Long, String> founders = new TreeMap<>(
-                        members.stream().anyMatch(text -> text.contains("=")) ? Map.of() : FirstMembers.of(members));
+                        members.stream().anyMatch(text -> text.contains("=")) ? Map.of() : InitialMembers.of(members));
                 for (String member : founders.isEmpty() ? members : List.<String>of()) {
                     String[] parts = member.split("=", 2);
                     if (parts.length < 2

@@ -51,7 +51,7 @@ final class StatefulSet implements AutoCloseable {
         return "127.0.0.1:" + ports.get(3 * pod + 2);
     }
 
-    String firstMembers() {
+    String initialMembers() {
         return address(0) + "," + address(1) + "," + address(2);
     }
 
@@ -78,7 +78,7 @@ final class StatefulSet implements AutoCloseable {
                                 List.of(
                                         volume(pod).toString(),
                                         address(pod),
-                                        firstMembers(),
+                                        initialMembers(),
                                         forClients(pod),
                                         forOperators(pod)),
                                 directory.resolve("log" + pod)));

@@ -189,7 +189,7 @@ class StatefulSetTest {
                             "--backup",
                             backup,
                             "--members",
-                            set.firstMembers(),
+                            set.initialMembers(),
                             "--address",
                             set.address(pod),
                             "--json",

@@ -39,7 +39,7 @@ final class NodeProcess<M extends StateMachine> implements Node.Surroundings {
             long cluster,
             Path directory,
             String address,
-            SortedMap<Long, String> first,
+            SortedMap<Long, String> initial,
             String listen,
             HostOptions host,
             TcpOptions tcp) {}
@@ -70,7 +70,7 @@ final class NodeProcess<M extends StateMachine> implements Node.Surroundings {
                 this,
                 settings.cluster,
                 settings.address,
-                settings.first,
+                settings.initial,
                 Wal.identityIn(settings.directory),
                 new SecureRandom());
         asking = newContext();

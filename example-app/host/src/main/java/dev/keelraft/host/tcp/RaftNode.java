@@ -9,7 +9,7 @@ import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RaftHost;
 import dev.keelraft.host.StateMachine;
 import dev.keelraft.host.internal.member.NodeMembers;
-import dev.keelraft.host.internal.node.FirstMembers;
+import dev.keelraft.host.internal.node.InitialMembers;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
@@ -23,11 +23,14 @@ import java.util.concurrent.Future;
 import java.util.function.Supplier;
 
 /**
- * A host with one group, for processes that all have the same command line. From its directory and from the other
- * processes, a node finds out whether to bootstrap a cluster, restart, join, or replace the member that had its address.
+ * Runs one group in a cluster whose processes all start with the same command line. From its directory and from the
+ * other processes, a node finds out whether to bootstrap the cluster, restart, join, or replace the member that had its
+ * address. Most services start here; use {@link RaftHost} for several groups in one process.
+ *
  *
  * <pre>{@code
- * try (RaftNode<JobQueue> node = RaftNode.builder(CLUSTER, directory, "db-0:7000", List.of("db-0:7000", "db-1:7000", "db-2:7000"))
+ * List<String> initialMembers = List.of("db-0:7000", "db-1:7000", "db-2:7000");
+ * try (RaftNode<JobQueue> node = RaftNode.builder(CLUSTER, directory, "db-0:7000", initialMembers)
  *         .start(JobQueue::new)) {
  *     node.group().propose(command).join();
  *     node.ended().join();
@@ -35,17 +38,17 @@ import java.util.function.Supplier;
  * }</pre>
  *
  * <ul>
- *   <li>A directory with the data of a member <b>restarts</b> that member, with the ids in the directory.
- *   <li>An empty directory <b>joins</b> the cluster under a new id, if one of the first members knows the cluster. If a
- *       member had the same address, the new member <b>replaces</b> it. No other member is removed.
- *   <li>If <b>all</b> first members are empty, they <b>bootstrap</b> a new cluster. So that this cannot happen to a
+ *   <li>If the directory has the data of a member, the node <b>restarts</b> that member.
+ *   <li>If the directory is empty, and one of the initial members knows the cluster, the node <b>joins</b> under a new
+ *       id. If a member had the same address, the node <b>replaces</b> it. No other member is removed.
+ *   <li>If <b>all</b> initial members are empty, they <b>bootstrap</b> a new cluster. So that this cannot happen to a
  *       minority of a running cluster, the list must name at least half of the voters. The leader refuses a change
  *       that would break this rule: restart the processes with a new list first.
  *   <li>A member that is removed stays idle until its process ends. Its next start moves the old data into the folder
  *       {@code former} of the directory, and joins as a new member.
  * </ul>
  *
- * <p>Each process that reaches the port of the members can join. With {@link TcpOptions.Builder#tls} it needs the
+ * <p>Any process that reaches the members' port can join. With {@link TcpOptions.Builder#tls} it needs the
  * certificate of a member, for the host of its address.
  *
  * @param <M> the state machine
@@ -71,17 +74,17 @@ public final class RaftNode<M extends StateMachine> implements AutoCloseable {
      * @param cluster the id that a new cluster gets. A restored cluster has another one: see {@link RaftHost#cluster}
      * @param directory is created if it is missing
      * @param address where the other members reach this one, as {@code host:port} or {@code [IPv6 address]:port}
-     * @param firstMembers the addresses of the members that bootstrap the cluster, in any order. An element may have
+     * @param initialMembers the addresses of the members that bootstrap the cluster, in any order. An element may have
      *     several, with commas between them
      * @throws IllegalArgumentException if an address has another form, or is in the list twice
      */
-    public static Builder builder(long cluster, Path directory, String address, List<String> firstMembers) {
-        SortedMap<Long, String> first = FirstMembers.of(List.copyOf(firstMembers));
-        first.values().forEach(Address::ofMember);
+    public static Builder builder(long cluster, Path directory, String address, List<String> initialMembers) {
+        SortedMap<Long, String> initial = InitialMembers.of(List.copyOf(initialMembers));
+        initial.values().forEach(Address::ofMember);
         if (Address.ofMember(requireNonNull(address, "address")).size() != 1) {
             throw new IllegalArgumentException("a node has one address: " + address);
         }
-        return new Builder(cluster, requireNonNull(directory, "directory"), NodeMembers.normal(address), first);
+        return new Builder(cluster, requireNonNull(directory, "directory"), NodeMembers.normal(address), initial);
     }
 
     /** Returns the host, for a {@link ClientPort}, a {@link dev.keelraft.host.AdminPort} and metrics. */
@@ -100,9 +103,9 @@ public final class RaftNode<M extends StateMachine> implements AutoCloseable {
     }
 
     /**
-     * Completes when the process should end: normally after {@link #close}, and exceptionally if the host has failed,
-     * or if this member turns out to have been removed before its start. A group that has failed does not end the
-     * node, so that an operator can still take a backup.
+     * Returns a future that completes when the process should exit: normally after {@link #close}, and exceptionally
+     * if the host has failed, or if this member turns out to have been removed before its start. A failure of the
+     * group does not complete the future, so that an operator can still take a backup.
      */
     public CompletableFuture<Void> ended() {
         return host.ended()
@@ -123,20 +126,20 @@ public final class RaftNode<M extends StateMachine> implements AutoCloseable {
         private final long cluster;
         private final Path directory;
         private final String address;
-        private final SortedMap<Long, String> first;
+        private final SortedMap<Long, String> initial;
         private String listen;
         private HostOptions hostOptions = HostOptions.defaults();
         private TcpOptions tcpOptions = TcpOptions.defaults();
 
-        private Builder(long cluster, Path directory, String address, SortedMap<Long, String> first) {
+        private Builder(long cluster, Path directory, String address, SortedMap<Long, String> initial) {
             this.cluster = cluster;
             this.directory = directory;
             this.address = address;
-            this.first = first;
+            this.initial = initial;
             this.listen = address;
         }
 
-        /** Sets where the node listens, such as {@code 0.0.0.0:7000}: at its address if this is not called. */
+        /** Sets where the node listens, such as {@code 0.0.0.0:7000}. Default: its address. */
         public Builder listen(String at) {
             listen = Address.toListenAt(requireNonNull(at, "at")).toString();
             return this;
@@ -169,7 +172,7 @@ public final class RaftNode<M extends StateMachine> implements AutoCloseable {
         }
 
         /**
-         * Starts a node whose state is on the disk, as {@link #start} does for one on the heap.
+         * Starts a node whose state is on disk, as {@link #start} does for one on the heap.
          *
          * @param opener see {@link RaftHost#groupOnDisk}
          */
@@ -182,7 +185,7 @@ public final class RaftNode<M extends StateMachine> implements AutoCloseable {
 
         private <M extends StateMachine> RaftNode<M> run(NodeProcess.Starter<M> starter) throws IOException {
             NodeProcess<M> process = new NodeProcess<>(
-                    new NodeProcess.Settings(cluster, directory, address, first, listen, hostOptions, tcpOptions),
+                    new NodeProcess.Settings(cluster, directory, address, initial, listen, hostOptions, tcpOptions),
                     starter);
             try {
                 process.listen();

@@ -67,7 +67,7 @@ class NodesTest {
         pod.cutOff(false);
     }
 
-    /* The worst minority has as many first members as it can. */
+    /* The worst minority has as many initial members as it can. */
     private static void loseMinority(Fleet fleet, List<Pod> members, Dice dice) {
         fleet.story.add("a minority loses its disks while the rest is down");
         List<Pod> minority = members.subList(0, (members.size() - 1) / 2);
@@ -81,7 +81,7 @@ class NodesTest {
     }
 
     @Test
-    void first_members_that_are_a_wiped_minority_make_no_second_cluster_while_the_rest_is_cut_off() {
+    void initial_members_that_are_a_wiped_minority_make_no_second_cluster_while_the_rest_is_cut_off() {
         List<Pod> pods = fleet.start(5);
         pods.subList(2, 5).forEach(pod -> pod.cutOff(true));
         pods.subList(0, 2).forEach(Pod::wipe);
@@ -94,7 +94,7 @@ class NodesTest {
     }
 
     @Test
-    void a_cluster_outgrows_its_first_members_only_with_a_longer_list() {
+    void a_cluster_outgrows_its_initial_members_only_with_a_longer_list() {
         List<Pod> pods = fleet.start(6);
         Pod seventh = fleet.add(6);
         seventh.start();
@@ -108,16 +108,17 @@ class NodesTest {
     }
 
     @Test
-    void a_removal_does_not_make_the_first_members_a_minority() {
+    void a_removal_does_not_make_the_initial_members_a_minority() {
         List<Pod> pods = fleet.start(5);
         fleet.hosts.answer(pods.get(4).tool("remove", pods.remove(0).id));
         assertThat(fleet.hosts.thrown(pods.get(3).tool("remove", pods.get(0).id)))
-                .hasMessageContaining("the change of member 2 would leave the first members a minority of the voters");
+                .hasMessageContaining(
+                        "the change of member 2 would leave the initial members a minority of the voters");
         fleet.requireVoters(pods, pods);
     }
 
     @Test
-    void wiped_first_members_make_no_second_cluster_when_a_later_member_has_called() {
+    void wiped_initial_members_make_no_second_cluster_when_a_later_member_has_called() {
         List<Pod> pods = fleet.start(4);
         pods.get(3).kill();
         pods.subList(0, 3).forEach(Pod::wipe);
@@ -127,7 +128,7 @@ class NodesTest {
     }
 
     @Test
-    void a_new_cluster_waits_for_all_first_members() {
+    void a_new_cluster_waits_for_all_initial_members() {
         List<Pod> pods = IntStream.range(0, 3).mapToObj(fleet::add).toList();
         pods.subList(0, 2).forEach(Pod::start);
         fleet.pass(60_000);
@@ -138,7 +139,7 @@ class NodesTest {
     }
 
     @Test
-    void a_founder_that_has_had_no_client_keeps_its_address_when_the_list_changes() {
+    void founders_keep_their_addresses_when_the_order_of_the_list_changes() {
         List<Pod> pods =
                 new ArrayList<>(IntStream.range(0, 3).mapToObj(fleet::add).toList());
         pods.forEach(Pod::start);
@@ -146,7 +147,8 @@ class NodesTest {
 
         pods.add(0, fleet.add("first-in-the-alphabet:1"));
         pods.forEach(Pod::kill);
-        fleet.list(pods, pods);
+        fleet.list(pods, List.of());
+        pods.forEach(Pod::start);
         fleet.requireVoters(pods, pods);
     }
 }

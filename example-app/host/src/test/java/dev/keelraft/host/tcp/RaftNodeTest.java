@@ -8,8 +8,8 @@ import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.RaftHost;
 import dev.keelraft.host.fixtures.Diary;
 import dev.keelraft.host.fixtures.QuietHosts;
-import dev.keelraft.host.internal.node.FirstMembers;
 import dev.keelraft.host.internal.node.FormerData;
+import dev.keelraft.host.internal.node.InitialMembers;
 import dev.keelraft.host.internal.node.Query;
 import dev.keelraft.host.internal.node.Standing;
 import dev.keelraft.testsupport.Await;
@@ -51,9 +51,9 @@ class RaftNodeTest {
     void wrong_addresses_are_named_at_once() {
         assertThatThrownBy(() -> node("a", "db-0", "db-0:7000")).hasMessageContaining("invalid address \"db-0\"");
         assertThatThrownBy(() -> node("a", "db-0:7000", "db-0:7000, DB-0:7000"))
-                .hasMessageContaining("each first member once");
-        assertThatThrownBy(() -> node("a", "db-0:7000", " ")).hasMessageContaining("each first member once");
-        assertThat(FirstMembers.of(List.of(" B:1 , a:1,", "c:1"))).isEqualTo(Map.of(1L, "a:1", 2L, "b:1", 3L, "c:1"));
+                .hasMessageContaining("each initial member once");
+        assertThatThrownBy(() -> node("a", "db-0:7000", " ")).hasMessageContaining("each initial member once");
+        assertThat(InitialMembers.of(List.of(" B:1 , a:1,", "c:1"))).isEqualTo(Map.of(1L, "a:1", 2L, "b:1", 3L, "c:1"));
     }
 
     @Test

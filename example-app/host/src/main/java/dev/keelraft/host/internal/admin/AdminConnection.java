@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 
-/** Serves the one request of a connection to the port for operators, on the caller's thread. */
+/** Serves the one request of a connection to the admin port, on the caller's thread. */
 public final class AdminConnection {
     private static final int TLS_HANDSHAKE = 0x16;
     private static final int REQUEST_SECONDS = 10;
@@ -60,7 +60,7 @@ public final class AdminConnection {
         DataOutputStream out = new DataOutputStream(new BufferedOutputStream(channel.getOutputStream()));
         out.writeInt(AdminWire.MAGIC);
         if (in.readInt() != AdminWire.MAGIC) {
-            fail("this is the port for operators, which only keel-tool can use", out);
+            fail("this is the admin port, which only keel-tool can use", out);
             return;
         }
         List<String> request = AdminWire.read(in);

@@ -10,7 +10,7 @@ import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The bytes between keel-tool and the port for operators. A connection carries one request. */
+/** The bytes between keel-tool and the admin port. A connection carries one request. */
 /*
  * Both directions begin with MAGIC. The request is a list of words. The reply is a sequence of parts, each with a tag:
  *

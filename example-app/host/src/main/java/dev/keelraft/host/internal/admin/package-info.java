@@ -1,5 +1,5 @@
 /**
- * The port for operators. {@code AdminWire} has the bytes, which keel-tool uses too. {@code AdminConnection} serves one
+ * The admin port. {@code AdminWire} has the bytes, which keel-tool uses too. {@code AdminConnection} serves one
  * request, and {@code Administration} carries it out.
  */
 @NullMarked

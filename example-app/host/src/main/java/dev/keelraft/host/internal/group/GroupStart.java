@@ -14,7 +14,7 @@ import java.util.Map;
  * @param incarnation identifies the data of this member, see {@link MemberInfo}; 0 if the group does not use it
  * @param applied the state at the newest snapshot
  * @param newest that snapshot
- * @param founders the addresses of the first members, which count as long as the group does not know better. The map
+ * @param founders the addresses of the initial members, which count as long as the group does not know better. The map
  *     is immutable, and may be {@link NodeMembers}
  */
 public record GroupStart(

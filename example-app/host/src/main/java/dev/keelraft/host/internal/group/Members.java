@@ -258,7 +258,7 @@ final class Members implements MemberChanges.Group {
         if (surplusOfOthers(voters)
                 > Math.max(0, surplusOfOthers(now.confState().voters()))) {
             return Optional.of(new Hindrance(
-                    Hindrance.Reason.OUTVOTES_FIRST, change.changes().get(0).nodeId()));
+                    Hindrance.Reason.OUTVOTES_INITIAL, change.changes().get(0).nodeId()));
         }
         List<Hindrance> down = now.peers().stream()
                 .filter(peer -> voters.contains(peer.id()))

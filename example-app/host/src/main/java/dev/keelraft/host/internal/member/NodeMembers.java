@@ -9,19 +9,20 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The addresses with which a {@code RaftNode} starts its group. They carry the list of the first members to the group, so
- * that the list needs no place in the API of the host.
+ * The addresses with which a {@code RaftNode} starts its group. They carry the list of the initial members to the
+ * group, so that the list needs no place in the API of the host.
  *
- * <p>If all first members are empty, they bootstrap a cluster, and cannot know of one that they do not reach. So a leader
- * never lets them become a minority of the voters. Then no minority that loses its disks can make a second cluster.
+ * <p>If all initial members are empty, they bootstrap a cluster, and cannot know of one that they do not reach. So a
+ * leader never lets them become a minority of the voters. Then no minority that loses its disks can make a second
+ * cluster.
  */
 public final class NodeMembers extends AbstractMap<Long, String> {
     private final Map<Long, String> addresses;
-    private final Set<String> first;
+    private final Set<String> initial;
 
-    public NodeMembers(Map<Long, String> addresses, Collection<String> first) {
+    public NodeMembers(Map<Long, String> addresses, Collection<String> initial) {
         this.addresses = Map.copyOf(addresses);
-        this.first = Set.copyOf(first);
+        this.initial = Set.copyOf(initial);
     }
 
     /** Returns an address in the form in which two addresses are compared. */
@@ -31,7 +32,7 @@ public final class NodeMembers extends AbstractMap<Long, String> {
 
     /** Returns how many more of these addresses are not in the list than are in it. */
     public long surplusOfOthers(Stream<String> voters) {
-        return voters.mapToLong(address -> first.contains(normal(address)) ? -1 : 1)
+        return voters.mapToLong(address -> initial.contains(normal(address)) ? -1 : 1)
                 .sum();
     }
 

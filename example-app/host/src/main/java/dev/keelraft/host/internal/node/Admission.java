@@ -71,8 +71,8 @@ final class Admission {
                             || old.get().id() == group.status().leader())) {
                 return "member " + old.get().id() + " has the address " + address + " too, and is still connected";
             }
-            if (old.isEmpty() && outvotesFirst(address)) {
-                return new Hindrance(Hindrance.Reason.OUTVOTES_FIRST, member).toString();
+            if (old.isEmpty() && outvotesInitial(address)) {
+                return new Hindrance(Hindrance.Reason.OUTVOTES_INITIAL, member).toString();
             }
             if (admitted.add(member)) {
                 LOG.log(
@@ -97,7 +97,7 @@ final class Admission {
     }
 
     /* The leader would refuse the vote anyway. But a learner is ready, and would hide the problem from the operator. */
-    private boolean outvotesFirst(String address) {
+    private boolean outvotesInitial(String address) {
         Stream<String> voters =
                 group.status().members().stream().filter(GroupMember::isVoter).map(GroupMember::address);
         return list.surplusOfOthers(Stream.of(address)) > 0 && list.surplusOfOthers(voters) >= 0;

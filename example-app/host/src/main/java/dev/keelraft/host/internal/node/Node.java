@@ -36,9 +36,10 @@ import org.jspecify.annotations.Nullable;
  *   a member    a leader confirms that it is no member      sets its data aside, and continues as an empty one
  *   a member    anything else, or nothing                   restarts
  *   empty       one of them knows the cluster               joins with a new id
- *   empty       ALL first members are empty too             bootstraps, if it is one of them
- * A majority of the first members would not be enough: it can be a minority of a cluster that has grown. All of them are
- * never a minority: see NodeMembers. They still listen for a while before they bootstrap, since later members keep
+ *   empty       ALL initial members are empty too           bootstraps, if it is one of them
+ *
+ * A majority of the initial members would not be enough: it can be a minority of a cluster that has grown. All of them
+ * are never a minority: see NodeMembers. They still listen for a while before they bootstrap, since later members keep
  * calling their addresses.
  */
 public final class Node {
@@ -73,11 +74,8 @@ public final class Node {
 
     private static final Logger LOG = System.getLogger(Node.class.getName());
 
-    /** Processes that join draw ids of nine digits, which no first member has. */
+    /** Processes that join draw ids of nine digits, which no initial member has. */
     private static final long FIRST_DRAWN = 100_000_000;
-
-    /** The first entry of a log opens no session. */
-    private static final long NO_SESSION = 1;
 
     private static final long PAUSE_MILLIS = 250;
 
@@ -88,7 +86,7 @@ public final class Node {
 
     private final Surroundings surroundings;
     private final long cluster;
-    private final SortedMap<Long, String> first;
+    private final SortedMap<Long, String> initial;
     private final RandomGenerator random;
     private final long process;
     private final CompletableFuture<Boolean> started = new CompletableFuture<>();
@@ -101,7 +99,7 @@ public final class Node {
     private volatile @Nullable WalIdentity stored;
     private volatile @Nullable Running running;
 
-    /** Why this process must not bootstrap, whatever the first members say. */
+    /** Why this process must not bootstrap, whatever the initial members say. */
     private volatile String veto = "";
 
     private boolean wasMember;
@@ -118,17 +116,17 @@ public final class Node {
             Surroundings surroundings,
             long cluster,
             String address,
-            SortedMap<Long, String> first,
+            SortedMap<Long, String> initial,
             Optional<WalIdentity> stored,
             RandomGenerator random) {
         this.surroundings = surroundings;
         this.cluster = cluster;
         this.address = NodeMembers.normal(address);
-        this.first = first;
+        this.initial = initial;
         this.stored = stored.orElse(null);
         this.random = random;
         this.process = random.nextLong();
-        known.addAll(first.values());
+        known.addAll(initial.values());
         known.add(this.address);
     }
 
@@ -156,7 +154,6 @@ public final class Node {
                         if (own == null ? beginEmpty(round) : restart(own, round)) {
                             started.complete(true);
                             awaitLeader();
-                            storeAddress();
                             follow();
                         } else {
                             surroundings.later(PAUSE_MILLIS, this::prepare);
@@ -170,38 +167,39 @@ public final class Node {
     private boolean restart(WalIdentity own, Round round) throws IOException {
         Optional<Standing> current = round.currentOf(own.clusterId());
         if (current.isPresent() && current.get().member(own.memberId()).isEmpty()) {
-            note("member " + own.memberId()
-                    + " is no member of the cluster. This process sets its data aside, and joins as a new member");
+            note(
+                    "member " + own.memberId()
+                            + " was removed from the cluster. This process moves its data to the folder former, and joins as a new member");
             surroundings.setDataAside(current.get());
             stored = null;
             veto = "the cluster " + own.clusterId() + " exists";
             return false;
         }
-        List<Standing> foreign = first.values().stream()
+        List<Standing> foreign = initial.values().stream()
                 .map(round.replies::get)
                 .filter(reply -> reply != null && reply.exists() && reply.cluster() != own.clusterId())
                 .toList();
-        if (current.isEmpty() && 2 * foreign.size() > first.size()) {
+        if (current.isEmpty() && 2 * foreign.size() > initial.size()) {
             throw new IOException("the directory belongs to cluster " + own.clusterId()
-                    + ", and the first members to cluster " + foreign.get(0).cluster()
+                    + ", and the initial members to cluster " + foreign.get(0).cluster()
                     + ". If they were restored, start this process with an empty directory");
         }
         // If the list has changed, its order no longer gives the ids.
-        boolean isFirst = first.containsKey(own.memberId())
-                && (address.equals(first.get(own.memberId())) || !first.containsValue(address));
-        Map<Long, String> members = new TreeMap<>(isFirst ? first : addressesIn(round, own.clusterId()));
+        boolean isInitial = initial.containsKey(own.memberId())
+                && (address.equals(initial.get(own.memberId())) || !initial.containsValue(address));
+        Map<Long, String> members = new TreeMap<>(isInitial ? initial : addressesIn(round, own.clusterId()));
         members.putIfAbsent(own.memberId(), address);
-        open(own, isFirst, members);
+        open(own, isInitial, members);
         return true;
     }
 
     private boolean beginEmpty(Round round) throws IOException {
         if (!isOwn(round.replies.get(address))) {
-            return waits("its own address " + address + " does not lead to it: "
+            return waits("its own address " + address + " does not reach this process: "
                     + round.problems.getOrDefault(address, "another process answers there"));
         }
         // The list may spell the address in another way.
-        address = first.values().stream()
+        address = initial.values().stream()
                 .filter(listed -> isOwn(round.replies.get(listed)))
                 .findFirst()
                 .orElse(address);
@@ -226,33 +224,34 @@ public final class Node {
     }
 
     private boolean bootstrap(Round round) throws IOException {
-        if (!veto.isEmpty() || !first.containsValue(address)) {
-            return waits("no first member knows the cluster, and "
+        if (!veto.isEmpty() || !initial.containsValue(address)) {
+            return waits("no initial member knows the cluster, and "
                     + (veto.isEmpty() ? "this process is not one of them" : veto)
-                    + ". If the first members are gone, add the address of a running member to the list. "
+                    + ". If the initial members are gone, add the address of a running member to the list. "
                     + round.problems);
         }
         Set<Long> processes = new TreeSet<>();
-        for (String other : first.values()) {
+        for (String other : initial.values()) {
             Standing reply = round.replies.get(other);
             if (reply == null) {
-                return waits("a new cluster needs all first members, and " + other + " does not answer: "
+                return waits("a new cluster needs all initial members, and " + other + " does not answer: "
                         + round.problems.get(other));
             }
             if (reply.cluster() != cluster
-                    || !reply.firstMembers().equals(first.values().toString())
+                    || !reply.initialMembers().equals(initial.values().toString())
                     || !processes.add(reply.process())) {
-                return waits(other + " is for cluster " + reply.cluster() + " with the first members "
-                        + reply.firstMembers() + ". All need the cluster " + cluster + ", the list " + first.values()
+                return waits(other + " is for cluster " + reply.cluster() + " with the initial members "
+                        + reply.initialMembers() + ". All need the cluster " + cluster + ", the list "
+                        + initial.values()
                         + ", and an address of their own");
             }
         }
         if (rounds < LISTENING_ROUNDS) {
             return false;
         }
-        long id = 1L + List.copyOf(first.values()).indexOf(address);
-        note("all first members are empty: this process bootstraps cluster " + cluster + " as member " + id);
-        open(new WalIdentity(cluster, id), true, first);
+        long id = 1L + List.copyOf(initial.values()).indexOf(address);
+        note("all initial members are empty: this process bootstraps cluster " + cluster + " as member " + id);
+        open(new WalIdentity(cluster, id), true, initial);
         return true;
     }
 
@@ -276,33 +275,19 @@ public final class Node {
     }
 
     private void open(WalIdentity identity, boolean bootstraps, Map<Long, String> members) throws IOException {
-        NodeMembers list = new NodeMembers(members, first.values());
+        NodeMembers list = new NodeMembers(members, initial.values());
         Started opened = surroundings.open(identity, bootstraps, list);
         running = new Running(identity, opened.group, new Admission(opened.group, opened.transport, list));
     }
 
     // While the host runs
 
-    /* A leader sends only to members. A round can take seconds, and would miss a leader that soon removes this member. */
+    /* A leader sends only to members. A round takes seconds, and would miss a leader that soon removes this member. */
     private void awaitLeader() {
         RaftGroup<?> group = requireNonNull(running).group;
         wasMember |= group.status().leader() != 0;
         if (!wasMember && !group.ended().isDone()) {
             surroundings.later(PAUSE_MILLIS, this::awaitLeader);
-        }
-    }
-
-    /*
-     * A group stores the address of a founder with the first command of that founder, and goes by the list until then. So a
-     * founder sends a command without an effect, and the list may change later.
-     */
-    private void storeAddress() {
-        Running own = requireNonNull(running);
-        if (own.identity.memberId() < FIRST_DRAWN && !own.group.ended().isDone()) {
-            var unused = own.group.closeSession(NO_SESSION).exceptionally(failure -> {
-                surroundings.later(PAUSE_MILLIS, this::storeAddress);
-                return null;
-            });
         }
     }
 
@@ -392,7 +377,7 @@ public final class Node {
 
     /** Notes that a member has called before the host runs. Any thread. */
     public void calledBy(long ofCluster, long member) {
-        if (member != 0 && mayBeOwn(ofCluster) && (ofCluster != cluster || !first.containsKey(member))) {
+        if (member != 0 && mayBeOwn(ofCluster) && (ofCluster != cluster || !initial.containsKey(member))) {
             veto = "member " + member + " of cluster " + ofCluster + " has called, so the cluster exists";
         }
     }
@@ -400,7 +385,7 @@ public final class Node {
     /** Replies to another process. Any thread. */
     public CompletableFuture<Standing> reply(Query query) {
         Running own = running;
-        String list = first.values().toString();
+        String list = initial.values().toString();
         if (own == null) {
             WalIdentity identity = stored;
             // A process with a log gives its answer when its host runs.
@@ -420,7 +405,7 @@ public final class Node {
                 : CompletableFuture.completedFuture("");
         return confirmed.thenCombine(refusal, (isCurrent, why) -> {
             GroupStatus status = own.group.status();
-            boolean exists = status.term() > 0 || !first.containsKey(own.identity.memberId());
+            boolean exists = status.term() > 0 || !initial.containsKey(own.identity.memberId());
             List<GroupMember> members = Stream.concat(status.members().stream(), own.group.replicas().stream())
                     .toList();
             return new Standing(

@@ -12,7 +12,7 @@ import java.util.Optional;
  * The reply to a {@link Query}. Later releases may add fields at the end.
  *
  * @param process a random number, by which a process recognizes its own reply
- * @param firstMembers the list that the process was started with
+ * @param initialMembers the list that the process was started with
  * @param exists whether the process knows that the cluster was bootstrapped
  * @param isCurrent whether a leader has just confirmed the members
  * @param members with the replicas
@@ -21,7 +21,7 @@ import java.util.Optional;
 public record Standing(
         long process,
         long cluster,
-        String firstMembers,
+        String initialMembers,
         boolean exists,
         boolean isCurrent,
         long term,
@@ -35,7 +35,7 @@ public record Standing(
     public void write(DataOutputStream out) throws IOException {
         out.writeLong(process);
         out.writeLong(cluster);
-        out.writeUTF(firstMembers);
+        out.writeUTF(initialMembers);
         out.writeBoolean(exists);
         out.writeBoolean(isCurrent);
         out.writeLong(term);
@@ -52,7 +52,7 @@ public record Standing(
     public static Standing read(DataInputStream in) throws IOException {
         long process = in.readLong();
         long cluster = in.readLong();
-        String firstMembers = in.readUTF();
+        String initialMembers = in.readUTF();
         boolean exists = in.readBoolean();
         boolean isCurrent = in.readBoolean();
         long term = in.readLong();
@@ -62,6 +62,6 @@ public record Standing(
         for (int left = in.readInt(); left > 0; left--) {
             members.add(new GroupMember(in.readLong(), in.readUTF(), in.readBoolean()));
         }
-        return new Standing(process, cluster, firstMembers, exists, isCurrent, term, commit, members, refusal);
+        return new Standing(process, cluster, initialMembers, exists, isCurrent, term, commit, members, refusal);
     }
 }

@@ -1,6 +1,6 @@
 /**
  * One command line for all processes, without the wire. A {@code Node} finds out what its process is by sending a
- * {@code Query} to the first members, which reply with their {@code Standing}. The leader's {@code Admission} adds a
+ * {@code Query} to the initial members, which reply with their {@code Standing}. The leader's {@code Admission} adds a
  * process that asks to join. {@code RaftNode} carries both over TCP.
  */
 @NullMarked

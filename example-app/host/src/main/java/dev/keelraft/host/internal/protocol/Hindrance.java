@@ -21,9 +21,10 @@ public record Hindrance(Reason reason, long member) {
         LOST(7, "was given up in a rescue; a new member needs a new id"),
         JUST_REMOVED(8, "was removed a moment ago"),
         DIFFERS(9, "has a state that differs from that of the majority; replace it"),
-        OUTVOTES_FIRST(
+        OUTVOTES_INITIAL(
                 10,
-                "would leave the first members a minority of the voters. First restart all processes with a list that names at least half of the voters after this change");
+                "would leave the initial members a minority of the voters; first restart all processes with a list"
+                        + " that names at least half of the future voters");
 
         private final int number;
         private final String text;
@@ -52,7 +53,7 @@ public record Hindrance(Reason reason, long member) {
 
     @Override
     public String toString() {
-        return (reason == Reason.OUTVOTES_FIRST ? "the change of member " : "member ") + Ids.text(member) + " "
+        return (reason == Reason.OUTVOTES_INITIAL ? "the change of member " : "member ") + Ids.text(member) + " "
                 + reason.text;
     }
 }

@@ -7,9 +7,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** The addresses of the first members. Their alphabetical order gives the ids, so the order of the list is free. */
-public final class FirstMembers {
-    private FirstMembers() {}
+/** The addresses of the initial members. Their alphabetical order gives the ids, so the order of the list is free. */
+public final class InitialMembers {
+    private InitialMembers() {}
 
     /** Returns the addresses by id. An element may have several addresses, with commas or spaces between them. */
     public static SortedMap<Long, String> of(List<String> addresses) {
@@ -20,7 +20,7 @@ public final class FirstMembers {
                 .sorted()
                 .toList();
         if (sorted.isEmpty() || Set.copyOf(sorted).size() < sorted.size()) {
-            throw new IllegalArgumentException("name the address of each first member once: " + addresses);
+            throw new IllegalArgumentException("name the address of each initial member once: " + addresses);
         }
         SortedMap<Long, String> members = new TreeMap<>();
         sorted.forEach(address -> members.put(members.size() + 1L, address));
