@@ -579,6 +579,9 @@
             <systemPropertyVariables>
               <keel.long>${keel.long}</keel.long>
               <keel.test.logs>${project.build.directory}/test-logs</keel.test.logs>
+              <!-- For the test that builds the tutorial. -->
+              <keel.maven.home>${maven.home}</keel.maven.home>
+              <keel.maven.repository>${settings.localRepository}</keel.maven.repository>
             </systemPropertyVariables>
           </configuration>
         </plugin>
@@ -713,6 +716,7 @@
           <java>
             <includes>
               <include>src/*/java/**/*.java</include>
+              <include>tutorial/src/*/java/**/*.java</include>
             </includes>
             <palantirJavaFormat>
               <version>${palantir.version}</version>

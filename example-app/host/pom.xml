@@ -117,6 +117,7 @@
             <configuration>
               <sources>
                 <source>src/example/java</source>
+                <source>tutorial/src/main/java</source>
                 <!-- keel-simulator needs this module, and the fixtures here need its network. -->
                 <source>../simulator/src/main/java/dev/keelraft/simulator/internal</source>
                 <!-- So does keel-sqlite, which the simulations here use. -->

@@ -68,7 +68,10 @@ class DocumentationTest {
     void dependencies_in_pages_have_the_version_of_the_build() throws IOException {
         List<String> named = new ArrayList<>();
         for (Path page : pages) {
-            named.addAll(elements("version", page));
+            // The tutorial has a whole POM, which TutorialTest checks.
+            if (!page.endsWith("tutorial.md")) {
+                named.addAll(elements("version", page));
+            }
         }
         assertThat(Set.copyOf(named)).containsExactlyElementsOf(elements("revision", ROOT.resolve("pom.xml")));
     }

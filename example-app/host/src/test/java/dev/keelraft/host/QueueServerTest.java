@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import queue.QueueClient;
 import queue.QueueServer;
 
-/** The steps of the guide, with real processes. */
+/** The tutorial's server in real processes, without a shell, so also on Windows. One member loses its directory. */
 @LongRun
 class QueueServerTest {
     @TempDir

@@ -110,8 +110,8 @@ class KeelMetricsTest {
     }
 
     @Test
-    void the_page_of_operations_names_each_meter() throws IOException {
-        String page = Files.readString(Path.of("../host/docs/operations.md"));
+    void the_page_on_monitoring_names_each_meter() throws IOException {
+        String page = Files.readString(Path.of("../host/docs/how-to/monitor.md"));
 
         assertThat(registry.getMeters())
                 .isNotEmpty()

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runbooks of {@code example-app/host/docs/operations.md} from Java, with the bank in real processes, and {@link Customers}
+/** Runbooks of {@code example-app/host/docs/how-to/recover.md} from Java, with the bank in real processes, and {@link Customers}
  * in this one. A supervisor restarts each process that ends.
  */
 @LongRun

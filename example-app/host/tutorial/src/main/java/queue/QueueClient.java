@@ -9,10 +9,7 @@ import dev.keelraft.host.tcp.TcpOptions;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * Sends one request to the job queue: {@code QueueClient ADDRESSES put|take|done|state NAME}, with commas between the
- * addresses.
- */
+/** Sends one request: {@code QueueClient CLIENT_ADDRESSES put|take|done|state NAME}. */
 public final class QueueClient {
     private QueueClient() {}
 
@@ -20,14 +17,14 @@ public final class QueueClient {
         System.out.println(ask(arguments[0], arguments[1], arguments[2]));
     }
 
-    /** Returns the answer. A program that has more requests keeps its client. */
+    /** Returns the result. A real program keeps one client for all of its requests. */
     public static String ask(String addresses, String verb, String name) {
         try (RaftClient client = RaftClient.connect(QueueServer.CLUSTER, List.of(addresses), TcpOptions.defaults())) {
             RemoteGroup jobs = client.group(RaftNode.GROUP);
-            CompletableFuture<byte[]> answer = verb.equals("state")
+            CompletableFuture<byte[]> result = verb.equals("state")
                     ? jobs.read(name.getBytes(UTF_8))
                     : jobs.propose((verb + " " + name).getBytes(UTF_8));
-            return new String(answer.join(), UTF_8);
+            return new String(result.join(), UTF_8);
         }
     }
 }

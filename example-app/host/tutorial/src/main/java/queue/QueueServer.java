@@ -10,9 +10,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A member of a replicated job queue: {@code QueueServer DIRECTORY ADDRESS INITIAL_MEMBERS CLIENT_ADDRESS ADMIN_ADDRESS}. */
+/** One member: {@code QueueServer DIRECTORY ADDRESS INITIAL_MEMBERS CLIENT_ADDRESS ADMIN_ADDRESS}. */
 public final class QueueServer {
-    /** A setting, because the clients of a restored cluster need its new id. */
+    /** Any number that your other clusters do not have. It is a setting, because a restore changes it. */
     static final long CLUSTER = Long.getLong("cluster", 77);
 
     private QueueServer() {}
@@ -22,13 +22,13 @@ public final class QueueServer {
                 .start(JobQueue::new);
         Runtime.getRuntime().addShutdownHook(new Thread(node::close));
         try (node) {
-            ClientPort.open(node.host(), arguments[3], TcpOptions.defaults())
-                    .serve(
-                            node.group(),
-                            (queue, job) ->
-                                    queue.stateOf(new String(job, UTF_8)).getBytes(UTF_8));
+            ClientPort.open(node.host(), arguments[3], TcpOptions.defaults()).serve(node.group(), QueueServer::query);
             AdminPort.open(node.host(), arguments[4]);
             node.ended().join();
         }
+    }
+
+    private static byte[] query(JobQueue queue, byte[] job) {
+        return queue.stateOf(new String(job, UTF_8)).getBytes(UTF_8);
     }
 }
