@@ -8,7 +8,6 @@ import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RaftHost;
 import dev.keelraft.host.StateMachine;
-import dev.keelraft.host.internal.member.NodeMembers;
 import dev.keelraft.host.internal.node.InitialMembers;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -41,9 +40,9 @@ import java.util.function.Supplier;
  *   <li>If the directory has the data of a member, the node <b>restarts</b> that member.
  *   <li>If the directory is empty, and one of the initial members knows the cluster, the node <b>joins</b> under a new
  *       id. If a member had the same address, the node <b>replaces</b> it. No other member is removed.
- *   <li>If <b>all</b> initial members are empty, they <b>bootstrap</b> a new cluster. So that this cannot happen to a
- *       minority of a running cluster, the list must name at least half of the voters. The leader refuses a change
- *       that would break this rule: restart the processes with a new list first.
+ *   <li>If <b>all</b> initial members are empty, they <b>bootstrap</b> a new cluster. So that a minority with empty disks
+ *       is too small for that, a cluster may have at most twice as many voters as initial members. To grow further,
+ *       first restart all processes with a longer list.
  *   <li>A member that is removed stays idle until its process ends. Its next start moves the old data into the folder
  *       {@code former} of the directory, and joins as a new member.
  * </ul>
@@ -84,7 +83,7 @@ public final class RaftNode<M extends StateMachine> implements AutoCloseable {
         if (Address.ofMember(requireNonNull(address, "address")).size() != 1) {
             throw new IllegalArgumentException("a node has one address: " + address);
         }
-        return new Builder(cluster, requireNonNull(directory, "directory"), NodeMembers.normal(address), initial);
+        return new Builder(cluster, requireNonNull(directory, "directory"), InitialMembers.normal(address), initial);
     }
 
     /** Returns the host, for a {@link ClientPort}, a {@link dev.keelraft.host.AdminPort} and metrics. */
@@ -158,8 +157,8 @@ public final class RaftNode<M extends StateMachine> implements AutoCloseable {
         }
 
         /**
-         * Starts a node whose state is on the heap. With an empty directory, the call waits until the other processes
-         * have shown whether there is a cluster, and logs what it waits for.
+         * Starts a node whose state is on the heap. With an empty directory, the call blocks until the other processes
+         * have shown whether there is a cluster, and logs what it waits for. It does not wait for a leader.
          *
          * @param machines see {@link RaftHost#group(long, Supplier, Map)}
          * @throws IOException if the port or the directory cannot be used, the directory belongs to another cluster,

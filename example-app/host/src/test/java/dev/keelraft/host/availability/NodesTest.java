@@ -2,15 +2,21 @@ package dev.keelraft.host.availability;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.host.GroupMember;
+import dev.keelraft.host.RaftGroup;
+import dev.keelraft.host.fixtures.Diary;
 import dev.keelraft.host.fixtures.Fleet;
 import dev.keelraft.host.fixtures.Fleet.Pod;
 import dev.keelraft.host.fixtures.QuietHosts;
+import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.testkit.Dice;
 import dev.keelraft.testsupport.Runs;
 import dev.keelraft.testsupport.Sampled;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -108,13 +114,56 @@ class NodesTest {
     }
 
     @Test
-    void a_removal_does_not_make_the_initial_members_a_minority() {
-        List<Pod> pods = fleet.start(5);
-        fleet.hosts.answer(pods.get(4).tool("remove", pods.remove(0).id));
-        assertThat(fleet.hosts.thrown(pods.get(3).tool("remove", pods.get(0).id)))
-                .hasMessageContaining(
-                        "the change of member 2 would leave the initial members a minority of the voters");
-        fleet.requireVoters(pods, pods);
+    void the_operator_cannot_add_a_voter_beyond_the_limit() {
+        List<Pod> pods = fleet.start(6);
+        RaftGroup<Diary> group = pods.get(0).group().orElseThrow().withTimeout(Duration.ofSeconds(10));
+        fleet.hosts.startDiary(7, 3);
+        assertThat(fleet.hosts.thrown(group.add(7, VirtualHosts.address(7))))
+                .hasMessageContaining("member 7 would be one voter too many");
+    }
+
+    @Test
+    void processes_that_start_together_do_not_pass_the_limit_as_learners() {
+        fleet.start(3);
+        List<Pod> added = IntStream.range(3, 8).mapToObj(fleet::add).toList();
+        added.forEach(Pod::start);
+        fleet.pass(30_000);
+        List<Pod> members = added.stream()
+                .filter(pod -> !pod.group().orElseThrow().status().members().isEmpty())
+                .toList();
+        assertThat(members).hasSize(3);
+        assertThat(members.get(0).group().orElseThrow().status().members())
+                .hasSize(6)
+                .allMatch(GroupMember::isVoter);
+    }
+
+    @Test
+    void a_cluster_moves_to_new_initial_members_without_a_second_bootstrap() {
+        List<Pod> old = fleet.start(3);
+        List<Pod> next = IntStream.range(3, 6).mapToObj(fleet::add).toList();
+        fleet.list(next, old);
+        fleet.pass(10_000);
+        next.forEach(Pod::start);
+        List<Pod> all = Stream.concat(old.stream(), next.stream()).toList();
+        fleet.requireVoters(all, all);
+
+        old.forEach(pod -> fleet.hosts.answer(next.get(0).tool("remove", pod.id)));
+        fleet.requireVoters(next, next);
+        assertThat(fleet.founders).hasSize(3);
+    }
+
+    @Test
+    void members_are_replaced_at_new_addresses_without_a_new_list() {
+        List<Pod> pods = fleet.start(3);
+        for (int next = 3; next < 5; next++) {
+            Pod lost = pods.remove(0);
+            lost.kill();
+            fleet.pass(3_000);
+            fleet.hosts.answer(pods.get(0).tool("remove", lost.id));
+            pods.add(fleet.add(next));
+            pods.get(2).start();
+            fleet.requireVoters(pods, pods);
+        }
     }
 
     @Test

@@ -12,7 +12,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -64,12 +63,7 @@ class CarelessNodesTest {
                 fleet.pass(3_000);
             }
             List<Pod> rest = members.stream().filter(each -> each != pod).toList();
-            CompletableFuture<?> removal = rest.get(0).tool("remove", pod.id);
-            if (2 * rest.stream().filter(listed::contains).count() < rest.size()) {
-                assertThat(fleet.hosts.thrown(removal)).hasMessageContaining("a minority of the voters");
-                return;
-            }
-            fleet.hosts.answer(removal);
+            fleet.hosts.answer(rest.get(0).tool("remove", pod.id));
             fleet.pass(5_000);
             fleet.requireVoters(rest, rest);
             // Then no leader can tell it at its start.

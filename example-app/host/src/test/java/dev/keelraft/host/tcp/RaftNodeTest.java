@@ -81,6 +81,31 @@ class RaftNodeTest {
 
     @Test
     @LongRun
+    void a_member_that_a_host_has_begun_continues_as_a_node() throws IOException {
+        List<String> addresses =
+                FreePorts.find(2).stream().map(port -> "127.0.0.1:" + port).toList();
+        TcpTransport transport = new TcpTransport(CLUSTER, 42, addresses.get(0), TcpOptions.defaults());
+        try (RaftHost host = RaftHost.open(directory.resolve("a"), CLUSTER, 42, transport, HostOptions.defaults())) {
+            host.group(RaftNode.GROUP, Diary::new, Map.of(42L, addresses.get(0)))
+                    .withTimeout(Await.PATIENCE)
+                    .propose(Diary.bytes("early"))
+                    .join();
+        }
+        try (RaftNode<Diary> old = node("a", addresses.get(0), addresses.get(0)).start(Diary::new);
+                RaftNode<Diary> added =
+                        node("b", addresses.get(1), addresses.get(0)).start(Diary::new)) {
+            awaitVoters(added, 2);
+            assertThat(old.host().member()).isEqualTo(42);
+            assertThat(added.group()
+                            .withTimeout(Await.PATIENCE)
+                            .read(Diary::lines)
+                            .join())
+                    .containsExactly("early");
+        }
+    }
+
+    @Test
+    @LongRun
     void with_tls_only_a_process_with_the_certificate_of_its_address_may_ask() throws Exception {
         KeyStore member = Certificates.make(directory, "member", "localhost,ip:127.0.0.1");
         KeyStore stranger = Certificates.make(directory, "stranger", "localhost,ip:127.0.0.1");

@@ -19,7 +19,6 @@ import dev.keelraft.model.MessageType;
 import dev.keelraft.model.NodeId;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -255,10 +254,12 @@ final class Members implements MemberChanges.Group {
         if (voters.equals(Set.copyOf(now.confState().voters()))) {
             return Optional.empty();
         }
-        if (surplusOfOthers(voters)
-                > Math.max(0, surplusOfOthers(now.confState().voters()))) {
+        // A change that adds no voter passes even above the limit, which a shorter list may have lowered.
+        if (founders instanceof NodeMembers ofNode
+                && voters.size()
+                        > Math.max(ofNode.mostVoters(), now.confState().voters().size())) {
             return Optional.of(new Hindrance(
-                    Hindrance.Reason.OUTVOTES_INITIAL, change.changes().get(0).nodeId()));
+                    Hindrance.Reason.TOO_MANY_VOTERS, change.changes().get(0).nodeId()));
         }
         List<Hindrance> down = now.peers().stream()
                 .filter(peer -> voters.contains(peer.id()))
@@ -267,15 +268,6 @@ final class Members implements MemberChanges.Group {
         return 2 * down.size() < voters.size()
                 ? Optional.empty()
                 : down.stream().findFirst();
-    }
-
-    /* A change that makes a wrong list no worse is allowed, so that a lost member can still be replaced. */
-    private long surplusOfOthers(Collection<Long> voters) {
-        return founders instanceof NodeMembers ofNode
-                ? ofNode.surplusOfOthers(changes.members().stream()
-                        .filter(member -> voters.contains(member.id()))
-                        .map(GroupMember::address))
-                : 0;
     }
 
     private Optional<Hindrance> hindranceToVote(Status now, long member) {

@@ -3,7 +3,6 @@ package dev.keelraft.host.internal.node;
 import dev.keelraft.host.GroupMember;
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.Transport;
-import dev.keelraft.host.internal.member.NodeMembers;
 import dev.keelraft.host.internal.protocol.Hindrance;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -28,7 +27,7 @@ final class Admission {
 
     private final RaftGroup<?> group;
     private final Transport transport;
-    private final NodeMembers list;
+    private final int mostVoters;
 
     /** The processes whose change is under way. */
     private final Set<Long> admitted = ConcurrentHashMap.newKeySet();
@@ -36,8 +35,8 @@ final class Admission {
     /** The processes that have asked, and were members then. */
     private final Set<Long> added = ConcurrentHashMap.newKeySet();
 
-    Admission(RaftGroup<?> group, Transport transport, NodeMembers list) {
-        this.list = list;
+    Admission(RaftGroup<?> group, Transport transport, int mostVoters) {
+        this.mostVoters = mostVoters;
         this.group = group.withTimeout(TIMEOUT);
         this.transport = transport;
     }
@@ -64,15 +63,15 @@ final class Admission {
             // A learner at this address is what an earlier process has left, and goes first.
             Optional<GroupMember> old = group.status().members().stream()
                     .filter(other -> other.id() != member
-                            && NodeMembers.normal(other.address()).equals(address))
+                            && InitialMembers.normal(other.address()).equals(address))
                     .min(Comparator.comparing(GroupMember::isVoter));
             if (old.isPresent()
                     && (transport.isReachable(old.get().id())
                             || old.get().id() == group.status().leader())) {
                 return "member " + old.get().id() + " has the address " + address + " too, and is still connected";
             }
-            if (old.isEmpty() && outvotesInitial(address)) {
-                return new Hindrance(Hindrance.Reason.OUTVOTES_INITIAL, member).toString();
+            if (old.isEmpty() && present.isEmpty() && isFull()) {
+                return new Hindrance(Hindrance.Reason.TOO_MANY_VOTERS, member).toString();
             }
             if (admitted.add(member)) {
                 LOG.log(
@@ -97,10 +96,9 @@ final class Admission {
     }
 
     /* The leader would refuse the vote anyway. But a learner is ready, and would hide the problem from the operator. */
-    private boolean outvotesInitial(String address) {
-        Stream<String> voters =
-                group.status().members().stream().filter(GroupMember::isVoter).map(GroupMember::address);
-        return list.surplusOfOthers(Stream.of(address)) > 0 && list.surplusOfOthers(voters) >= 0;
+    private boolean isFull() {
+        Stream<Long> members = group.status().members().stream().map(GroupMember::id);
+        return Stream.concat(members, admitted.stream()).distinct().count() >= mostVoters;
     }
 
     private CompletableFuture<List<GroupMember>> change(long member, String address, Optional<GroupMember> old) {

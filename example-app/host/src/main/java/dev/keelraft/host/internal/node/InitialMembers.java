@@ -1,7 +1,7 @@
 package dev.keelraft.host.internal.node;
 
-import dev.keelraft.host.internal.member.NodeMembers;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -11,12 +11,17 @@ import java.util.stream.Stream;
 public final class InitialMembers {
     private InitialMembers() {}
 
+    /** Returns an address in the form in which two addresses are compared. */
+    public static String normal(String address) {
+        return address.strip().toLowerCase(Locale.ROOT);
+    }
+
     /** Returns the addresses by id. An element may have several addresses, with commas or spaces between them. */
     public static SortedMap<Long, String> of(List<String> addresses) {
         List<String> sorted = addresses.stream()
                 .flatMap(text -> Stream.of(text.split("[,\\s]+", -1)))
                 .filter(address -> !address.isEmpty())
-                .map(NodeMembers::normal)
+                .map(InitialMembers::normal)
                 .sorted()
                 .toList();
         if (sorted.isEmpty() || Set.copyOf(sorted).size() < sorted.size()) {

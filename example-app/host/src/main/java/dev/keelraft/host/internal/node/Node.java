@@ -22,6 +22,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -39,8 +40,8 @@ import org.jspecify.annotations.Nullable;
  *   empty       ALL initial members are empty too           bootstraps, if it is one of them
  *
  * A majority of the initial members would not be enough: it can be a minority of a cluster that has grown. All of them
- * are never a minority: see NodeMembers. They still listen for a while before they bootstrap, since later members keep
- * calling their addresses.
+ * are as many as half of the voters: see NodeMembers. They still listen for a while before they bootstrap, since the
+ * members of a running cluster keep calling their addresses: see Beacon.
  */
 public final class Node {
     /** What a node needs of its process. */
@@ -82,6 +83,7 @@ public final class Node {
     /** So many pauses are twice as long as the longest pause between two calls of a transport. */
     private static final int LISTENING_ROUNDS = 8;
 
+    private static final int MOST_CALLERS = 64;
     private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(1);
 
     private final Surroundings surroundings;
@@ -94,6 +96,9 @@ public final class Node {
 
     /** The addresses to ask. */
     private final Set<String> known = new TreeSet<>();
+
+    /** The addresses of the members that have sent a query before the host runs. They are asked too. */
+    private final Set<String> callers = new ConcurrentSkipListSet<>();
 
     private String address;
     private volatile @Nullable WalIdentity stored;
@@ -121,7 +126,7 @@ public final class Node {
             RandomGenerator random) {
         this.surroundings = surroundings;
         this.cluster = cluster;
-        this.address = NodeMembers.normal(address);
+        this.address = InitialMembers.normal(address);
         this.initial = initial;
         this.stored = stored.orElse(null);
         this.random = random;
@@ -246,6 +251,11 @@ public final class Node {
                         + ", and an address of their own");
             }
         }
+        for (String caller : callers) {
+            if (!round.replies.containsKey(caller)) {
+                return waits("a member at " + caller + " has called, and has not said yet whether the cluster exists");
+            }
+        }
         if (rounds < LISTENING_ROUNDS) {
             return false;
         }
@@ -275,9 +285,16 @@ public final class Node {
     }
 
     private void open(WalIdentity identity, boolean bootstraps, Map<Long, String> members) throws IOException {
-        NodeMembers list = new NodeMembers(members, initial.values());
+        NodeMembers list = new NodeMembers(members, initial.size());
         Started opened = surroundings.open(identity, bootstraps, list);
-        running = new Running(identity, opened.group, new Admission(opened.group, opened.transport, list));
+        running = new Running(identity, opened.group, new Admission(opened.group, opened.transport, list.mostVoters()));
+        new Beacon(
+                        surroundings,
+                        opened,
+                        new Query(identity.clusterId(), identity.memberId(), address, false),
+                        initial.values(),
+                        list.mostVoters())
+                .start();
     }
 
     // While the host runs
@@ -334,6 +351,7 @@ public final class Node {
     /** Asks all known addresses. A process with an id needs only one reply that a leader has confirmed. */
     private void ask(Query query, Consumer<Round> done) {
         Round round = new Round(new TreeMap<>(), new TreeMap<>());
+        known.addAll(callers);
         List<String> asked = List.copyOf(known);
         CompletableFuture<Round> complete = new CompletableFuture<>();
         for (String other : asked) {
@@ -387,6 +405,9 @@ public final class Node {
         Running own = running;
         String list = initial.values().toString();
         if (own == null) {
+            if (query.member() != 0 && mayBeOwn(query.cluster()) && callers.size() < MOST_CALLERS) {
+                callers.add(query.address());
+            }
             WalIdentity identity = stored;
             // A process with a log gives its answer when its host runs.
             return identity == null

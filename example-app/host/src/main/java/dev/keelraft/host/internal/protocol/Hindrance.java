@@ -21,10 +21,10 @@ public record Hindrance(Reason reason, long member) {
         LOST(7, "was given up in a rescue; a new member needs a new id"),
         JUST_REMOVED(8, "was removed a moment ago"),
         DIFFERS(9, "has a state that differs from that of the majority; replace it"),
-        OUTVOTES_INITIAL(
+        TOO_MANY_VOTERS(
                 10,
-                "would leave the initial members a minority of the voters; first restart all processes with a list"
-                        + " that names at least half of the future voters");
+                "would be one voter too many: a cluster may have twice as many voters as initial members. Restart all"
+                        + " processes with a longer list of initial members");
 
         private final int number;
         private final String text;
@@ -53,7 +53,6 @@ public record Hindrance(Reason reason, long member) {
 
     @Override
     public String toString() {
-        return (reason == Reason.OUTVOTES_INITIAL ? "the change of member " : "member ") + Ids.text(member) + " "
-                + reason.text;
+        return "member " + Ids.text(member) + " " + reason.text;
     }
 }
