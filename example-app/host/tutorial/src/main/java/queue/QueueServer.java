@@ -12,7 +12,7 @@ import java.util.List;
 
 /** One member: {@code QueueServer DIRECTORY ADDRESS INITIAL_MEMBERS CLIENT_ADDRESS ADMIN_ADDRESS}. */
 public final class QueueServer {
-    /** Any number that your other clusters do not have. It is a setting, because a restore changes it. */
+    /** The id of the cluster: any number that your other clusters do not have. */
     static final long CLUSTER = Long.getLong("cluster", 77);
 
     private QueueServer() {}
