@@ -44,7 +44,7 @@ class DocumentationTest {
 
     /** A class, perhaps with nested classes and a member: {@code RawNode}, {@code RaftConfig.Builder.preVote}. */
     private static final Pattern CLASS =
-            Pattern.compile("(?<![\\w.*-])([A-Z]\\w*[a-z]\\w*)((?:\\.[A-Za-z]\\w*)*)(?![\\w*=])");
+            Pattern.compile("(?<![\\w.*/-])([A-Z]\\w*[a-z]\\w*)((?:\\.[A-Za-z]\\w*)*)(?![\\w*=])");
 
     private static final Pattern CONSTANT = Pattern.compile("(?<![\\w-])[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+(?![\\w*])");
 

@@ -122,7 +122,7 @@ class HostDutyTest {
     void each_duty_of_the_two_tables_of_ready_has_a_row() throws IOException {
         List<String> duties = new ArrayList<>();
         duties.addAll(parts(CONTRACT, "| --- | --- | --- | --- | ---", " - ", " | | "));
-        duties.removeIf(text -> text.contains("if you like"));
+        duties.removeIf(text -> text.contains("optional:"));
         duties.addAll(parts(READY, "<caption>The contract of Ready</caption>", "</table>", "<tr><td>"));
         assertThat(duties).hasSizeGreaterThan(10);
         for (String text : duties) {
