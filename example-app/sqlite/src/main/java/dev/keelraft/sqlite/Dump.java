@@ -50,11 +50,16 @@ final class Dump implements SnapshotWriter {
     /** A restore commits after so many bytes, or the write-ahead log would grow as large as the state. */
     private static final long COMMIT_BYTES = 16 << 20;
 
+    private static final int CHECKPOINT_ROUNDS = 5;
+
     private static final String OF_USER = "lower(substr(name, 1, 5)) <> 'keel_'";
     private static final String IS_INTERNAL = "substr(name, 1, 7) = 'sqlite_'";
 
     private final Connection connection;
     private final List<String> tables;
+
+    /** Whether the writer has run. Only then is the release sure to be on a background thread. */
+    private boolean hasRun;
 
     /** Takes a new connection, and fixes its view. */
     Dump(Connection connection) throws IOException {
@@ -87,6 +92,7 @@ final class Dump implements SnapshotWriter {
 
     @Override
     public void writeTo(OutputStream stream) throws IOException {
+        hasRun = true;
         DataOutputStream out = new DataOutputStream(stream);
         out.writeByte(FORMAT);
         try {
@@ -187,10 +193,24 @@ final class Dump implements SnapshotWriter {
 
     @Override
     public void release() {
-        try {
-            connection.close();
+        try (connection) {
+            if (hasRun) {
+                checkpoint();
+            }
         } catch (SQLException e) {
             throw new IllegalStateException("SQLite cannot end a snapshot: " + e.getMessage(), e);
+        }
+    }
+
+    /*
+     * The view has kept SQLite from checkpointing its write-ahead log. The next commit would make up for that on the thread
+     * of the group, which after a long snapshot takes long enough to lose the leadership. SQLite syncs only in a checkpoint
+     * that no commit overtakes, so this one needs some rounds. Commits skip their own checkpoints meanwhile.
+     */
+    private void checkpoint() throws SQLException {
+        connection.setAutoCommit(true);
+        for (int round = 0; round < CHECKPOINT_ROUNDS; round++) {
+            texts("PRAGMA wal_checkpoint(PASSIVE)");
         }
     }
 

@@ -9,6 +9,8 @@ import dev.keelraft.host.SnapshotWriter;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -37,6 +39,25 @@ class SqliteStateMachineTest {
                     .contains("UNIQUE");
             notes.commit(ROWS);
             assertThat(notes.select(ALL)).containsExactly("a");
+        }
+    }
+
+    @Test
+    void a_snapshot_checkpoints_what_it_has_held_back_and_leaves_that_to_no_commit() throws IOException {
+        try (Scripted notes = new Scripted(directory, NOTES)) {
+            notes.commit(ROWS);
+            SnapshotWriter writer = notes.snapshot();
+            notes.run("INSERT INTO notes VALUES (zeroblob(1000000))");
+            notes.commit(ROWS);
+            notes.run("INSERT INTO notes VALUES ('in the open transaction')");
+            writer.writeTo(OutputStream.nullOutputStream());
+            assertThat(Files.size(directory.resolve("state.db"))).isLessThan(1_000_000);
+
+            writer.release();
+
+            assertThat(Files.size(directory.resolve("state.db"))).isGreaterThan(1_000_000);
+            notes.commit(ROWS);
+            assertThat(notes.select(ALL)).hasSize(2);
         }
     }
 

@@ -7,8 +7,10 @@ import dev.keelraft.host.fixtures.Console;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -98,6 +100,7 @@ public final class BankLoad {
         AtomicLong lastAnswer = new AtomicLong(begin);
         AtomicLong longestGap = new AtomicLong();
         AtomicLong failed = new AtomicLong();
+        Set<String> causes = ConcurrentHashMap.newKeySet();
         long sent = 0;
         while (goesOn.test(sent) && System.nanoTime() - begin < nanos) {
             room.acquireUninterruptibly();
@@ -107,6 +110,9 @@ public final class BankLoad {
                     longestGap.accumulateAndGet(now - lastAnswer.getAndSet(now), Math::max);
                 } else {
                     failed.incrementAndGet();
+                    if (causes.add(String.valueOf(failure.getMessage()))) {
+                        System.err.println("a command has failed: " + failure.getMessage());
+                    }
                 }
                 room.release();
             });
