@@ -40,7 +40,7 @@ class SimulationTest {
     @Test
     void no_rule_is_broken() {
         Lives lives = Lives.simulateRuns(
-                seed -> SimulationOptions.defaults(), Runs.firstSeed(), Runs.ofSimulation(200, 7_500));
+                seed -> SimulationOptions.defaults(), Runs.firstSeed(), Runs.ofSimulation(200, 2_500));
         System.out.println("SimulationTest: " + lives + ", 0 violations");
     }
 

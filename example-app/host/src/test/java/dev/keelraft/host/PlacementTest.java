@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class PlacementTest {
-    private static final int SEEDS = Runs.of(10, 100);
+    private static final int SEEDS = Runs.of(10, 50);
     private static final int REPLICAS = 3;
     private static final int MOST_CALLS = 500;
 

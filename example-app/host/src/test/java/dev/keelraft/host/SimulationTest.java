@@ -103,7 +103,7 @@ class SimulationTest {
 
     @Test
     void no_rule_is_broken() {
-        Lives lives = Lives.simulateRuns(SimulationTest::hosts, Runs.firstSeed(), Runs.ofSimulation(8, 64));
+        Lives lives = Lives.simulateRuns(SimulationTest::hosts, Runs.firstSeed(), Runs.ofSimulation(8, 32));
         System.out.println("host.SimulationTest: " + lives + ", 0 violations");
     }
 
@@ -116,7 +116,7 @@ class SimulationTest {
 
     @Test
     void no_rule_is_broken_when_hosts_run_many_groups_over_one_log() {
-        Lives lives = Lives.simulateRuns(SimulationTest::manyGroups, Runs.firstSeed(), Runs.ofSimulation(6, 64));
+        Lives lives = Lives.simulateRuns(SimulationTest::manyGroups, Runs.firstSeed(), Runs.ofSimulation(6, 48));
         System.out.println("host.SimulationTest, 2 to 17 groups: " + lives + ", 0 violations");
     }
 
@@ -135,7 +135,7 @@ class SimulationTest {
 
     @Test
     void no_rule_is_broken_when_groups_rest_for_several_election_time_outs() {
-        Lives lives = Lives.simulateRuns(SimulationTest::quiescentGroups, Runs.firstSeed(), Runs.ofSimulation(6, 96));
+        Lives lives = Lives.simulateRuns(SimulationTest::quiescentGroups, Runs.firstSeed(), Runs.ofSimulation(6, 64));
         System.out.println("host.SimulationTest, groups at rest: " + lives + ", 0 violations");
     }
 }

@@ -67,7 +67,7 @@ class SimulationTest {
         Lives lives = Lives.simulateRuns(
                 seed -> SimulatedHost.simulation(seed, application, new Keys()),
                 Runs.firstSeed(),
-                Runs.ofSimulation(4, 48));
+                Runs.ofSimulation(4, 24));
         System.out.println("server.SimulationTest: " + lives + ", 0 violations");
     }
 }

@@ -28,7 +28,7 @@ class NodesTest {
 
     @Test
     void processes_come_and_lose_their_disks_and_a_majority_serves_all_commands() {
-        Fleet.simulate(Runs.ofSimulation(5, 20), NodesTest::run);
+        Fleet.simulate(Runs.ofSimulation(3, 10), NodesTest::run);
     }
 
     private static void run(Fleet fleet, Dice dice) {

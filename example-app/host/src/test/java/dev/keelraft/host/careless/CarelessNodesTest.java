@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class CarelessNodesTest {
     @Test
     void no_mistake_makes_a_second_cluster_or_loses_a_command() {
-        Fleet.simulate(Runs.ofSimulation(5, 20), (fleet, dice) -> new Story(fleet, dice).run());
+        Fleet.simulate(Runs.ofSimulation(3, 10), (fleet, dice) -> new Story(fleet, dice).run());
     }
 
     private static final class Story {

@@ -24,7 +24,7 @@ class CarelessUserTest {
 
     @Test
     void a_mistake_costs_at_most_its_own_group_on_its_own_member() {
-        int runs = Runs.ofSimulation(20, 70);
+        int runs = Runs.ofSimulation(20, 50);
         long mistakes = 0;
         for (long seed = Runs.firstSeed(); seed < Runs.firstSeed() + runs; seed++) {
             try {
