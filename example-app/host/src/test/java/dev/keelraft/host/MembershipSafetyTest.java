@@ -4,6 +4,7 @@ import static dev.keelraft.host.fixtures.VirtualHosts.ELECTION_MILLIS;
 import static dev.keelraft.host.fixtures.VirtualHosts.GROUP;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
 import dev.keelraft.ProposalResult;
@@ -64,6 +65,13 @@ class MembershipSafetyTest {
 
     private Status kernel() {
         return hosts.answer(group(leader).kernelStatus());
+    }
+
+    @Test
+    void a_member_cannot_replace_itself() {
+        start();
+        assertThatThrownBy(() -> group(leader).replace(2, 2, VirtualHosts.address(2)))
+                .hasMessageContaining("cannot replace itself");
     }
 
     // A majority must run

@@ -177,6 +177,15 @@ class NodesTest {
     }
 
     @Test
+    void a_process_that_a_later_member_has_only_connected_to_does_not_bootstrap() {
+        List<Pod> pods = IntStream.range(0, 3).mapToObj(fleet::add).toList();
+        pods.forEach(Pod::start);
+        pods.forEach(pod -> pod.calledBy(4));
+        fleet.pass(60_000);
+        assertThat(fleet.founders).isEmpty();
+    }
+
+    @Test
     void a_new_cluster_waits_for_all_initial_members() {
         List<Pod> pods = IntStream.range(0, 3).mapToObj(fleet::add).toList();
         pods.subList(0, 2).forEach(Pod::start);
