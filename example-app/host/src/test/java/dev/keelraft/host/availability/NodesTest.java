@@ -19,6 +19,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The simulation of availability for processes that all have one command line. {@code CarelessNodesTest} has their operator's mistakes. */
 @Sampled
@@ -150,6 +152,20 @@ class NodesTest {
         old.forEach(pod -> fleet.hosts.answer(next.get(0).tool("remove", pod.id)));
         fleet.requireVoters(next, next);
         assertThat(fleet.founders).hasSize(3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2})
+    void one_member_grows_to_three_with_a_longer_list(int sole) {
+        List<Pod> pods = IntStream.range(0, 3).mapToObj(fleet::add).toList();
+        List<Pod> first = List.of(pods.get(sole));
+        fleet.list(first, first);
+        fleet.requireVoters(first, first);
+
+        fleet.list(pods, first);
+        pods.forEach(Pod::start);
+        fleet.requireVoters(pods, pods);
+        assertThat(fleet.founders).hasSize(1);
     }
 
     @Test

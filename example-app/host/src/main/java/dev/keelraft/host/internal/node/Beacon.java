@@ -44,7 +44,8 @@ final class Beacon {
         this.ended = member.group().ended();
     }
 
-    void start() {
+    /** Calls once, and again after each pause. */
+    void call() {
         if (ended.getNow(Optional.empty())
                 .filter(MemberRemovedException.class::isInstance)
                 .isPresent()) {
@@ -62,7 +63,7 @@ final class Beacon {
             }
         }
         warnOf(members.stream().filter(GroupMember::isVoter).count());
-        surroundings.later(PAUSE_MILLIS, this::start);
+        surroundings.later(PAUSE_MILLIS, this::call);
     }
 
     /* No leader can refuse a start with a list that is too short. */

@@ -294,7 +294,7 @@ public final class Node {
                         new Query(identity.clusterId(), identity.memberId(), address, false),
                         initial.values(),
                         list.mostVoters())
-                .start();
+                .call();
     }
 
     // While the host runs
