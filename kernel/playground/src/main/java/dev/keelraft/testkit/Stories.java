@@ -224,7 +224,7 @@ final class Stories {
                         "write:3")
                 .when(
                         not(leads(1)),
-                        "Member 1 has not heard from a majority for an election time-out. It steps down, and refuses writes.",
+                        "Member 1 has not heard from a majority for an election timeout. It steps down, and refuses writes.",
                         "write:1")
                 .after(
                         600,
@@ -268,7 +268,7 @@ final class Stories {
             story.when(
                     stored(writes),
                     writes == 1
-                            ? "The others go on. They save their state every few entries, and drop what it contains."
+                            ? "The others continue. They save their state every few entries, and drop what it contains."
                             : "",
                     "write:1");
         }
