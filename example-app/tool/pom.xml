@@ -103,6 +103,7 @@
             </goals>
             <configuration>
               <outputFile>${project.build.directory}/keel-tool.jar</outputFile>
+              <createDependencyReducedPom>false</createDependencyReducedPom>
               <filters>
                 <filter>
                   <artifact>*:*</artifact>
