@@ -33,6 +33,7 @@ final class Beacon {
     Beacon(
             Node.Surroundings surroundings,
             Node.Started member,
+            CompletableFuture<Optional<Throwable>> ended,
             Query query,
             Collection<String> listed,
             int mostVoters) {
@@ -41,7 +42,7 @@ final class Beacon {
         this.query = query;
         this.listed = listed;
         this.mostVoters = mostVoters;
-        this.ended = member.group().ended();
+        this.ended = ended;
     }
 
     /** Calls once, and again after each pause. */

@@ -62,7 +62,12 @@ public final class Node {
     /** A member that runs. */
     public record Started(RaftGroup<?> group, Transport transport) {}
 
-    private record Running(WalIdentity identity, RaftGroup<?> group, Admission admission) {}
+    /* Each call of RaftGroup.ended leaves a future with the group until that ends, so the rounds share one. */
+    private record Running(
+            WalIdentity identity,
+            RaftGroup<?> group,
+            CompletableFuture<Optional<Throwable>> ended,
+            Admission admission) {}
 
     /** The replies of a round, and the reasons why others are missing, by address. */
     private record Round(Map<String, Standing> replies, Map<String, String> problems) {
@@ -287,23 +292,20 @@ public final class Node {
     private void open(WalIdentity identity, boolean bootstraps, Map<Long, String> members) throws IOException {
         NodeMembers list = new NodeMembers(members, initial.size());
         Started opened = surroundings.open(identity, bootstraps, list);
-        running = new Running(identity, opened.group, new Admission(opened.group, opened.transport, list.mostVoters()));
-        new Beacon(
-                        surroundings,
-                        opened,
-                        new Query(identity.clusterId(), identity.memberId(), address, false),
-                        initial.values(),
-                        list.mostVoters())
-                .call();
+        CompletableFuture<Optional<Throwable>> ended = opened.group.ended();
+        running = new Running(
+                identity, opened.group, ended, new Admission(opened.group, opened.transport, list.mostVoters()));
+        Query query = new Query(identity.clusterId(), identity.memberId(), address, false);
+        new Beacon(surroundings, opened, ended, query, initial.values(), list.mostVoters()).call();
     }
 
     // While the host runs
 
     /* A leader sends only to members. A round takes seconds, and would miss a leader that soon removes this member. */
     private void awaitLeader() {
-        RaftGroup<?> group = requireNonNull(running).group;
-        wasMember |= group.status().leader() != 0;
-        if (!wasMember && !group.ended().isDone()) {
+        Running own = requireNonNull(running);
+        wasMember |= own.group.status().leader() != 0;
+        if (!wasMember && !own.ended.isDone()) {
             surroundings.later(PAUSE_MILLIS, this::awaitLeader);
         }
     }
@@ -314,9 +316,8 @@ public final class Node {
         long id = own.identity.memberId();
         GroupStatus status = own.group.status();
 
-        if (own.group.ended().isDone()) {
-            own.group
-                    .ended()
+        if (own.ended.isDone()) {
+            own.ended
                     .join()
                     .filter(cause -> cause instanceof MemberRemovedException && !wasMember)
                     .ifPresent(failed::complete);
