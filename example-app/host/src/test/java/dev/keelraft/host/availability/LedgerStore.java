@@ -1,14 +1,10 @@
 package dev.keelraft.host.availability;
 
 import dev.keelraft.host.DiskStateMachine;
-import dev.keelraft.host.internal.disk.StoreDirectories;
+import dev.keelraft.host.fixtures.NumberFile;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -33,24 +29,12 @@ final class LedgerStore extends Ledger implements DiskStateMachine {
 
     LedgerStore(Server server, History history, Path directory) throws IOException {
         super(server, history);
-        Path file = directory.resolve("number");
-        if (!Files.exists(file) || read(file).length < Integer.BYTES) {
-            Files.deleteIfExists(file);
-            try (FileChannel out = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-                out.write(ByteBuffer.wrap(bytesOf(server.stores.size())));
-                out.force(true);
-            }
-            StoreDirectories.sync(directory);
+        int number = NumberFile.readOrWrite(directory, server.stores.size());
+        if (number == server.stores.size()) {
             server.stores.add(new Contents());
         }
-        contents = server.stores.get(numberIn(read(file)));
+        contents = server.stores.get(number);
         count = contents.committed.count;
-    }
-
-    private static byte[] read(Path file) throws IOException {
-        try (InputStream in = Files.newInputStream(file)) {
-            return in.readAllBytes();
-        }
     }
 
     @Override

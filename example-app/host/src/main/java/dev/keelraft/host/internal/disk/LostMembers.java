@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  */
 public final class LostMembers {
     private static final Logger LOG = System.getLogger(LostMembers.class.getName());
-    private static final String NAME = "lost-members";
+    public static final String NAME = "lost-members";
 
     private final Consumer<Set<Long>> store;
     private volatile Set<Long> lost;

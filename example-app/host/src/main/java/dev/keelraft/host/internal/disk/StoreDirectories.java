@@ -21,7 +21,7 @@ import java.util.List;
  * numbers.
  */
 public final class StoreDirectories {
-    private static final String ALL = "stores";
+    public static final String ALL = "stores";
 
     /** The name of number 0 while it is being filled or deleted. */
     private static final String UNFINISHED = "unfinished";

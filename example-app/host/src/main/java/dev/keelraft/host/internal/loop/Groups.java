@@ -211,8 +211,7 @@ public final class Groups {
         WalStorage storage = shared.wal.storage(id);
         boolean bootstraps = storage.isNew() && !joins;
         List<Long> founders = bootstraps ? foundersOf(members) : List.of();
-        SnapshotPoint point = AppliedState.pointOf(host.cluster(), id, newest.snapshot());
-        AppliedState applied = new AppliedState(host.cluster(), id, source.open(newest, point, host.files(), storage));
+        AppliedState applied = openState(id, source, newest, storage);
         RaftConfig config = configOf(incarnation);
         RawNode node = storage.isNew()
                 ? RawNode.join(config, storage)
@@ -238,6 +237,11 @@ public final class Groups {
         groups.put(id, group);
         thread.addLater(group);
         return handleOf(group);
+    }
+
+    private AppliedState openState(long id, StateSource source, Stored newest, WalStorage log) throws IOException {
+        SnapshotPoint point = AppliedState.pointOf(host.cluster(), id, newest.snapshot());
+        return new AppliedState(host.cluster(), id, source.open(newest, point, host.files(), log));
     }
 
     private GroupHandle handleOf(ScheduledGroup group) {
@@ -269,9 +273,7 @@ public final class Groups {
             }
             Stored newest = afterEarlierRun(failed.driver());
             WalStorage log = shared.wal.storage(id);
-            SnapshotPoint point = AppliedState.pointOf(host.cluster(), id, newest.snapshot());
-            AppliedState applied = new AppliedState(
-                    host.cluster(), id, failed.state().source().open(newest, point, host.files(), log));
+            AppliedState applied = openState(id, failed.state().source(), newest, log);
             try {
                 Replay.upTo(failed.driver().context().applied().index(), applied, log);
                 return work.run(applied);

@@ -149,28 +149,26 @@ public final class ScheduledGroup implements Scheduler {
 
     /** Lets the thread find the health of the group, even if that has ended. Any thread. */
     public void checkHealth(long deadlineNanos, CompletableFuture<Health> answer) {
-        Runnable stopped = () -> answer.completeExceptionally(driver.stopped());
-        offer(Inbox.Task.of(() -> checkHealthNow(deadlineNanos, answer), stopped), 0, answer);
+        inspect(answer, () -> {
+            HealthCheck check = driver.healthCheck(answer);
+            serveEvenIfEnded(() -> check.begin(deadlineNanos));
+        });
     }
 
-    private void checkHealthNow(long deadlineNanos, CompletableFuture<Health> answer) {
-        HealthCheck check = driver.healthCheck(answer);
-        serve(() -> check.begin(deadlineNanos));
-        if (driver.hasEnded()) {
-            check.begin(deadlineNanos);
-        }
-    }
-
-    /** Lets the thread ask the members how they are. A group that has ended reports only of itself. Any thread. */
+    /** Lets the thread ask the members for their condition. A group that has ended reports only its own. Any thread. */
     void survey(CompletableFuture<Survey> answer) {
-        Runnable take = () -> driver.surveys().take(answer::complete);
-        Runnable always = () -> {
-            serve(take);
-            if (driver.hasEnded()) {
-                take.run();
-            }
-        };
-        offer(Inbox.Task.of(always, () -> answer.completeExceptionally(driver.stopped())), 0, answer);
+        inspect(answer, () -> serveEvenIfEnded(() -> driver.surveys().take(answer::complete)));
+    }
+
+    private void inspect(CompletableFuture<?> answer, Runnable task) {
+        offer(Inbox.Task.of(task, () -> answer.completeExceptionally(driver.stopped())), 0, answer);
+    }
+
+    private void serveEvenIfEnded(Runnable request) {
+        serve(request);
+        if (driver.hasEnded()) {
+            request.run();
+        }
     }
 
     /** Adds a job for the terms that this member leads. Any thread. */

@@ -2,6 +2,7 @@ package dev.keelraft.host.internal.node;
 
 import dev.keelraft.Storage;
 import dev.keelraft.host.internal.disk.KnownGroups;
+import dev.keelraft.host.internal.disk.LostMembers;
 import dev.keelraft.host.internal.disk.StoreDirectories;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalOptions;
@@ -13,7 +14,7 @@ import java.util.List;
 /** Moves the data of a former member into the folder {@code former} of its directory, in place of earlier such data. */
 public final class FormerData {
     /** The log is last: after a crash before that, the next start finds the same member, and continues. */
-    private static final List<String> NAMES = List.of("stores", KnownGroups.NAME, "lost-members", "raft");
+    private static final List<String> NAMES = List.of(StoreDirectories.ALL, KnownGroups.NAME, LostMembers.NAME, "raft");
 
     private FormerData() {}
 
