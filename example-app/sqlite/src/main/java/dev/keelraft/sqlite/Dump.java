@@ -203,9 +203,10 @@ final class Dump implements SnapshotWriter {
     }
 
     /*
-     * The view has kept SQLite from checkpointing its write-ahead log. The next commit would make up for that on the thread
-     * of the group, which after a long snapshot takes long enough to lose the leadership. SQLite syncs only in a checkpoint
-     * that no commit overtakes, so this one needs some rounds. Commits skip their own checkpoints meanwhile.
+     * SQLite cannot checkpoint its write-ahead log past an open read transaction. After a long snapshot, the next
+     * commit would do all of that on the loop thread, and the leader could miss its heartbeats. A checkpoint syncs the
+     * database only if no commit arrives during it, so this method makes several, each shorter than the last. Commits
+     * skip their own checkpoints meanwhile.
      */
     private void checkpoint() throws SQLException {
         connection.setAutoCommit(true);

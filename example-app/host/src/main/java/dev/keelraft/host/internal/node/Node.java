@@ -39,9 +39,9 @@ import org.jspecify.annotations.Nullable;
  *   empty       one of them knows the cluster               joins with a new id
  *   empty       ALL initial members are empty too           bootstraps, if it is one of them
  *
- * A majority of the initial members would not be enough: it can be a minority of a cluster that has grown. All of them
- * are as many as half of the voters: see NodeMembers. They still listen for a while before they bootstrap, since the
- * members of a running cluster keep calling their addresses: see Beacon.
+ * A majority of the initial members would not be enough: it can be a minority of a cluster that has grown. The whole
+ * list is at least half as long as the list of voters: see NodeMembers. Empty processes also listen for a while before
+ * they bootstrap, because the members of a running cluster keep calling their addresses: see Beacon.
  */
 public final class Node {
     /** What a node needs of its process. */
