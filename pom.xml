@@ -53,7 +53,9 @@
 
   <properties>
     <!-- The version of all modules. DocumentationTest checks that the pages name the same one. -->
-    <revision>0.4.0</revision>
+    <revision>0.5.0</revision>
+    <!-- The API is compared with this release, which was compared with the one before it. -->
+    <keel.last.release>0.4.0</keel.last.release>
     <keel.sources.phase>install</keel.sources.phase>
     <!-- Only where mutants live. -->
     <keel.mutants.skip>true</keel.mutants.skip>
@@ -434,13 +436,13 @@
           <version>0.8.15</version>
         </plugin>
         <plugin>
-          <!-- What users of a release have written must still compile, and run: src/compat has the jars of each release. -->
+          <!-- What users of a release have written must still compile, and run: src/compat has the jars of the last release. -->
           <groupId>com.github.siom79.japicmp</groupId>
           <artifactId>japicmp-maven-plugin</artifactId>
           <version>0.26.1</version>
           <executions>
             <execution>
-              <id>keeps-0.1.0</id>
+              <id>keeps-api</id>
               <phase>verify</phase>
               <goals>
                 <goal>cmp</goal>
@@ -448,45 +450,7 @@
               <configuration>
                 <oldVersion>
                   <file>
-                    <path>${project.basedir}/src/compat/${project.artifactId}-0.1.0.jar</path>
-                  </file>
-                </oldVersion>
-                <newVersion>
-                  <file>
-                    <path>${project.build.directory}/${project.build.finalName}.jar</path>
-                  </file>
-                </newVersion>
-              </configuration>
-            </execution>
-            <execution>
-              <id>keeps-0.2.0</id>
-              <phase>verify</phase>
-              <goals>
-                <goal>cmp</goal>
-              </goals>
-              <configuration>
-                <oldVersion>
-                  <file>
-                    <path>${project.basedir}/src/compat/${project.artifactId}-0.2.0.jar</path>
-                  </file>
-                </oldVersion>
-                <newVersion>
-                  <file>
-                    <path>${project.build.directory}/${project.build.finalName}.jar</path>
-                  </file>
-                </newVersion>
-              </configuration>
-            </execution>
-            <execution>
-              <id>keeps-0.3.0</id>
-              <phase>verify</phase>
-              <goals>
-                <goal>cmp</goal>
-              </goals>
-              <configuration>
-                <oldVersion>
-                  <file>
-                    <path>${project.basedir}/src/compat/${project.artifactId}-0.3.0.jar</path>
+                    <path>${project.basedir}/src/compat/${project.artifactId}-${keel.last.release}.jar</path>
                   </file>
                 </oldVersion>
                 <newVersion>

@@ -56,7 +56,7 @@
         <artifactId>japicmp-maven-plugin</artifactId>
         <executions>
           <execution>
-            <id>testkit-keeps-0.1.0</id>
+            <id>testkit-keeps-api</id>
             <phase>verify</phase>
             <goals>
               <goal>cmp</goal>
@@ -64,45 +64,7 @@
             <configuration>
               <oldVersion>
                 <file>
-                  <path>${project.basedir}/src/compat/keel-kernel-0.1.0-testkit.jar</path>
-                </file>
-              </oldVersion>
-              <newVersion>
-                <file>
-                  <path>${project.build.directory}/${project.build.finalName}-testkit.jar</path>
-                </file>
-              </newVersion>
-            </configuration>
-          </execution>
-          <execution>
-            <id>testkit-keeps-0.2.0</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>cmp</goal>
-            </goals>
-            <configuration>
-              <oldVersion>
-                <file>
-                  <path>${project.basedir}/src/compat/keel-kernel-0.2.0-testkit.jar</path>
-                </file>
-              </oldVersion>
-              <newVersion>
-                <file>
-                  <path>${project.build.directory}/${project.build.finalName}-testkit.jar</path>
-                </file>
-              </newVersion>
-            </configuration>
-          </execution>
-          <execution>
-            <id>testkit-keeps-0.3.0</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>cmp</goal>
-            </goals>
-            <configuration>
-              <oldVersion>
-                <file>
-                  <path>${project.basedir}/src/compat/keel-kernel-0.3.0-testkit.jar</path>
+                  <path>${project.basedir}/src/compat/keel-kernel-${keel.last.release}-testkit.jar</path>
                 </file>
               </oldVersion>
               <newVersion>

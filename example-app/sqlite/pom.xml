@@ -55,21 +55,6 @@
       <plugin>
         <groupId>com.github.siom79.japicmp</groupId>
         <artifactId>japicmp-maven-plugin</artifactId>
-        <executions>
-          <!-- These releases had no keel-sqlite. -->
-          <execution>
-            <id>keeps-0.1.0</id>
-            <phase>none</phase>
-          </execution>
-          <execution>
-            <id>keeps-0.2.0</id>
-            <phase>none</phase>
-          </execution>
-          <execution>
-            <id>keeps-0.3.0</id>
-            <phase>none</phase>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>

@@ -64,21 +64,6 @@
       <plugin>
         <groupId>com.github.siom79.japicmp</groupId>
         <artifactId>japicmp-maven-plugin</artifactId>
-        <executions>
-          <!-- These releases had no keel-tool. -->
-          <execution>
-            <id>keeps-0.1.0</id>
-            <phase>none</phase>
-          </execution>
-          <execution>
-            <id>keeps-0.2.0</id>
-            <phase>none</phase>
-          </execution>
-          <execution>
-            <id>keeps-0.3.0</id>
-            <phase>none</phase>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
