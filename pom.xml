@@ -72,14 +72,12 @@
     <keel.tests.excluded>long | faults</keel.tests.excluded>
     <keel.long>false</keel.long>
     <keel.short>true</keel.short>
-    <!-- Some tests run again with other versions of a library that users bring: see kernel/docs/release.md. -->
-    <keel.versions.skip>false</keel.versions.skip>
+    <!-- The profile "strict" runs some tests again with other versions of a library that users bring: see kernel/docs/release.md. -->
+    <keel.versions.skip>true</keel.versions.skip>
+    <!-- It also compares the API with that of the last release. -->
+    <keel.api.phase>none</keel.api.phase>
     <!-- In a JVM that runs for seconds, the optimizing compiler takes more time than it saves. -->
     <keel.test.jvm>-XX:TieredStopAtLevel=1 -XX:+UseParallelGC</keel.test.jvm>
-    <!-- More options for Error Prone, for example -XepDisableAllChecks where the same sources were checked before. -->
-    <keel.errorprone/>
-    <!-- Error Prone needs a minute for the tests. So it checks them only with the profile "strict", which CI uses. -->
-    <keel.errorprone.excluded>.*/src/(test|testsupport|conformance|mutants|mixed)/java/.*</keel.errorprone.excluded>
 
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
@@ -443,7 +441,7 @@
           <executions>
             <execution>
               <id>keeps-api</id>
-              <phase>verify</phase>
+              <phase>${keel.api.phase}</phase>
               <goals>
                 <goal>cmp</goal>
               </goals>
@@ -495,25 +493,9 @@
               <!-- exports: JSpecify's annotations stand in the API, but nobody needs its jar to use that. -->
               <arg>-Xlint:all,-exports</arg>
               <arg>-Werror</arg>
-              <arg>-XDcompilePolicy=simple</arg>
               <!-- A server starts faster if it does not link each concatenation at run time. -->
               <arg>-XDstringConcat=inline</arg>
-              <arg>--should-stop=ifError=FLOW</arg>
-              <!-- One line, or javac does not take it. ArrayRecordComponent: payloads are byte[] (see Entry). -->
-              <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/.*generated-.*|${keel.errorprone.excluded} -Xep:NullAway:ERROR -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:OnlyNullMarked=true ${keel.errorprone}</arg>
             </compilerArgs>
-            <annotationProcessorPaths>
-              <path>
-                <groupId>com.google.errorprone</groupId>
-                <artifactId>error_prone_core</artifactId>
-                <version>${errorprone.version}</version>
-              </path>
-              <path>
-                <groupId>com.uber.nullaway</groupId>
-                <artifactId>nullaway</artifactId>
-                <version>${nullaway.version}</version>
-              </path>
-            </annotationProcessorPaths>
           </configuration>
           <executions>
             <execution>
@@ -687,15 +669,6 @@
             </palantirJavaFormat>
           </java>
         </configuration>
-        <executions>
-          <execution>
-            <id>formatted</id>
-            <phase>process-sources</phase>
-            <goals>
-              <goal>check</goal>
-            </goals>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
@@ -712,16 +685,64 @@
         <keel.tests.excluded>faults</keel.tests.excluded>
         <keel.long>true</keel.long>
         <keel.short>false</keel.short>
-        <keel.versions.skip>true</keel.versions.skip>
         <keel.test.jvm/>
       </properties>
     </profile>
     <profile>
-      <!-- Error Prone and NullAway check the tests too: mvn -B -ntp clean verify -Pstrict -->
+      <!--
+        The checks that a change must pass, and that a user does not need: the format, Error Prone and NullAway, the API of the last
+        release, and other versions of libraries. Error Prone sees only what is compiled, so begin with "clean":
+        mvn -B -ntp clean verify -Pstrict
+      -->
       <id>strict</id>
       <properties>
-        <keel.errorprone.excluded>nothing</keel.errorprone.excluded>
+        <keel.api.phase>verify</keel.api.phase>
+        <keel.versions.skip>false</keel.versions.skip>
       </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <configuration>
+                <compilerArgs combine.children="append">
+                  <arg>-XDcompilePolicy=simple</arg>
+                  <arg>--should-stop=ifError=FLOW</arg>
+                  <!-- One line, or javac does not take it. ArrayRecordComponent: payloads are byte[] (see Entry). -->
+                  <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/.*generated-.* -Xep:NullAway:ERROR -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:OnlyNullMarked=true</arg>
+                </compilerArgs>
+                <annotationProcessorPaths>
+                  <path>
+                    <groupId>com.google.errorprone</groupId>
+                    <artifactId>error_prone_core</artifactId>
+                    <version>${errorprone.version}</version>
+                  </path>
+                  <path>
+                    <groupId>com.uber.nullaway</groupId>
+                    <artifactId>nullaway</artifactId>
+                    <version>${nullaway.version}</version>
+                  </path>
+                </annotationProcessorPaths>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+        <plugins>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>formatted</id>
+                <phase>process-sources</phase>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- A test that -Dtest names runs, also if it takes long. -->
@@ -738,11 +759,8 @@
       </properties>
     </profile>
     <profile>
-      <!--
-        Who skips the tests wants the jars soon, and checking the sources takes two thirds of a first build.
-        A build that begins with "clean" checks them after all.
-      -->
-      <id>unchecked</id>
+      <!-- -DskipTests also skips the tests with other versions of libraries. -->
+      <id>no-tests</id>
       <activation>
         <property>
           <name>skipTests</name>
@@ -750,8 +768,6 @@
         </property>
       </activation>
       <properties>
-        <keel.errorprone>-XepDisableAllChecks</keel.errorprone>
-        <spotless.check.skip>true</spotless.check.skip>
         <keel.versions.skip>true</keel.versions.skip>
       </properties>
     </profile>

@@ -57,7 +57,7 @@
         <executions>
           <execution>
             <id>testkit-keeps-api</id>
-            <phase>verify</phase>
+            <phase>${keel.api.phase}</phase>
             <goals>
               <goal>cmp</goal>
             </goals>
