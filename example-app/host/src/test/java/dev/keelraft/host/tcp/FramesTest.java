@@ -37,6 +37,10 @@ class FramesTest {
             byte[] content = content(random);
             out.begin((byte) i, content.length).put(content);
             out.end();
+            // Like a Writer, the test adds no frame to a full output. A shorter rest may stay unsent.
+            while (out.isFull()) {
+                out.flush();
+            }
             if (random.nextInt(10) == 0) {
                 out.flush();
             }
