@@ -43,6 +43,7 @@
     <module>kernel/playground</module>
     <module>proto</module>
     <module>wal</module>
+    <module>example-app/map</module>
     <module>example-app/host</module>
     <module>example-app/simulator</module>
     <module>example-app/micrometer</module>
