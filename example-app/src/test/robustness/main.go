@@ -4,7 +4,8 @@
 //
 // TRAFFIC is "etcd" or "kubernetes". The program prints "running", and sends requests until it reads a line. It prints
 // "stopped", reads the name of a file with the persisted requests, and prints the verdict. Without endpoints it is the
-// control: it runs for five seconds against an etcd in this process, and judges without such a file.
+// control: it runs for five seconds against an etcd in this process, and judges without such a file. In both cases the
+// requests continue for longer if the history is still too short.
 package main
 
 import (

@@ -18,8 +18,14 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// How long the members may take after the faults, to execute a last write and to send all events.
-const settlingTime = time.Minute
+const (
+	// How long the members may take for each step after the faults: enough writes, a last write, and all events.
+	settlingTime = 3 * time.Minute
+
+	// RobustnessTest demands 100 answers and 100 events. Each revision is an event. Each is also an answer, except the
+	// last one of each client: after a failed write, a client writes again only when a read has succeeded.
+	minRevision = 150
+)
 
 func mixOf(name string) (traffic.Traffic, error) {
 	switch name {
@@ -62,7 +68,8 @@ func withoutRangeStream(mix traffic.Traffic) traffic.Traffic {
 	return own.Interface().(traffic.Traffic)
 }
 
-// run sends requests, watches and compacts until wait returns, and returns what all clients have seen.
+// run sends requests, watches and compacts until wait returns and the history is long enough. It returns what all
+// clients have seen.
 func run(logger *zap.Logger, mix traffic.Traffic, endpoints []string, wait func()) ([]report.ClientReport, error) {
 	// The usual 200 ms are too short for a JVM that has just started.
 	traffic.RequestTimeout = time.Second
@@ -85,6 +92,9 @@ func run(logger *zap.Logger, mix traffic.Traffic, endpoints []string, wait func(
 		return nil, err
 	}
 	wait()
+	if err := awaitMinRevision(ctx, endpoints); err != nil {
+		return nil, err
+	}
 	close(finish)
 	loops.Wait()
 
@@ -120,6 +130,27 @@ func startLoops(ctx context.Context, logger *zap.Logger, mix traffic.Traffic, en
 		traffic.SimulateCompactionTraffic(ctx, loops, &traffic.CompactionDefault, endpoints, clients, mix, traffic.RunCompactLoopParam{
 			Period: traffic.CompactionDefault.Period, Finish: finish,
 		}))
+}
+
+// A slow machine needs more time for a history that is worth judging. These reads are not part of the history.
+func awaitMinRevision(ctx context.Context, endpoints []string) error {
+	reader, err := client.NewRecordingClient(endpoints, identity.NewIDProvider(), time.Now())
+	if err != nil {
+		return err
+	}
+	defer reader.Close()
+	var revision int64
+	for end := time.Now().Add(settlingTime); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
+		call, cancel := context.WithTimeout(ctx, 5*time.Second)
+		if answer, err := reader.Get(call, "last"); err == nil {
+			revision = answer.Header.Revision
+		}
+		cancel()
+		if revision >= minRevision {
+			return nil
+		}
+	}
+	return fmt.Errorf("the traffic has reached only revision %d of %d after %v without faults", revision, minRevision, settlingTime)
 }
 
 // The validator needs a last write with an answer. Each attempt has a value of its own.

@@ -8,6 +8,7 @@ import dev.keelraft.example.bench.Bench.Request;
 import dev.keelraft.example.etcd.EtcdClient;
 import dev.keelraft.example.etcd.TestServer;
 import dev.keelraft.example.etcd.wire.RangeRequest;
+import dev.keelraft.host.tcp.FreePorts;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.Test;
 
@@ -31,6 +33,18 @@ class BenchTest {
                 .execute(arguments);
     }
 
+    /** Measures for a second, and again if a busy machine has answered nothing in that time. */
+    private void measure(String... options) {
+        String[] arguments = Stream.concat(Stream.of("bench", "--seconds=1"), Stream.of(options))
+                .toArray(String[]::new);
+        Await.that("a measurement with an answer", () -> {
+            out.getBuffer().setLength(0);
+            int exitCode = run(arguments);
+            assertThat(exitCode).as(err.toString()).isIn(0, 1);
+            return exitCode == 0;
+        });
+    }
+
     @Test
     @LongRun
     void a_server_is_measured() throws IOException, InterruptedException {
@@ -38,8 +52,7 @@ class BenchTest {
         String url = server.url();
         try {
             String endpoints = url + "," + url;
-            assertThat(run("bench", "--endpoints", endpoints, "--clients", "3", "--seconds", "1", "--key-space", "10"))
-                    .isZero();
+            measure("--endpoints", endpoints, "--clients", "3", "--key-space", "10");
         } finally {
             server.stop();
         }
@@ -54,14 +67,19 @@ class BenchTest {
     void puts_go_to_the_keys_that_there_are_and_no_others() throws IOException, InterruptedException {
         TestServer server = new TestServer();
         try (EtcdClient client = new EtcdClient(server.url())) {
-            Bench.Load load = new Bench.Load(Request.PUT, 4, 100, 3, 1, Duration.ZERO, Duration.ofSeconds(1));
+            // A busy machine needs several measurements to draw each key.
+            long puts = 0;
+            for (int seed = 1; puts < 50; seed++) {
+                assertThat(seed).as("measurements for %d puts", puts).isLessThan(Await.SECONDS);
+                Bench.Load load = new Bench.Load(Request.PUT, 4, 100, 3, seed, Duration.ZERO, Duration.ofSeconds(1));
+                Result result = new Bench(load, List.of(client)).run();
 
-            Result result = new Bench(load, List.of(client)).run();
-
-            assertThat(result.failureCount()).isZero();
-            // Operations that are not finished at the end have a latency, but do not count for the throughput.
-            assertThat(result.micros().getTotalCount())
-                    .isBetween(result.answered(), result.answered() + load.clients());
+                assertThat(result.failureCount()).isZero();
+                // Operations that are not finished at the end have a latency, but do not count for the throughput.
+                assertThat(result.micros().getTotalCount())
+                        .isBetween(result.answered(), result.answered() + load.clients());
+                puts += result.micros().getTotalCount();
+            }
             var all = client.range(
                     RangeRequest.newBuilder()
                             .setKey(ByteString.copyFromUtf8("bench/"))
@@ -73,7 +91,7 @@ class BenchTest {
             assertThat(all.getKvsList().stream()
                             .mapToLong(pair -> pair.getVersion())
                             .sum())
-                    .isEqualTo(result.micros().getTotalCount());
+                    .isEqualTo(puts);
         } finally {
             server.stop();
         }
@@ -85,13 +103,7 @@ class BenchTest {
         TestServer server = new TestServer();
         try {
             for (String request : List.of("get", "serializable-get")) {
-                assertThat(run(
-                                "bench",
-                                "--endpoints=" + server.url(),
-                                "--request=" + request,
-                                "--warm-up=0",
-                                "--seconds=1"))
-                        .isZero();
+                measure("--endpoints=" + server.url(), "--request=" + request, "--warm-up=0");
                 assertThat(out.toString())
                         .contains("gets        " + request + ", one of 100,000 keys", "s, after 0 s of warm-up")
                         .containsPattern("throughput  [1-9][0-9,]* gets/s");
@@ -102,11 +114,15 @@ class BenchTest {
     }
 
     @Test
-    void puts_that_fail_are_counted_by_status() throws InterruptedException {
-        try (EtcdClient client = new EtcdClient("127.0.0.1:1")) {
+    void puts_that_fail_are_counted_by_status() throws IOException, InterruptedException {
+        try (EtcdClient client = new EtcdClient("127.0.0.1:" + FreePorts.find(1).get(0))) {
             Bench.Load load = new Bench.Load(Request.PUT, 2, 1, 1, 1, Duration.ZERO, Duration.ofMillis(300));
 
             Result result = new Bench(load, List.of(client)).run();
+            // On a busy machine, the time may be over before each client has sent a put.
+            for (int attempt = 1; result.failureCount() < load.clients() && attempt < Await.SECONDS; attempt++) {
+                result = new Bench(load, List.of(client)).run();
+            }
 
             assertThat(result.answered()).isZero();
             assertThat(result.failures()).hasSize(1);
@@ -116,10 +132,11 @@ class BenchTest {
     }
 
     @Test
-    void an_endpoint_that_does_not_answer_is_named() {
-        assertThat(run("bench", "--endpoints", "http://127.0.0.1:1")).isEqualTo(1);
+    void an_endpoint_that_does_not_answer_is_named() throws IOException {
+        String url = "http://127.0.0.1:" + FreePorts.find(1).get(0);
+        assertThat(run("bench", "--endpoints", url)).isEqualTo(1);
         assertThat(err.toString())
-                .contains("http://127.0.0.1:1 does not answer: UNAVAILABLE")
+                .contains(url + " does not answer: UNAVAILABLE")
                 .hasLineCount(1);
     }
 

@@ -87,7 +87,7 @@ final class Chaos {
         this.nemesis = nemesis;
     }
 
-    /** Runs a cluster for this time. */
+    /** Runs a cluster for this time, or longer if the clients need that to get answers around each fault. */
     static Result run(Path directory, long seed, Duration time) throws Exception {
         try (Members members = new Members(directory);
                 Disks disks = new Disks(members.all())) {
@@ -101,6 +101,7 @@ final class Chaos {
         List<Watcher> watchers = members.clients().stream().map(Watcher::new).toList();
         Load load = new Load(members.clients(), CLIENTS, seed);
         Tenants tenants = new Tenants(members.clients(), TENANTS, seed);
+        Await.that("the first answer and lease, with seed " + seed, () -> load.answers() > 0 && tenants.count() > 0);
         long end = System.nanoTime() + time.toNanos();
         while (System.nanoTime() - end < 0) {
             Nemesis.Strike strike = nemesis.next();
@@ -110,6 +111,10 @@ final class Chaos {
             faults.merge(
                     strike.fault(), new Service(1, load.answers() - before, System.nanoTime() - start), Service::plus);
             nemesis.heal();
+            long healed = load.answers();
+            Await.that(
+                    "answers after " + strike.fault() + ", with seed " + seed,
+                    () -> load.answers() >= healed + CLIENTS);
         }
         List<Operation> operations = load.stop();
         tenants.stop();

@@ -27,8 +27,6 @@ class ChaosTest {
         Chaos.Result result = Chaos.run(directory, seed, Duration.ofSeconds(Long.getLong("keel.chaos.seconds", 5)));
         System.out.println("ChaosTest, seed " + seed + ": " + result);
         assertThat(result.violations()).as("seed " + seed).isEmpty();
-        assertThat(result.answered()).isPositive();
         assertThat(result.faults()).isNotEmpty();
-        assertThat(result.leases()).isPositive();
     }
 }

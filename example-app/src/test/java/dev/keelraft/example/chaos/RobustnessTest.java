@@ -7,7 +7,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
+import dev.keelraft.example.etcd.wire.RangeRequest;
 import dev.keelraft.testsupport.Await;
+import io.grpc.StatusRuntimeException;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -37,6 +40,7 @@ class RobustnessTest {
     private static final Path BUILD = Path.of("target", "robustness").toAbsolutePath();
     private static final Path JUDGE = BUILD.resolve("judge");
     private static final List<String> MIXES = List.of("etcd", "kubernetes");
+    private static final int WRITES_BEFORE_FAULT = 10;
 
     @TempDir
     private Path directory = Path.of("");
@@ -125,7 +129,7 @@ class RobustnessTest {
                         .isEqualTo("running");
                 // Small seeds would all begin with the same fault.
                 List<Fault> faults =
-                        strike(new Nemesis(new SplittableRandom(seed).nextLong(), members, disks), persisted);
+                        strike(new Nemesis(new SplittableRandom(seed).nextLong(), members, disks), members, persisted);
                 orders.println("stop");
                 assertThat(judge.inputReader(UTF_8).readLine())
                         .as("see %s", BUILD)
@@ -146,10 +150,13 @@ class RobustnessTest {
         }
     }
 
-    private static List<Fault> strike(Nemesis nemesis, PersistedRequests persisted) throws Exception {
+    private static List<Fault> strike(Nemesis nemesis, Members members, PersistedRequests persisted) throws Exception {
         List<Fault> faults = new ArrayList<>();
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(Long.getLong("keel.robustness.seconds", 10));
         while (System.nanoTime() - end < 0) {
+            // Even on a slow machine, a fault must meet traffic.
+            long before = revision(members);
+            Await.that("writes after the faults " + faults, () -> revision(members) >= before + WRITES_BEFORE_FAULT);
             Nemesis.Strike strike = nemesis.next();
             if (strike.fault() == Fault.REPLACE || strike.fault() == Fault.OLD_COPY) {
                 persisted.collect(strike.member());
@@ -159,6 +166,19 @@ class RobustnessTest {
             faults.add(strike.fault());
         }
         return faults;
+    }
+
+    private static long revision(Members members) {
+        RangeRequest read =
+                RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("end")).build();
+        return Await.value("the revision", () -> {
+            try {
+                return Optional.of(
+                        members.clients().get(0).range(read).getHeader().getRevision());
+            } catch (StatusRuntimeException e) {
+                return Optional.empty();
+            }
+        });
     }
 
     /* A log stores the commit index with later entries, so two more writes make the last request of the judge count. */

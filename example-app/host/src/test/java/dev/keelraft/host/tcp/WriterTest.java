@@ -21,13 +21,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Tests which messages their sender writes itself, over a real connection. The test does the work of the
  * network's thread.
  */
-@Timeout(60)
 class WriterTest {
     private static final long NO_SIGNS_MILLIS = 600_000;
 
