@@ -5,11 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.keelraft.testsupport.Await;
 import java.io.BufferedReader;
 import java.io.PrintWriter;
 import java.io.StringReader;
 import java.io.StringWriter;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** One run of the tool. */
@@ -28,6 +32,15 @@ record Call(int exitCode, String out, String err) {
 
     static Call of(Object... arguments) {
         return typing("", arguments);
+    }
+
+    /** Repeats a command that may time out on a busy machine, such as a leadership transfer. */
+    static void untilSuccess(Supplier<Call> command) {
+        Await.value("a command of the tool; its errors are in the log", Duration.ofMillis(200), () -> {
+            Call call = command.get();
+            System.err.print(call.err);
+            return call.exitCode == 0 ? Optional.of(call) : Optional.empty();
+        });
     }
 
     Call succeeded() {

@@ -75,7 +75,12 @@ final class Customers implements AutoCloseable {
 
     /** Waits for more transfers, and throws if an answer was wrong. */
     void awaitSome() {
-        long wanted = transfers() + 5 * COUNT;
+        await(5 * COUNT);
+    }
+
+    /** Waits for this many more transfers, and throws if an answer was wrong. */
+    void await(int count) {
+        long wanted = transfers() + count;
         Await.that("transfers", () -> transfers() >= wanted || running.stream().anyMatch(CompletableFuture::isDone));
         running.stream().filter(CompletableFuture::isDone).forEach(CompletableFuture::join);
     }

@@ -3,40 +3,59 @@ package dev.keelraft.tool;
 import bank.Bank;
 import bank.BankServer;
 import dev.keelraft.host.fixtures.JavaProcess;
+import dev.keelraft.host.fixtures.Release;
 import dev.keelraft.host.internal.disk.StoreDirectories;
 import dev.keelraft.host.tcp.FreePorts;
 import dev.keelraft.testsupport.Await;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** Plays Kubernetes for the bank: pods with one command line, stable addresses, and volumes that outlive them. */
 final class StatefulSet implements AutoCloseable {
     static final int MOST = 5;
 
     private final Path directory;
+    private final Class<?> program;
     private final List<Integer> ports = FreePorts.find(3 * MOST);
     private final Map<Integer, Process> pods = new TreeMap<>();
 
     /** How many versions of the schema the image of later starts has. */
     int image = 1;
 
-    /** The program of a pod. */
+    /** The release of Keel in the image of later starts. */
+    Release release = Release.THIS_BUILD;
+
+    /** The usual program of a pod. */
     public static final class Pod {
         public static void main(String[] arguments) throws IOException {
-            String[] schema = Arrays.copyOf(new String[] {Bank.ACCOUNTS, Bank.COUNTS}, Integer.getInteger("image"));
-            BankServer.run(arguments, store -> new Bank(store, schema));
+            BankServer.run(arguments, Pod::openBank);
+        }
+
+        static Bank openBank(Path store) throws IOException {
+            return new Bank(
+                    store, Arrays.copyOf(new String[] {Bank.ACCOUNTS, Bank.COUNTS}, Integer.getInteger("image")));
         }
 
         private Pod() {}
     }
 
     StatefulSet(Path directory) throws IOException {
+        this(directory, Pod.class);
+    }
+
+    /** Creates a set whose pods run another program, with the arguments of {@link BankServer}. */
+    StatefulSet(Path directory, Class<?> program) throws IOException {
         this.directory = directory;
+        this.program = program;
     }
 
     String address(int pod) {
@@ -59,7 +78,12 @@ final class StatefulSet implements AutoCloseable {
         return directory.resolve("volume" + pod);
     }
 
-    Set<Integer> running() {
+    /** Returns the file with the output of all processes of a release in a pod. */
+    Path log(int pod, Release ofRelease) {
+        return directory.resolve("log" + pod + "-" + ofRelease);
+    }
+
+    private Set<Integer> running() {
         return pods.keySet();
     }
 
@@ -69,21 +93,45 @@ final class StatefulSet implements AutoCloseable {
             if (pod >= replicas) {
                 end(pod, false);
             } else if (!pods.containsKey(pod)) {
-                // The driver unpacks its library there, and a killed process leaves it.
-                pods.put(
-                        pod,
-                        JavaProcess.start(
-                                Pod.class,
-                                List.of("-Xmx128m", "-Dimage=" + image, "-Djava.io.tmpdir=" + directory),
-                                List.of(
-                                        volume(pod).toString(),
-                                        address(pod),
-                                        initialMembers(),
-                                        forClients(pod),
-                                        forOperators(pod)),
-                                directory.resolve("log" + pod)));
+                start(pod);
             }
         }
+    }
+
+    private void start(int pod) throws IOException {
+        List<String> options = new ArrayList<>(release.jvmOptions());
+        // The driver unpacks its library in the temporary directory, and a killed process leaves it there.
+        options.addAll(List.of("-Xmx128m", "-Dimage=" + image, "-Djava.io.tmpdir=" + directory));
+        List<String> arguments =
+                List.of(volume(pod).toString(), address(pod), initialMembers(), forClients(pod), forOperators(pod));
+        pods.put(pod, JavaProcess.start(program, options, arguments, log(pod, release)));
+    }
+
+    /** Returns the option that gives the tool the admin ports of all running pods. */
+    String at() {
+        return "--at=" + running().stream().map(this::forOperators).collect(Collectors.joining(","));
+    }
+
+    /** Waits until the running pods are ready, and are the only members. Returns their ids, in the order of the pods. */
+    List<String> awaitReady() {
+        return Await.value("the members " + running(), Duration.ofMillis(200), () -> {
+            List<Call> health = running().stream()
+                    .map(pod -> Call.of("health", "--json", "--at", forOperators(pod)))
+                    .toList();
+            if (health.stream().anyMatch(call -> call.exitCode() != 0)) {
+                return Optional.empty();
+            }
+            List<String> ids =
+                    health.stream().map(call -> call.column("member").get(0)).toList();
+            Call members = Call.of("members", "--json", at());
+            return Optional.of(ids)
+                    .filter(any -> Set.copyOf(members.column("id")).equals(Set.copyOf(ids))
+                            && !members.column("role").contains("learner"));
+        });
+    }
+
+    void transferLeadership(int pod) {
+        Call.untilSuccess(() -> Call.of("transfer", address(pod), at()));
     }
 
     void end(int pod, boolean kills) {

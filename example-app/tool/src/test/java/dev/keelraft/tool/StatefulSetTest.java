@@ -12,8 +12,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -25,28 +23,6 @@ class StatefulSetTest {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path directory;
 
-    private static String at(StatefulSet set) {
-        return "--at=" + set.running().stream().map(set::forOperators).collect(Collectors.joining(","));
-    }
-
-    /** Waits until the running pods are ready, and are the only members. Returns their ids, in the order of the pods. */
-    private static List<String> awaitReady(StatefulSet set) {
-        return Await.value("the members " + set.running(), Duration.ofMillis(200), () -> {
-            List<Call> health = set.running().stream()
-                    .map(pod -> Call.of("health", "--json", "--at", set.forOperators(pod)))
-                    .toList();
-            if (health.stream().anyMatch(call -> call.exitCode() != 0)) {
-                return Optional.empty();
-            }
-            List<String> ids =
-                    health.stream().map(call -> call.column("member").get(0)).toList();
-            Call members = Call.of("members", "--json", at(set));
-            return Optional.of(ids)
-                    .filter(any -> Set.copyOf(members.column("id")).equals(Set.copyOf(ids))
-                            && !members.column("role").contains("learner"));
-        });
-    }
-
     @Test
     void a_service_is_scaled_repaired_upgraded_restored_and_rescued_and_loses_nothing() throws IOException {
         try (StatefulSet set = new StatefulSet(directory)) {
@@ -56,7 +32,7 @@ class StatefulSetTest {
                     IntStream.range(0, StatefulSet.MOST)
                             .mapToObj(set::forClients)
                             .toList())) {
-                assertThat(awaitReady(set)).containsExactlyInAnyOrder("1", "2", "3");
+                assertThat(set.awaitReady()).containsExactlyInAnyOrder("1", "2", "3");
                 scaleUpAndDown(set);
                 customers.awaitSome();
                 loseVolume(set);
@@ -94,8 +70,8 @@ class StatefulSetTest {
         try (Customers customers = new Customers(
                 BankServer.CLUSTER,
                 IntStream.range(0, 3).mapToObj(set::forClients).toList())) {
-            awaitReady(set);
-            Call.of("transfer", set.address(0), at(set)).succeeded();
+            set.awaitReady();
+            set.transferLeadership(0);
             assertThat(runs("dd", "if=/dev/zero", "of=" + filler, "bs=1M"))
                     .as("the disk takes any number of bytes")
                     .isFalse();
@@ -109,8 +85,8 @@ class StatefulSetTest {
             Files.delete(filler);
             set.end(0, true);
             set.scale(3);
-            awaitReady(set);
-            Call.of("transfer", set.address(0), at(set)).succeeded();
+            set.awaitReady();
+            set.transferLeadership(0);
             // The leader gives the answers, so they now come from the store that has failed.
             customers.awaitSome();
         }
@@ -133,10 +109,10 @@ class StatefulSetTest {
 
     private static void scaleUpAndDown(StatefulSet set) throws IOException {
         set.scale(5);
-        List<String> before = awaitReady(set);
+        List<String> before = set.awaitReady();
         scaleDown(set);
         set.scale(5);
-        assertThat(awaitReady(set).subList(3, 5))
+        assertThat(set.awaitReady().subList(3, 5))
                 .as("the ids of the pods with old volumes")
                 .doesNotContainAnyElementsOf(before);
         scaleDown(set);
@@ -144,30 +120,30 @@ class StatefulSetTest {
 
     /* One pod is removed while it runs, and the other after its end. */
     private static void scaleDown(StatefulSet set) throws IOException {
-        Call.typing("yes\n", "remove", set.address(4), at(set)).succeeded();
+        Call.typing("yes\n", "remove", set.address(4), set.at()).succeeded();
         set.scale(3);
-        Call.of("remove", set.address(3), "--yes", at(set)).succeeded();
-        awaitReady(set);
+        Call.of("remove", set.address(3), "--yes", set.at()).succeeded();
+        set.awaitReady();
     }
 
     private static void loseVolume(StatefulSet set) throws IOException {
-        List<String> before = awaitReady(set);
-        Call.of("transfer", set.address(1), at(set)).succeeded();
+        List<String> before = set.awaitReady();
+        set.transferLeadership(1);
         set.loseVolume(1);
         set.scale(3);
-        assertThat(awaitReady(set)).contains(before.get(0), before.get(2)).doesNotContain(before.get(1));
+        assertThat(set.awaitReady()).contains(before.get(0), before.get(2)).doesNotContain(before.get(1));
     }
 
     private static void upgrade(StatefulSet set) throws IOException {
         set.image = 2;
         for (int pod = 2; pod >= 0; pod--) {
-            Call.of("raise-version", "2", "--yes", at(set)).failed(1, set.address(pod));
+            Call.of("raise-version", "2", "--yes", set.at()).failed(1, set.address(pod));
             set.end(pod, false);
             set.scale(3);
-            awaitReady(set);
+            set.awaitReady();
         }
-        assertThat(Call.of("members", "--json", at(set)).column("version")).containsOnly("1");
-        assertThat(Call.of("raise-version", "2", "--yes", "--json", at(set))
+        assertThat(Call.of("members", "--json", set.at()).column("version")).containsOnly("1");
+        assertThat(Call.of("raise-version", "2", "--yes", "--json", set.at())
                         .succeeded()
                         .column("version"))
                 .containsOnly("2");
@@ -175,11 +151,11 @@ class StatefulSetTest {
 
     private void restore(StatefulSet set, Customers customers) throws IOException {
         Path backup = directory.resolve("bank.backup");
-        awaitReady(set);
-        Call.of("backup", backup, at(set)).succeeded();
+        set.awaitReady();
+        Call.of("backup", backup, set.at()).succeeded();
         // A restore has nothing that is later than its backup.
         customers.pause();
-        Call.of("backup", backup, at(set)).succeeded();
+        Call.of("backup", backup, set.at()).succeeded();
         String cluster = "";
         for (int pod = 0; pod < 3; pod++) {
             set.loseVolume(pod);
@@ -205,8 +181,8 @@ class StatefulSetTest {
 
     /* The leader has each transfer that was answered. */
     private static void rescue(StatefulSet set, Customers customers) throws IOException {
-        List<String> before = awaitReady(set);
-        Call.of("transfer", set.address(2), at(set)).succeeded();
+        List<String> before = set.awaitReady();
+        set.transferLeadership(2);
         set.loseVolume(0);
         set.loseVolume(1);
         set.scale(0);
@@ -215,7 +191,7 @@ class StatefulSetTest {
         Call.of("rescue", set.volume(2)).failed(4, "THIS MEMBER RESCUES IT");
         Call.typing("yes\n", "rescue", set.volume(2)).succeeded();
         set.scale(3);
-        assertThat(awaitReady(set)).contains(before.get(2)).doesNotContain(before.get(0), before.get(1));
+        assertThat(set.awaitReady()).contains(before.get(2)).doesNotContain(before.get(0), before.get(1));
         customers.awaitSome();
     }
 }

@@ -2,6 +2,7 @@ package dev.keelraft.host.chaos;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.keelraft.host.fixtures.Release;
 import dev.keelraft.host.tcp.RaftClient;
 import dev.keelraft.host.tcp.RemoteGroup;
 import dev.keelraft.host.tcp.TcpOptions;
@@ -28,6 +29,7 @@ final class ChaosGateway {
 
     /** Runs until the process is killed. */
     public static void main(String[] arguments) throws IOException {
+        Release.printSources();
         RaftClient client =
                 RaftClient.connect(1, List.of(arguments).subList(1, arguments.length), TcpOptions.defaults());
         ChaosGateway gateway = new ChaosGateway(client.group(1).withTimeout(Await.PATIENCE));

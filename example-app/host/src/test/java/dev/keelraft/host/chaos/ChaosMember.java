@@ -10,6 +10,7 @@ import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RaftHost;
 import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.host.StateMachine;
+import dev.keelraft.host.fixtures.Release;
 import dev.keelraft.host.tcp.ClientPort;
 import dev.keelraft.host.tcp.TcpOptions;
 import dev.keelraft.host.tcp.TcpTransport;
@@ -95,8 +96,7 @@ class ChaosMember implements StateMachine {
 
     /** Runs until the process is killed, or its group ends. */
     public static void main(String[] arguments) throws IOException {
-        System.out.println("keel-host is from "
-                + RaftHost.class.getProtectionDomain().getCodeSource().getLocation());
+        Release.printSources();
         long id = Long.parseLong(arguments[0]);
         TcpOptions tcp =
                 TcpOptions.builder().silenceTimeout(Duration.ofSeconds(1)).build();

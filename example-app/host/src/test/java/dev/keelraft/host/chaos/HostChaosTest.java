@@ -68,7 +68,7 @@ class HostChaosTest {
     private final List<Integer> ids = new ArrayList<>(List.of(1, 2, 3));
 
     private boolean hasClientPorts;
-    private boolean goesBack;
+    private boolean holdsFormatsBack;
     private final List<Process> gateways = new ArrayList<>();
 
     /** How many writes each client has finished. */
@@ -135,21 +135,33 @@ class HostChaosTest {
     @Test
     void members_go_from_release_0_2_0_to_this_one_and_back_while_clients_write() throws Exception {
         Collections.fill(releases, Release.V0_2_0);
-        goesBack = true;
+        holdsFormatsBack = true;
         upgradeAndReturn(Release.V0_2_0, Set.of(), startAll());
     }
 
-    /* At first the new client finds only old ports, and after three steps the old client finds only new ones. */
     @Test
     void members_go_from_release_0_3_0_to_this_one_and_back_while_remote_clients_of_both_write() throws Exception {
-        Collections.fill(releases, Release.V0_3_0);
-        goesBack = true;
+        holdsFormatsBack = true;
+        upgradeAndReturnWithRemoteClients(Release.V0_3_0);
+    }
+
+    @Test
+    void members_go_from_release_0_4_0_to_this_one_and_back_while_remote_clients_of_both_write() throws Exception {
+        upgradeAndReturnWithRemoteClients(Release.V0_4_0);
+    }
+
+    /* At first the new client finds only old ports, and after three steps the old client finds only new ones. */
+    private void upgradeAndReturnWithRemoteClients(Release old) throws Exception {
+        Collections.fill(releases, old);
         hasClientPorts = true;
         List<CompletableFuture<Void>> clients = new ArrayList<>(startAll());
-        clients.add(startRemoteClient(Release.V0_3_0));
+        clients.add(startRemoteClient(old));
         clients.add(startRemoteClient(Release.THIS_BUILD));
         // A new member joins both releases, and later an old one joins two new ones.
-        upgradeAndReturn(Release.V0_3_0, Set.of(1, 3), clients);
+        upgradeAndReturn(old, Set.of(1, 3), clients);
+        for (Release release : List.of(old, Release.THIS_BUILD)) {
+            release.assertLoadedIn(Files.readString(directory.resolve("gateway-" + release)));
+        }
     }
 
     /* The absent member misses so many writes that it needs a snapshot, which the other release may have to send. */
@@ -179,12 +191,7 @@ class HostChaosTest {
                 logs.append(Files.readString(logOf(member, release)));
             }
             assertThat(logs).as("the logs of %s", release).contains("snapshot of the leader installed");
-            assertThat(Pattern.compile("keel-host is from (.*)")
-                            .matcher(logs)
-                            .results()
-                            .map(found -> found.group(1)))
-                    .isNotEmpty()
-                    .allMatch(source -> source.endsWith("src/compat/keel-host-" + old + ".jar") == (release == old));
+            release.assertLoadedIn(logs.toString());
         }
         System.out.println("HostChaosTest, rolling upgrade from " + old + ": " + told.size() + " writes, " + reads
                 + " reads; writes by client: " + finished);
@@ -244,6 +251,7 @@ class HostChaosTest {
         Await.that(
                 "more writes",
                 () -> highest.get() > before + 200 || clients.stream().anyMatch(CompletableFuture::isDone));
+        clients.stream().filter(CompletableFuture::isDone).forEach(CompletableFuture::join);
     }
 
     private void finish(List<CompletableFuture<Void>> clients, String run) {
@@ -345,9 +353,9 @@ class HostChaosTest {
             arguments.add(clientAddressOf(member));
         }
         Release release = releases.get(member);
-        // A group that is to go back to its release must not begin a new format.
+        // A group that is to go back to a release before 0.4.0 must not begin a new format.
         List<String> options =
-                release == Release.THIS_BUILD ? List.of("-Dkeel.holdsBack=" + goesBack) : release.jvmOptions();
+                release == Release.THIS_BUILD ? List.of("-Dkeel.holdsBack=" + holdsFormatsBack) : release.jvmOptions();
         processes.put(member, JavaProcess.start(ChaosMember.class, options, arguments, logOf(member, release)));
     }
 
