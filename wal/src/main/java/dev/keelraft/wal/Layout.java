@@ -1,6 +1,7 @@
 package dev.keelraft.wal;
 
 import java.nio.file.Path;
+import java.util.regex.Pattern;
 
 /**
  * The paths of the files of a log.
@@ -10,11 +11,12 @@ import java.nio.file.Path;
  */
 record Layout(Path data, Path raft) {
     /** The start of the name of a directory in which a log is being created. */
-    static final String UNFINISHED = "raft.tmp-";
+    private static final String UNFINISHED = "raft.tmp-";
 
     private static final String SUFFIX = ".wal";
     private static final String SPARE = "spare-";
     private static final String TEMPORARY = ".tmp";
+    private static final String NONCE = "[0-9a-f]{16}";
     private static final int SEQUENCE_DIGITS = 16;
 
     /** Returns the layout of the log in a data directory. */
@@ -25,6 +27,11 @@ record Layout(Path data, Path raft) {
     /** Returns the layout of a log that is being created, and does not have its final name yet. */
     Layout unfinished(long nonce) {
         return new Layout(data, data.resolve(UNFINISHED + String.format("%016x", nonce)));
+    }
+
+    /** Returns whether a name in {@link #data} is one that {@link #unfinished} makes. */
+    static boolean isUnfinished(String name) {
+        return name.matches(Pattern.quote(UNFINISHED) + NONCE);
     }
 
     Path lock() {
@@ -82,7 +89,7 @@ record Layout(Path data, Path raft) {
 
     /** Returns whether a file in {@link #segments} is temporary, so that an open ignores it. */
     boolean isTemporary(String name) {
-        return segments().resolve(name).equals(nextSegment()) || (name.startsWith(SPARE) && name.endsWith(TEMPORARY));
+        return segments().resolve(name).equals(nextSegment()) || name.matches(SPARE + NONCE + Pattern.quote(TEMPORARY));
     }
 
     /** Returns the number of a segment by its file name, or 0 if the name is not the name of a segment. */

@@ -94,7 +94,7 @@ final class LogOpener {
             }
         }
         for (String name : files.list(layout.data())) {
-            if (name.startsWith(Layout.UNFINISHED)) {
+            if (Layout.isUnfinished(name) && !files.isLinked(layout.data().resolve(name))) {
                 deleteAll(layout.data().resolve(name));
             }
         }

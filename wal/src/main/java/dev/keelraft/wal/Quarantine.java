@@ -166,13 +166,20 @@ final class Quarantine {
                 files.createDirectory(directory);
                 return directory;
             }
-            if (!files.exists(manifest(directory))) {
+            if (isUnfinished(directory)) {
                 for (String name : files.list(directory)) {
                     files.delete(directory.resolve(name));
                 }
                 return directory;
             }
         }
+    }
+
+    /* A repair cuts nothing off before its MANIFEST exists, so the log still has the originals of such copies. */
+    private boolean isUnfinished(Path directory) throws IOException {
+        return !files.isLinked(directory)
+                && files.list(directory).stream()
+                        .allMatch(name -> name.matches("MANIFEST\\.tmp|[0-9a-f]{16}\\.wal\\.\\d+"));
     }
 
     private void copy(Part part, Path to) throws IOException {

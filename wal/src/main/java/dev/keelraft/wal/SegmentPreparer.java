@@ -100,7 +100,8 @@ final class SegmentPreparer {
      * it.
      */
     boolean keep(Segment released) throws IOException {
-        if (!isUseful(released.header())) {
+        // The reuse of a linked file would overwrite a copy that the user keeps.
+        if (!isUseful(released.header()) || files.isLinked(released.path())) {
             return false;
         }
         OpenFile file;

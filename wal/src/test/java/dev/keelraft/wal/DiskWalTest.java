@@ -104,6 +104,42 @@ class DiskWalTest {
         }
     }
 
+    @Test
+    void files_whose_names_only_resemble_those_of_the_log_stay() throws IOException {
+        Wal.create(data, IDENTITY, OPTIONS).close();
+        Path old = Files.move(data.resolve("raft"), data.resolve("raft.tmp-old"));
+        Wal.create(data, IDENTITY, OPTIONS).close();
+        Path spare = Files.createFile(data.resolve("raft/wal/spare-copy.tmp"));
+        Wal.open(data, IDENTITY, OPTIONS).close();
+        assertThat(old.resolve("MARK")).exists();
+        assertThat(spare).exists();
+    }
+
+    @Test
+    void a_creation_follows_no_link() throws IOException {
+        Path mine = Files.createFile(Files.createDirectory(data.resolve("mine")).resolve("file"));
+        Needs.symbolicLink(data.resolve("raft.tmp-0123456789abcdef"), data.resolve("mine"));
+        Wal.create(data, IDENTITY, OPTIONS).close();
+        assertThat(mine).exists();
+    }
+
+    @Test
+    void a_released_segment_with_a_hard_link_is_not_reused() throws IOException {
+        Needs.posixFiles();
+        try (Wal wal = Wal.create(data, IDENTITY, OPTIONS.withPreparer(Runnable::run))) {
+            Path copy = Files.createLink(data.resolve("copy"), Layout.in(data).segment(1));
+            for (int i = 1; i <= 40; i++) {
+                append(wal, i, 1000);
+                wal.sync();
+            }
+            wal.append(Readys.of(new HardState(1, 1, 40), Snapshot.NONE, List.of()));
+            Path file = Files.write(wal.snapshotDirectory().resolve("40.snap"), new byte[1]);
+            wal.saveSnapshot(new Snapshot(40, 1, ConfState.of(List.of(1L)), new byte[0]), SnapshotFile.of(file));
+            wal.release(40);
+            assertThat(Files.getAttribute(copy, "unix:nlink")).isEqualTo(1);
+        }
+    }
+
     // ---------------------------------------------------------------- the lock
 
     @Test

@@ -173,6 +173,17 @@ class WalRepairTest extends SegmentFixture {
     }
 
     @Example
+    void a_directory_of_the_quarantine_with_other_files_is_not_emptied() throws IOException {
+        threeEntries();
+        files.createDirectory(LAYOUT.quarantine());
+        files.createDirectory(LAYOUT.quarantine().resolve("1"));
+        files.put(LAYOUT.quarantine().resolve("1").resolve(name(2)), new byte[5]);
+        files.put(segment(2), new byte[5]);
+        new Quarantine(files, LAYOUT).keep(List.of(new Quarantine.Part(segment(2), 0, 5)), "first");
+        assertThat(files.list(LAYOUT.quarantine().resolve("1"))).containsExactly(name(2));
+    }
+
+    @Example
     void a_kept_copy_counts_as_long_as_it_holds_what_was_cut_off() throws IOException {
         threeEntries();
         byte[] content = new byte[3_000_000]; // copied and compared in pieces

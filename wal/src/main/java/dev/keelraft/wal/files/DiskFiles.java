@@ -140,6 +140,13 @@ public final class DiskFiles implements FileLayer {
     }
 
     @Override
+    public boolean isLinked(Path path) throws IOException {
+        boolean countsLinks = path.getFileSystem().supportedFileAttributeViews().contains("unix");
+        return Files.isSymbolicLink(path)
+                || (countsLinks && Files.isRegularFile(path) && (int) Files.getAttribute(path, "unix:nlink") > 1);
+    }
+
+    @Override
     public FileStamp stamp(Path file) throws IOException {
         BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
         Object key = attributes.fileKey();

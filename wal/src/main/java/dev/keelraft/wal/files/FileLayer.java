@@ -26,6 +26,11 @@ public interface FileLayer {
      */
     boolean exists(Path path);
 
+    /** Returns whether a path is a symbolic link, or a file with several hard links. The log makes neither. */
+    default boolean isLinked(Path path) throws IOException {
+        return false;
+    }
+
     /** Returns the names in a directory, without the path, in any order. */
     List<String> list(Path directory) throws IOException;
 
