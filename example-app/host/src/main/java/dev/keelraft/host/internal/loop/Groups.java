@@ -275,8 +275,7 @@ public final class Groups {
             WalStorage log = shared.wal.storage(id);
             AppliedState applied = openState(id, failed.state().source(), newest, log);
             try {
-                Replay.upTo(failed.driver().context().applied().index(), applied, log);
-                return work.run(applied);
+                return Replay.run(failed.driver().context().applied(), applied, log, host.files(), work);
             } finally {
                 applied.state().close().join();
             }

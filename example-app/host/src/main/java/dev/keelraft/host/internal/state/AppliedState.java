@@ -35,6 +35,11 @@ public final class AppliedState {
     /** The index of the command that has thrown something, or 0. */
     private volatile long failedIndex;
 
+    /** Written by the thread that has the state. */
+    private long begunIndex;
+
+    private int executedCommands;
+
     /** What the group knew about its members when the state was lent; null if it is not lent. */
     private @Nullable Map<Long, MemberInfo> membersWhenLent;
 
@@ -128,15 +133,29 @@ public final class AppliedState {
      */
     Execution execute(Entry entry, boolean isFirst) {
         if (isFirst) {
+            begunIndex = entry.index();
+            executedCommands = 0;
             state.prepare(entry);
         }
         Worker.clearInterrupt();
         try {
-            return state.execute(entry);
+            Execution outcome = state.execute(entry);
+            executedCommands++;
+            return outcome;
         } catch (Throwable thrown) {
             failedIndex = entry.index() + state.extraIndexes();
             throw thrown;
         }
+    }
+
+    /** Returns the index of the last entry whose execution has begun. No other thread may have the state. */
+    public long begunIndex() {
+        return begunIndex;
+    }
+
+    /** Returns how many commands of the entry at {@link #begunIndex} were executed without a failure. */
+    public int executedCommands() {
+        return executedCommands;
     }
 
     /** Applies an entry that changes no members, outside of a running group. */

@@ -2,6 +2,7 @@ package dev.keelraft.host.internal.state;
 
 import dev.keelraft.host.CommandName;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 
 /**
  * One entry with many commands. It only carries them: each command keeps its own name, its own result in the session,
@@ -61,6 +62,17 @@ public final class Batch {
         return data.length >= HEAD_BYTES && data[0] == Proposal.BATCH
                 ? ByteBuffer.wrap(data).getInt(Proposal.NAME_BYTES)
                 : 1;
+    }
+
+    /** Returns the data of a batch that has only the first commands of another one. */
+    public static byte[] first(int count, byte[] data) {
+        Reader commands = new Reader(data, new CommandName(0, 0, 0));
+        for (int i = 0; i < count; i++) {
+            commands.next();
+        }
+        return ByteBuffer.wrap(Arrays.copyOf(data, commands.place))
+                .putInt(Proposal.NAME_BYTES, count)
+                .array();
     }
 
     static boolean isWellFormed(byte[] data) {

@@ -4,12 +4,15 @@ import dev.keelraft.host.DiskStateMachine;
 import dev.keelraft.host.MemberInfo;
 import dev.keelraft.host.SnapshotPoint;
 import dev.keelraft.host.SnapshotWriter;
+import dev.keelraft.host.internal.disk.SnapshotFiles;
 import dev.keelraft.host.internal.protocol.DigestProbe;
 import dev.keelraft.host.internal.threads.Worker;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.Snapshot;
+import dev.keelraft.wal.SnapshotFile;
+import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -227,6 +230,17 @@ final class DiskState extends MachineState {
     @Override
     public ReplicatedState read(InputStream snapshot, SnapshotPoint point) throws IOException {
         return siblings.read(snapshot, point);
+    }
+
+    @Override
+    public ReplicatedState disposable(SnapshotPoint point, SnapshotFiles files) throws IOException {
+        commit();
+        SnapshotFile file = files.write(point.group(), place(), snapshot(point)).file();
+        try (InputStream in = new BufferedInputStream(files.read(file))) {
+            return read(in, point);
+        } finally {
+            files.delete(point.group(), file);
+        }
     }
 
     @Override

@@ -339,7 +339,7 @@ public final class DiskStates implements StateSource {
 
     /** Returns a source of the same stores, for the time after this one is closed. */
     StateSource again() {
-        return new DiskStates(opener, owner.cluster, owner.group, self, directories, background);
+        return new DiskStates(opener, owner.cluster, owner.group, self, directories, Runnable::run);
     }
 
     /** Closes all stores. Returns what completes when no thread uses any of them. */

@@ -5,6 +5,7 @@ import dev.keelraft.host.CommandName;
 import dev.keelraft.host.MemberInfo;
 import dev.keelraft.host.SnapshotPoint;
 import dev.keelraft.host.SnapshotWriter;
+import dev.keelraft.host.internal.disk.SnapshotFiles;
 import dev.keelraft.host.internal.protocol.DigestProbe;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
@@ -183,6 +184,14 @@ public interface ReplicatedState {
     /** Ends all objects of the group. Returns what completes when no thread uses them any more. */
     default CompletableFuture<?> close() {
         return CompletableFuture.completedFuture(true);
+    }
+
+    /**
+     * Returns an equal state whose changes no start will find: this object if it is only in memory, otherwise a copy.
+     * The caller must {@link #discard} the result.
+     */
+    default ReplicatedState disposable(SnapshotPoint point, SnapshotFiles files) throws IOException {
+        return this;
     }
 
     /** Returns what opens this state again from the files, after its group has ended. */
