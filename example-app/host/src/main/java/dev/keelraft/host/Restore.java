@@ -39,7 +39,7 @@ import java.util.Set;
  * @since 0.3.0
  */
 public final class Restore {
-    private static final String UNFINISHED = "restoring";
+    private static final String UNFINISHED = "keel-restoring";
 
     private final NewCluster next;
 

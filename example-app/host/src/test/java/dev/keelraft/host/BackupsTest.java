@@ -11,6 +11,7 @@ import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.host.internal.disk.StoreDirectories;
 import dev.keelraft.host.internal.state.NewCluster;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -130,10 +131,29 @@ class BackupsTest {
     }
 
     @Test
+    void a_backup_replaces_no_symbolic_link() throws IOException {
+        Cluster cluster = empty(1);
+        Path latest = backups.resolve("latest");
+        Needs.symbolicLink(latest, cluster.save(file).file());
+
+        assertThat(cluster.refusal(latest)).hasMessageContaining(latest + " is a symbolic link");
+    }
+
+    @Test
+    void a_restore_keeps_a_backup_in_its_target_directory() throws IOException {
+        Path inside = Files.createDirectory(backups.resolve("restoring")).resolve("diary");
+        Restore restore = Restore.of(List.of(empty(1).save(inside).file()), upTo(1));
+
+        restore.into(backups, restore.newCluster(), 1);
+
+        assertThat(inside).exists();
+    }
+
+    @Test
     void the_files_that_release_0_3_0_has_left_are_deleted_and_those_of_other_programs_stay() throws IOException {
         Files.createFile(backups.resolve("diary." + UUID.randomUUID() + ".tmp"));
         Files.writeString(backups.resolve("monday." + UUID.randomUUID() + ".tmp"), "KEELBACK");
-        Path foreign = Files.writeString(backups.resolve("photo." + UUID.randomUUID() + ".tmp"), "a photo of a cat");
+        Path foreign = Files.writeString(backups.resolve("diary." + UUID.randomUUID() + ".tmp"), "a photo of a cat");
 
         empty(1).save(file);
 

@@ -98,7 +98,9 @@ class OnDiskTest {
 
     private static List<String> namesIn(Path directory) {
         try (Stream<Path> files = Files.list(directory)) {
-            return files.map(file -> String.valueOf(file.getFileName())).toList();
+            return files.map(file -> String.valueOf(file.getFileName()))
+                    .filter(name -> !name.endsWith(".keel"))
+                    .toList();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -553,6 +555,7 @@ class OnDiskTest {
 
         // As after a crash between the two steps.
         Files.move(left, Files.createDirectories(stores(1).resolve("0")).resolve("count"));
+        Files.createFile(stores(1).resolve("0.keel"));
         open(1, SHORT_LOG);
         assertThat(stores(1)).doesNotExist();
     }

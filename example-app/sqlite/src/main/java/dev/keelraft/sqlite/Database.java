@@ -4,6 +4,9 @@ import dev.keelraft.host.SnapshotWriter;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -15,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteConnection;
@@ -28,6 +32,8 @@ import org.sqlite.SQLiteConnection;
  * but ours, and the data never gets into the file without the rows of the host.
  */
 final class Database {
+    private static final Logger LOG = System.getLogger(Database.class.getName());
+
     private static final String FILE = "state.db";
 
     private static final String TABLES = """
@@ -52,6 +58,8 @@ final class Database {
 
     Database(Path directory) throws IOException {
         file = directory.resolve(FILE);
+        refuseForeignDatabase();
+        warnOfOtherFiles(directory);
         connection = open(true);
         try (Statement statement = connection.createStatement()) {
             statement.executeUpdate(TABLES);
@@ -62,6 +70,32 @@ final class Database {
         } catch (SQLException e) {
             close();
             throw failure("open", e);
+        }
+    }
+
+    /* This connection has no options, because setting the journal mode would change the file. */
+    private void refuseForeignDatabase() throws IOException {
+        if (!Files.exists(file)) {
+            return;
+        }
+        try (Connection plain = new SQLiteConfig().createConnection("jdbc:sqlite:" + file.toUri());
+                Statement statement = plain.createStatement();
+                ResultSet isForeign = statement.executeQuery("SELECT min(name <> 'keel_host') FROM sqlite_master")) {
+            if (isForeign.next() && isForeign.getBoolean(1)) {
+                throw new IOException("the database " + file + " was not made by keel-sqlite, and was not changed."
+                        + " Move it away. To import its rows, propose them as commands");
+            }
+        } catch (SQLException e) {
+            throw failure("open", e);
+        }
+    }
+
+    private static void warnOfOtherFiles(Path directory) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            files.filter(path -> !String.valueOf(path.getFileName()).matches(FILE + "(-wal|-shm|-journal)?|keel-.*"))
+                    .forEach(path -> LOG.log(
+                            Level.WARNING,
+                            "move " + path + " away: the host deletes that directory when it replaces the store"));
         }
     }
 

@@ -13,6 +13,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
@@ -29,6 +30,18 @@ class SqliteStateMachineTest {
 
     @TempDir
     Path directory;
+
+    @Test
+    void a_database_of_the_user_is_refused_and_keeps_each_byte() throws IOException, SQLException {
+        Path file = directory.resolve("state.db");
+        try (Connection db = DriverManager.getConnection("jdbc:sqlite:" + file)) {
+            db.createStatement().executeUpdate(NOTES);
+        }
+        byte[] before = Files.readAllBytes(file);
+
+        assertThatThrownBy(() -> new Scripted(directory, NOTES)).hasMessageContaining(file + " was not made by");
+        assertThat(file).hasBinaryContent(before);
+    }
 
     @Test
     void a_command_that_fails_changes_nothing_and_earlier_commands_stay() throws IOException {

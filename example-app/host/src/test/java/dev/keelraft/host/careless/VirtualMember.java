@@ -106,7 +106,9 @@ final class VirtualMember {
             return how;
         }
         try (Stream<Path> directories = Files.list(requireNonNull(stores.of(0).getParent()))) {
-            for (Path directory : directories.toList()) {
+            for (Path directory : directories
+                    .filter(path -> !path.toString().endsWith(".keel"))
+                    .toList()) {
                 for (int file :
                         CarelessStore.filesIn(directory).stream().skip(1).toList()) {
                     Files.delete(directory.resolve(Integer.toString(file)));

@@ -27,6 +27,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
@@ -42,6 +43,10 @@ import java.util.zip.CheckedOutputStream;
 public final class SnapshotFiles {
     private static final Logger LOG = System.getLogger(SnapshotFiles.class.getName());
     private static final String UNFINISHED = ".tmp";
+
+    /** The names that {@link #newName} and {@link #unfinished} make, in all releases. */
+    private static final Pattern NAME =
+            Pattern.compile("([0-9a-f]+_)?([0-9a-f]{16}-){2}[0-9a-f]+-[0-9a-f]+\\.snap(\\.tmp)?");
 
     private final Path directory;
     private final long bootCount;
@@ -224,11 +229,14 @@ public final class SnapshotFiles {
         referenced.forEach((group, files) -> files.forEach(file -> byName.put(file.name(), Map.entry(group, file))));
         try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
             for (Path file : files) {
-                Map.Entry<Long, SnapshotFile> ofGroup = byName.get(String.valueOf(file.getFileName()));
-                if (ofGroup == null) {
+                String name = String.valueOf(file.getFileName());
+                Map.Entry<Long, SnapshotFile> ofGroup = byName.get(name);
+                if (ofGroup != null) {
+                    addComplete(ofGroup.getKey(), ofGroup.getValue());
+                } else if (NAME.matcher(name).matches() && !StoreDirectories.isLink(file)) {
                     Files.deleteIfExists(file);
                 } else {
-                    addComplete(ofGroup.getKey(), ofGroup.getValue());
+                    StoreDirectories.warnOfUnknown(file);
                 }
             }
         } catch (IOException | DirectoryIteratorException e) {

@@ -5,6 +5,8 @@ import static java.util.Objects.requireNonNull;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.files.FileNames;
 import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.math.BigInteger;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.DirectoryStream;
@@ -14,17 +16,26 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * The directories of the stores of one group, {@code stores/GROUP/NUMBER} next to the log. The newest checkpoint in the
  * log names the one that counts; without a checkpoint it is number 0. Any thread may call all methods, for different
  * numbers.
+ *
+ * <p>A number is no proof that the host has made a directory. So the host <i>claims</i> each of its stores with an empty
+ * file {@code NUMBER.keel}, and deletes only claimed stores. That file is next to the directory, because a new store
+ * expects an empty one.
  */
 public final class StoreDirectories {
+    private static final Logger LOG = System.getLogger(StoreDirectories.class.getName());
+
     public static final String ALL = "stores";
 
     /** The name of number 0 while it is being filled or deleted. */
-    private static final String UNFINISHED = "unfinished";
+    private static final String UNFINISHED = "keel-unfinished";
+
+    private static final String CLAIM = ".keel";
 
     private final Path data;
     private final Path group;
@@ -71,7 +82,7 @@ public final class StoreDirectories {
         for (Path group : list(dataOf(wal).resolve(ALL))) {
             String name = String.valueOf(group.getFileName());
             if (name.matches("\\d{1,20}") && wal.isRemoved(new BigInteger(name).longValue())) {
-                delete(group);
+                new StoreDirectories(wal, new BigInteger(name).longValue()).deleteAll();
             }
         }
     }
@@ -86,21 +97,42 @@ public final class StoreDirectories {
         return group.resolve(Long.toString(number));
     }
 
-    /** Returns the directory with a number, which exists then, also after a loss of power. */
+    /** Returns whether a file, a directory or a link has this number. */
+    public boolean isTaken(long number) {
+        return Files.exists(of(number)) || isLink(of(number));
+    }
+
+    /** Returns the directory with a number, which exists and is claimed then, also after a loss of power. */
     public Path create(long number) throws IOException {
+        createGroup();
+        claim(number);
         return create(of(number));
     }
 
-    private Path create(Path store) throws IOException {
-        for (Path directory : List.of(data.resolve(ALL), group, store)) {
-            try {
-                Files.createDirectory(directory);
-            } catch (FileAlreadyExistsException e) {
-                // Another group or an earlier run has made it, and may not have synced it.
-            }
-            sync(requireNonNull(directory.getParent()));
+    private void createGroup() throws IOException {
+        create(data.resolve(ALL));
+        create(group);
+    }
+
+    private static Path create(Path directory) throws IOException {
+        try {
+            Files.createDirectory(directory);
+        } catch (FileAlreadyExistsException e) {
+            // Another group or an earlier run has made it, and may not have synced it.
         }
-        return store;
+        sync(requireNonNull(directory.getParent()));
+        return directory;
+    }
+
+    private void claim(long number) throws IOException {
+        if (!Files.exists(claimOf(of(number)))) {
+            Files.createFile(claimOf(of(number)));
+            sync(group);
+        }
+    }
+
+    private Path claimOf(Path store) {
+        return group.resolve(store.getFileName() + CLAIM);
     }
 
     /**
@@ -108,7 +140,12 @@ public final class StoreDirectories {
      * store there that is half made, or half deleted.
      */
     public Path beginFirst() throws IOException {
+        if (isLink(of(0))) {
+            throw new IOException("the host must make a new store in place of the symbolic link " + of(0)
+                    + ": move the link away. To keep the stores on another disk, link " + data.resolve(ALL));
+        }
         if (Files.exists(of(0))) {
+            delete(group.resolve(UNFINISHED));
             FileNames.rename(of(0), group.resolve(UNFINISHED));
             sync(group);
         }
@@ -119,11 +156,13 @@ public final class StoreDirectories {
     public Path createScratch() throws IOException {
         Path unfinished = group.resolve(UNFINISHED);
         delete(unfinished);
+        createGroup();
         return create(unfinished);
     }
 
     /** Gives the directory of {@link #beginFirst} the number 0. Its store is durable and closed. */
     public void finishFirst() throws IOException {
+        claim(0);
         FileNames.rename(group.resolve(UNFINISHED), of(0));
         sync(group);
     }
@@ -133,23 +172,83 @@ public final class StoreDirectories {
      * the log names a later one.
      */
     public boolean hasOnlyOthersThan(long number) throws IOException {
-        return !Files.exists(of(number))
-                && list(group).stream()
-                        .anyMatch(store -> String.valueOf(store.getFileName()).matches("\\d+"));
+        return !Files.exists(of(number)) && list(group).stream().anyMatch(StoreDirectories::isNumber);
     }
 
-    /** Deletes what earlier runs have left. */
+    private static boolean isNumber(Path path) {
+        return String.valueOf(path.getFileName()).matches("\\d+");
+    }
+
+    /** Deletes the stores that earlier runs have left. */
     public void deleteAllBut(long number) throws IOException {
-        for (Path store : list(group)) {
-            if (!store.equals(of(number))) {
-                delete(store);
+        deleteClaimed(store -> !store.equals(of(number)));
+        list(group).stream()
+                .filter(path -> !path.equals(of(number)) && !path.equals(claimOf(of(number))))
+                .forEach(StoreDirectories::warnOfUnknown);
+    }
+
+    /** Deletes all stores of the group, and frees all numbers for its return. No store is open. */
+    public void deleteAll() throws IOException {
+        deleteClaimed(store -> true);
+        for (Path path : list(group)) {
+            if (isNumber(path)) {
+                setAside(path);
+            } else {
+                warnOfUnknown(path);
+            }
+        }
+        if (list(group).isEmpty() && !isLink(group)) {
+            Files.deleteIfExists(group);
+        }
+    }
+
+    private void deleteClaimed(Predicate<Path> which) throws IOException {
+        delete(group.resolve(UNFINISHED));
+        for (Path path : list(group)) {
+            Path store = group.resolve(String.valueOf(path.getFileName()).replace(CLAIM, ""));
+            if (isNumber(store) && path.equals(claimOf(store)) && which.test(store)) {
+                deleteStore(store);
             }
         }
     }
 
-    /** Deletes all stores of the group. None is open. */
-    public void deleteAll() throws IOException {
-        delete(group);
+    /** Deletes a store of the host, and then its claim. */
+    public void deleteStore(Path store) throws IOException {
+        if (isLink(store)) {
+            warnOfUnknown(store);
+        } else {
+            delete(store);
+            sync(group);
+        }
+        Files.deleteIfExists(claimOf(store));
+    }
+
+    /** Renames a directory whose number the host needs, and whose files may be those of the user. */
+    public void setAside(Path store) throws IOException {
+        List<Path> taken = list(group);
+        Path kept = store;
+        for (int count = 1; taken.contains(kept); count++) {
+            kept = group.resolve(store.getFileName() + ".kept-" + count);
+        }
+        FileNames.rename(store, kept);
+        sync(group);
+        LOG.log(Level.WARNING, store + " is not known to be a store of this member, and was renamed to " + kept);
+    }
+
+    static void warnOfUnknown(Path path) {
+        LOG.log(
+                Level.WARNING,
+                "the host does not use " + path + ", and keeps it because it may be yours: move it away");
+    }
+
+    /** Returns whether a path is a symbolic link, on any file system. */
+    public static boolean isLink(Path path) {
+        try {
+            Files.readSymbolicLink(path);
+            return true;
+        } catch (IOException | UnsupportedOperationException e) {
+            return false;
+        }
     }
 
     /** Makes the names in a directory durable, which many stores leave to their user. */

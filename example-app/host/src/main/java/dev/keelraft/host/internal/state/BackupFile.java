@@ -6,6 +6,7 @@ import dev.keelraft.host.Backup;
 import dev.keelraft.host.SnapshotPoint;
 import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.host.internal.disk.SnapshotOutput;
+import dev.keelraft.host.internal.disk.StoreDirectories;
 import dev.keelraft.host.internal.disk.SyncingChannel;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
@@ -115,6 +116,9 @@ public final class BackupFile {
     private static void checkPlace(Path file) throws IOException {
         if (Files.isDirectory(file)) {
             throw new IOException(file + " is a directory: name the file of the backup");
+        }
+        if (StoreDirectories.isLink(file)) {
+            throw new IOException(file + " is a symbolic link, which the backup would replace: name the file itself");
         }
         if (!Files.isDirectory(requireNonNull(file.toAbsolutePath().getParent()))) {
             throw new IOException("the directory of " + file + " does not exist");

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>In place of a snapshot, the log has a checkpoint: a small file that names a directory, and an index up to which
  * that store is durable. A leader's snapshot is restored into a new directory. The log then stores a checkpoint that
- * names it, and that write is the switch. A start deletes all other directories. So a crash at any point leaves one
+ * names it, and that write is the switch. A start deletes the other stores. So a crash at any point leaves one
  * whole state.
  */
 public final class DiskStates implements StateSource {
@@ -99,27 +99,32 @@ public final class DiskStates implements StateSource {
                             + ", and there is only another one. The log is new, or an old copy");
         }
         boolean needsStore = checkpoint.isPresent() && log.firstIndex() > 1;
-        if (Files.exists(FailedSync.markIn(directories.of(number)))) {
-            directories.deleteAllBut(number);
-            if (needsStore) {
-                return damaged(snapshot, checkpoint.get(), log);
+        Path directory = directories.of(number);
+        boolean isDamaged = Files.exists(FailedSync.markIn(directory));
+        Optional<DiskState> found = isDamaged ? Optional.empty() : reopenOwn(number, checkpoint.isPresent(), log);
+        directories.deleteAllBut(number);
+        long index = found.map(state -> state.place().index()).orElse(0L);
+        if (found.isPresent()) {
+            if (index >= log.firstIndex() - 1) {
+                LostStore.unmark(directory);
+                return continued(found.get(), snapshot, log);
             }
-        } else if (checkpoint.isPresent() || Files.exists(directories.of(0))) {
-            DiskState found = reopen(number, log);
-            directories.deleteAllBut(number);
-            if (found.hasRows() && found.place().index() >= log.firstIndex() - 1) {
-                LostStore.unmark(directories.of(number));
-                return continued(found, snapshot, log);
+            found.get().store().close();
+        }
+        if (needsStore) {
+            DiskState closed = found.isPresent() ? found.get() : standIn(number);
+            if (isDamaged) {
+                String problem = "the store in " + directory + " counts as damaged, because its sync has failed";
+                String advice = "restore a backup. To use the store in spite of the risk, delete "
+                        + FailedSync.markIn(directory);
+                return missing(closed, snapshot, checkpoint.get(), log, problem, advice);
             }
-            found.store().close();
-            if (needsStore) {
+            if (found.isPresent()) {
                 LostStore.mark(directories.of(number));
-                String problem = "the store in " + directories.of(number) + " is at index "
-                        + found.place().index()
-                        + ", although it was synced up to " + snapshot.index()
-                        + ", and the log no longer has what it lacks";
-                return missing(found, snapshot, checkpoint.get(), log, problem, "put the store back");
             }
+            String problem = "the store in " + directory + " is at index " + index + ", although it was synced up to "
+                    + snapshot.index() + ", and the log no longer has what it lacks";
+            return missing(closed, snapshot, checkpoint.get(), log, problem, "put the store back");
         }
         // The log, or the log and its snapshot, have all that an old store can have had.
         if (snapshot.isNone() || checkpoint.isPresent()) {
@@ -129,6 +134,31 @@ public final class DiskStates implements StateSource {
             DiskState restored = createFirst(snapshot, SnapshotFormat.readHostData(in, point), Optional.of(in), log);
             return new First(restored, restored.place());
         }
+    }
+
+    /*
+     * Only the host's rows prove that the files in a directory are the store of this member. After a checkpoint, files
+     * without rows may also be the remains of a lost store, which must not keep the member from getting a new one.
+     */
+    private Optional<DiskState> reopenOwn(long number, boolean hasCheckpoint, Storage log) throws IOException {
+        Path directory = directories.of(number);
+        if (StoreDirectories.list(directory).isEmpty()) {
+            return Optional.empty();
+        }
+        DiskState found = reopen(number, log);
+        if (found.hasRows()) {
+            // Releases before 0.5.0 have not claimed their stores.
+            directories.create(number);
+            return Optional.of(found);
+        }
+        found.store().close();
+        if (!hasCheckpoint) {
+            throw refusal(
+                    directory,
+                    "it has files, but no rows of the host. Move the directory away. To import data, propose it as commands");
+        }
+        directories.setAside(directory);
+        return Optional.empty();
     }
 
     /*
@@ -150,6 +180,7 @@ public final class DiskStates implements StateSource {
         DiskState found = reopen(0, log);
         if (!found.hasRows() || found.place().index() != place.index()) {
             found.store().close();
+            delete(directories.of(0));
             throw new IOException(
                     "the new store in " + directories.of(0) + " has lost its first commit: after close and"
                             + " another open, DiskStateMachine.hostRows must return the rows that were passed to commit");
@@ -157,25 +188,16 @@ public final class DiskStates implements StateSource {
         return found;
     }
 
-    /* The damaged store is not opened. An empty one shows which interfaces and versions the code has. */
-    private First damaged(Snapshot snapshot, Checkpoint checkpoint, Storage log) throws IOException {
-        Path directory = directories.of(checkpoint.directory());
+    /* A damaged or lost store is not opened. An empty one shows which interfaces and versions the code has. */
+    private DiskState standIn(long number) throws IOException {
         Path scratch = directories.createScratch();
-        OpenStore store = openStore(scratch, directory);
-        DiskState empty;
+        OpenStore store = openStore(scratch, directories.create(number));
         try {
-            empty = new DiskState(this, self, store, new HostRows(owner, HostData.empty()), checkpoint.directory());
+            return new DiskState(this, self, store, new HostRows(owner, HostData.empty()), number);
         } finally {
             store.close();
             delete(scratch);
         }
-        return missing(
-                empty,
-                snapshot,
-                checkpoint,
-                log,
-                "the store in " + directory + " counts as damaged, because its sync has failed",
-                "restore a backup. To use the store in spite of the risk, delete " + FailedSync.markIn(directory));
     }
 
     private boolean isAlone(ConfState members) {
@@ -201,7 +223,7 @@ public final class DiskStates implements StateSource {
     }
 
     private DiskState reopen(long number, Storage log) throws IOException {
-        Path directory = directories.create(number);
+        Path directory = directories.of(number);
         OpenStore store = openStore(directory, directory);
         try {
             Map<Integer, byte[]> stored =
@@ -247,6 +269,9 @@ public final class DiskStates implements StateSource {
             HostData data = SnapshotFormat.readHostData(in, point);
             Snapshot place = new Snapshot(point.index(), point.term(), point.confState(), new byte[0]);
             long number = lastNumber.incrementAndGet();
+            while (directories.isTaken(number)) {
+                number = lastNumber.incrementAndGet();
+            }
             return create(directories.create(number), number, place, data, Optional.of(in));
         } catch (EOFException e) {
             throw SnapshotFormat.endsEarly(e);
@@ -284,7 +309,7 @@ public final class DiskStates implements StateSource {
                 + ": a DiskStateMachine must keep all of its data in the directory that it is given");
     }
 
-    /** Opens the store in a directory. It stands for the store in another one only if that is damaged. */
+    /** Opens the store in a directory. It stands for the store in another one only if that is damaged or lost. */
     private OpenStore openStore(Path directory, Path standsFor) throws IOException {
         DiskStateMachine machine = requireNonNull(opener.open(directory), "the opener of the store has returned null");
         if (open.has(machine)) {
@@ -329,15 +354,15 @@ public final class DiskStates implements StateSource {
         }
     }
 
-    private static void delete(Path directory) {
+    private void delete(Path directory) {
         try {
-            StoreDirectories.delete(directory);
+            directories.deleteStore(directory);
         } catch (IOException | RuntimeException e) {
             LOG.log(Level.WARNING, "the old store in " + directory + " cannot be deleted before the next start: " + e);
         }
     }
 
-    /** Returns a source of the same stores, for the time after this one is closed. */
+    /** Returns a source of the same stores, for the time after this one is closed. It uses no other thread. */
     StateSource again() {
         return new DiskStates(opener, owner.cluster, owner.group, self, directories, Runnable::run);
     }

@@ -140,7 +140,7 @@ public final class UnfinishedBackup implements Closeable {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             if (tryLock(channel, isOfSameBackup)
                     && (hasOwnName
-                            || isOfSameBackup
+                            || (isOfSameBackup && channel.size() == 0)
                             || BackupFile.isMagic(
                                     Channels.newInputStream(channel).readNBytes(Long.BYTES)))) {
                 Files.delete(file);

@@ -149,7 +149,7 @@ public class SnapshotFilesTest {
         Stored one = files.write(1, POINT, writer(POINT, 1));
         Stored other = files.write(2, POINT, writer(POINT, 1));
         write(1);
-        Files.createFile(directory.resolve("left.snap.tmp"));
+        Files.createFile(directory.resolve("0000000000000002-0000000000000005-1-9.snap.tmp"));
 
         SnapshotFiles next = new SnapshotFiles(directory, 2);
         next.begin(Map.of(1L, List.of(one.file()), 2L, List.of(other.file())));

@@ -30,6 +30,7 @@ import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.testkit.Dice;
+import dev.keelraft.testsupport.Needs;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalIdentity;
 import dev.keelraft.wal.WalOptions;
@@ -138,6 +139,7 @@ class DiskStatesTest {
     private List<String> stores() throws IOException {
         return StoreDirectories.list(requireNonNull(directories.of(0).getParent())).stream()
                 .map(store -> String.valueOf(store.getFileName()))
+                .filter(name -> !name.endsWith(".keel"))
                 .sorted()
                 .toList();
     }
@@ -334,6 +336,111 @@ class DiskStatesTest {
 
         assertRefused(new MemoryStorage(), "the log names number 0, and there is only another one");
         assertThat(stores()).containsExactly("3");
+    }
+
+    // Files of the user
+
+    private Path inGroup(String name) {
+        return directories.of(0).resolveSibling(name);
+    }
+
+    private Path fileOfUser(String directory) throws IOException {
+        return Files.writeString(Files.createDirectories(inGroup(directory)).resolve("mine"), "the only copy");
+    }
+
+    @Test
+    void files_in_place_of_the_first_store_are_refused_and_stay() throws IOException {
+        Path mine = fileOfUser("0");
+
+        assertRefused(new MemoryStorage(), directories.of(0) + " is refused");
+        assertThat(mine).exists();
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 6})
+    void files_in_place_of_a_later_store_are_set_aside(long first) throws IOException {
+        checkpointAt(5);
+        Files.delete(inGroup("0/count"));
+        fileOfUser("0");
+        fileOfUser("0.kept-1");
+
+        openFrom(first).state().discard();
+
+        assertThat(inGroup("0.kept-1/mine")).exists();
+        assertThat(inGroup("0.kept-2/mine")).exists();
+    }
+
+    @Test
+    void restarts_without_a_store_set_nothing_aside() throws IOException {
+        checkpointAt(5);
+        directories.deleteAll();
+
+        openFrom(6);
+        openFrom(6);
+
+        assertThat(stores()).containsExactly("0");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"1", "20270101", "0.bak", "unfinished"})
+    void a_directory_next_to_the_store_stays_and_is_named(String name) throws IOException {
+        checkpointAt(5);
+        Path mine = fileOfUser(name);
+
+        try (LogLines warnings = new LogLines(StoreDirectories.class, Level.WARNING)) {
+            receive(openFrom(1).state(), 7).discard();
+            assertThat(warnings.messages)
+                    .singleElement()
+                    .asString()
+                    .contains(inGroup(name).toString());
+        }
+        assertThat(mine).exists();
+    }
+
+    @Test
+    void a_deleted_group_leaves_only_the_files_of_the_user_and_can_return() throws IOException {
+        runTo(5);
+        fileOfUser("0.bak");
+        fileOfUser("7");
+
+        directories.deleteAll();
+
+        assertThat(stores()).containsExactly("0.bak", "7.kept-1");
+        assertThat(openFrom(1).place().index()).isZero();
+    }
+
+    @Test
+    void the_store_of_an_earlier_release_is_claimed_at_its_first_start() throws IOException {
+        runTo(5);
+        Files.delete(inGroup("0.keel"));
+
+        runTo(6);
+        directories.deleteAll();
+
+        assertThat(directories.exist()).isFalse();
+    }
+
+    @Test
+    void a_link_to_a_store_is_used_but_neither_deleted_nor_replaced(@TempDir Path elsewhere) throws IOException {
+        runTo(5);
+        Path moved = Files.move(directories.of(0), elsewhere.resolve("store"));
+        Needs.symbolicLink(directories.of(0), moved);
+
+        openFrom(6).state().discard();
+        Files.delete(moved.resolve("count"));
+
+        assertRefused(new MemoryStorage(), "the symbolic link " + directories.of(0));
+    }
+
+    @Test
+    void a_start_deletes_unused_snapshots_but_no_copy_of_them() throws IOException {
+        checkpointAt(5);
+        Path unfinished = Files.createFile(files.unfinished(newest.file().name()));
+        Path copy = Files.createFile(unfinished.resolveSibling(newest.file().name() + ".bak"));
+
+        files.begin(Map.of());
+
+        assertThat(StoreDirectories.list(requireNonNull(copy.getParent()))).containsExactly(copy);
     }
 
     // Mistakes in the code of a store
