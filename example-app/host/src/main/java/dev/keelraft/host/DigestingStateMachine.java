@@ -3,9 +3,9 @@ package dev.keelraft.host;
 /**
  * A state machine that lets the members detect when their states diverge. Periodically, all members compute a digest at
  * the same index of the log. A member that receives a digest different from its own logs an error, and calls
- * {@link HostListener#statesDiffer}. If a majority of the voters agrees on a different digest, the member is no longer
- * ready: it refuses commands and queries, gives up the leadership, and its backups are not {@linkplain Backup#isCurrent
- * current}.
+ * {@link HostListener#statesDiffer}. If a majority of the voters agrees on a different digest, the member
+ * {@linkplain RaftGroup#differs differs}: it refuses commands, queries and backups, sends no snapshot, runs no
+ * {@link LeaderJob}, and gives up the leadership.
  *
  * <p>Members whose state machine does not implement this interface are neither compared nor affected.
  *

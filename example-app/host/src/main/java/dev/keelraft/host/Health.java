@@ -33,8 +33,7 @@ public record Health(
         NO_LEADER,
         /**
          * This member has not applied all committed entries in time. It may be waiting for a snapshot, or its commands
-         * or its network may be slow. A member whose {@linkplain DigestingStateMachine digest} differs from that of the
-         * majority has this state too.
+         * or its network may be slow. A member that {@linkplain RaftGroup#differs differs} has this state too.
          */
         BEHIND,
         /** The disk is full, so this member accepts no commands. */

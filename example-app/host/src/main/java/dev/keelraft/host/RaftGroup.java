@@ -8,6 +8,7 @@ import dev.keelraft.host.internal.guard.RequestValidator;
 import dev.keelraft.host.internal.loop.Backups;
 import dev.keelraft.host.internal.loop.GroupHandle;
 import dev.keelraft.host.internal.loop.Groups;
+import dev.keelraft.host.internal.protocol.Report;
 import dev.keelraft.host.internal.state.ClientCommands;
 import dev.keelraft.host.internal.state.Command;
 import dev.keelraft.host.internal.state.Epochs;
@@ -269,6 +270,7 @@ public final class RaftGroup<M extends StateMachine> {
     /**
      * Writes a backup of the state and the sessions to a checksummed file, while the group continues to execute
      * commands. {@link Restore} creates a new cluster from such files. Cancel the future to abort the backup.
+     * It fails with {@link RequestFailure#NOT_READY} on a member that {@link #differs}.
      *
      * <p>Any member can take a backup. A member that reaches no leader waits a few seconds, and then writes the state
      * that it has: see {@link Backup#isCurrent}. If the group has stopped because a command threw an exception, the
@@ -281,8 +283,9 @@ public final class RaftGroup<M extends StateMachine> {
      * @since 0.3.0
      */
     public CompletableFuture<Backup> backup(Path file) {
-        return shared.backups.take(
-                handle, requireNonNull(file, "file"), shared.options.requestTimeout(), timeoutOr(BACKUP_TIMEOUT));
+        requireNonNull(file, "file");
+        return handle.unlessDiffers(
+                () -> shared.backups.take(handle, file, shared.options.requestTimeout(), timeoutOr(BACKUP_TIMEOUT)));
     }
 
     // Members
@@ -479,6 +482,16 @@ public final class RaftGroup<M extends StateMachine> {
      */
     public CompletableFuture<Health> health() {
         return handle.health();
+    }
+
+    /**
+     * Returns whether the state of this member {@linkplain DigestingStateMachine differs} from that of the majority.
+     * Its health is then {@link Health.State#BEHIND}, but waiting does not help: replace the member.
+     *
+     * @since 0.5.0
+     */
+    public boolean differs() {
+        return handle.condition() == Report.Condition.DIFFERS;
     }
 
     /**

@@ -109,7 +109,7 @@ public interface Transport extends AutoCloseable {
      *
      * @param group the group whose state the snapshot holds
      * @param message of the type {@code INSTALL_SNAPSHOT}
-     * @param file the file of the snapshot, open for reading
+     * @param file the file of the snapshot, open for reading. The host aborts the transfer by closing this file
      */
     void sendSnapshot(long group, Message message, FileChannel file);
 

@@ -12,6 +12,7 @@ import dev.keelraft.host.fixtures.TcpMembers;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.host.fixtures.VirtualMembers;
 import dev.keelraft.host.internal.disk.StoreDirectories;
+import dev.keelraft.host.internal.protocol.Report;
 import dev.keelraft.host.internal.state.LogEnd;
 import dev.keelraft.host.internal.state.LogEnds;
 import dev.keelraft.host.internal.state.RescuePlan;
@@ -355,7 +356,8 @@ class RescueTest {
     void a_report_is_read_as_people_paste_it_or_is_refused() {
         LogEnd.Members joint = new LogEnd.Members(List.of(1L, -7L), List.of(1L, 2L), List.of(3L));
         LogEnd.Members plain = new LogEnd.Members(List.of(1L, 2L), List.of(), List.of());
-        LogEnd end = new LogEnd(3, 20, 30, new TreeMap<>(Map.of(3L, 2L, 25L, 4L)), joint, plain, false);
+        LogEnd end =
+                new LogEnd(3, 20, 30, new TreeMap<>(Map.of(3L, 2L, 25L, 4L)), joint, plain, Report.Condition.NO_STATE);
         LogEnds report = new LogEnds(-5, -7, List.of(8L, 9L), Map.of(1L, end, -2L, end));
         String text = report.toString();
 

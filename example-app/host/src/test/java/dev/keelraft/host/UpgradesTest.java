@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Versions under the operator's control, commands that end a group, and members that differ. */
+/** Versions under the operator's control, and commands that end a group. */
 @ExtendWith(QuietHosts.class)
 class UpgradesTest {
     private static final byte[] COMMAND = {1};
@@ -125,45 +125,6 @@ class UpgradesTest {
         hosts.network.run(30 * VirtualHosts.ELECTION_MILLIS);
         assertThat(hosts.leaderOf(groups)).isNotEqualTo(3);
         assertThat(group(1).version()).isEqualTo(1);
-    }
-
-    @Test
-    void a_leader_that_differs_from_the_majority_serves_no_client_and_hands_over() throws IOException {
-        startUsedGroup();
-        long wrong = hosts.leaderOf(groups);
-        long right = wrong % 3 + 1;
-        hosts.answer(group(wrong).read(counter -> counter.error = 7));
-        hosts.answer(group(right).propose(COMMAND));
-        hosts.network.run(5 * VirtualHosts.ELECTION_MILLIS);
-
-        assertThat(hosts.leaderOf(groups)).isNotEqualTo(wrong);
-        assertThat(hosts.answer(group(wrong).health()).isReady()).isFalse();
-        assertThat(List.of(
-                        group(wrong).propose(COMMAND),
-                        group(wrong).read(any -> 1),
-                        group(wrong).readLocal(0, any -> 1)))
-                .allMatch(request -> hosts.failure(request) == RequestFailure.NOT_READY);
-        assertThat(hosts.answer(group(wrong).backup(directory.resolve("wrong"))).isCurrent())
-                .isFalse();
-        assertThat(hosts.answer(group(right).backup(directory.resolve("right"))).isCurrent())
-                .isTrue();
-        assertThat(hosts.thrown(group(hosts.leaderOf(groups)).transferLeadership(wrong)))
-                .hasMessageContaining("differs from that of the majority");
-
-        start(wrong, 1);
-        assertThat(hosts.failure(group(wrong).readLocal(0, any -> 1)))
-                .as("after a restart")
-                .isEqualTo(RequestFailure.NOT_READY);
-    }
-
-    @Test
-    void members_continue_if_no_majority_agrees() throws IOException {
-        startUsedGroup();
-        groups.forEach((id, group) -> hosts.answer(group.read(counter -> counter.error = 100 * id)));
-        hosts.answer(group(1).propose(COMMAND));
-        hosts.network.run(5 * VirtualHosts.ELECTION_MILLIS);
-        assertThat(groups.values())
-                .allMatch(group -> hosts.answer(group.health()).isReady());
     }
 
     /** Appends each command, and throws in the middle of an empty one. */

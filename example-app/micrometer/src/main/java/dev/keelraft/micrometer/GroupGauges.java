@@ -43,6 +43,7 @@ final class GroupGauges {
                     "state",
                     GroupEvents.valueOf(state));
         }
+        meters.gauge("keel.differs", () -> group.differs() ? 1 : 0, Math::max);
         meters.gauge("keel.leader", () -> (double) group.status().leader(), Math::min);
         meters.gauge("keel.version", () -> group.version(), Math::min);
         meters.gauge("keel.lag", () -> (double) health.lag(), Math::max);

@@ -7,6 +7,8 @@ import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RaftHost;
 import dev.keelraft.host.fixtures.Diary;
+import dev.keelraft.host.fixtures.TcpMembers;
+import dev.keelraft.host.fixtures.VersionedCounter;
 import dev.keelraft.host.tcp.FreePorts;
 import dev.keelraft.host.tcp.TcpOptions;
 import dev.keelraft.host.tcp.TcpTransport;
@@ -18,7 +20,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -107,6 +112,28 @@ class KeelMetricsTest {
 
         metrics.close();
         assertThat(registry.getMeters()).noneMatch(Gauge.class::isInstance);
+    }
+
+    @Test
+    void a_gauge_shows_that_this_member_differs() throws IOException {
+        try (TcpMembers members = new TcpMembers(directory)) {
+            List<RaftGroup<VersionedCounter>> groups = new ArrayList<>();
+            for (long id = 1; id <= 3; id++) {
+                groups.add(members.open(id, TcpMembers.options().compareStatesEvery(Duration.ofMillis(20)))
+                        .group(1, () -> new VersionedCounter(1, new AtomicInteger()), members.upTo(3)));
+            }
+            metrics.watch(groups.get(0));
+            awaitGauge(0, "keel.differs", "group", "1");
+
+            TcpMembers.done(() -> groups.get(0).read(counter -> counter.error = 1));
+            Await.that(
+                    "a comparison",
+                    () -> groups.get(1)
+                            .propose(new byte[1])
+                            .handle((any, failure) -> groups.get(0).differs())
+                            .join());
+            awaitGauge(1, "keel.differs", "group", "1");
+        }
     }
 
     @Test

@@ -87,7 +87,9 @@ final class StoppedCommands {
                             "last",
                             group.getValue().last(),
                             "state",
-                            group.getValue().hasState() ? "present" : "lost",
+                            group.getValue().hasState()
+                                    ? "present"
+                                    : group.getValue().differs() ? "differs" : "lost",
                             "members",
                             group.getValue().memberIds().stream()
                                     .map(Long::toUnsignedString)

@@ -70,6 +70,7 @@ class KeelToolTest {
         assertThat(Call.of("status", at, "--json").succeeded().out())
                 .contains("\"cluster\":\"" + CLUSTER + "\"", "\"version\":2");
         assertThat(Call.of("health", at, "--json").succeeded().column("state")).containsExactly("READY");
+        assertThat(Call.of("health", at, "--json").column("condition")).containsExactly("SOUND");
         assertThat(Call.of("rescue", "--help").succeeded().out()).contains("--report", "Exit codes");
     }
 

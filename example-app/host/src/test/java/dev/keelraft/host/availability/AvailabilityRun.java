@@ -7,6 +7,7 @@ import dev.keelraft.host.ToolRequests;
 import dev.keelraft.host.fixtures.RealFiles;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.model.Message;
+import dev.keelraft.model.MessageType;
 import dev.keelraft.simulator.internal.VirtualNetwork;
 import dev.keelraft.testkit.Dice;
 import java.io.IOException;
@@ -71,7 +72,13 @@ final class AvailabilityRun {
         dice = new Dice(seed);
         hosts = new VirtualHosts(dice.nextLong(), options -> options) {
             @Override
-            protected void left(Message message) {}
+            protected void left(Message message) {
+                if (message.type() == MessageType.INSTALL_SNAPSHOT) {
+                    histories
+                            .keySet()
+                            .forEach(group -> divergenceOf(group).ifPresent(each -> each.snapshotLeft(message)));
+                }
+            }
         };
         network = hosts.network;
         List<Theme> possible = shuffled(List.copyOf(allowed));
@@ -81,7 +88,7 @@ final class AvailabilityRun {
         // The leader of an old release does not know that a member has no state, and a founder no older history.
         themes.removeIf(theme -> theme == Theme.OLD_RELEASE && (has(Theme.LOST_STORES) || has(Theme.SOLE_FOUNDER)));
         snapshotLogBytes = any(List.of(300, 1_500, 1 << 20));
-        usesSqlite = seed % 5 == 0 && !has(Theme.MANY_GROUPS);
+        usesSqlite = seed % 5 == 0 && !has(Theme.MANY_GROUPS) && !has(Theme.DIFFERENCE);
         usesTool = seed % 3 == 0;
         clients = new Clients(this);
         faults = new Faults(this);
@@ -296,8 +303,8 @@ final class AvailabilityRun {
                 .max(Comparator.comparingLong(server -> status.apply(server).term()));
     }
 
-    boolean mayDiffer(long one, long other) {
-        return Stream.of(one, other).anyMatch(id -> server(id).orElseThrow().hasOtherDigest);
+    Optional<Divergence> divergenceOf(long group) {
+        return Optional.ofNullable(requireNonNull(histories.get(group)).divergence);
     }
 
     <T> T any(List<T> some) {

@@ -62,13 +62,26 @@ final class Clients {
     }
 
     CompletableFuture<?> read(Server server, History history) {
-        return read(history, () -> at(server, history, group -> group.read(ledger -> ledger.count)));
+        return read(
+                history,
+                () -> at(server, history, group -> group.read(Ledger::query)).thenApply(this::numberIn));
     }
 
     CompletableFuture<?> readRemotely(History history) {
         return read(
                 history,
-                () -> remote.call(history.group, Request.Kind.READ, new byte[0]).thenApply(Ledger::numberIn));
+                () -> remote.call(history.group, Request.Kind.READ, new byte[0]).thenApply(this::numberIn));
+    }
+
+    CompletableFuture<?> readLocally(Server server, History history) {
+        return at(server, history, group -> group.readLocal(0, Ledger::query))
+                .thenApply(read -> numberIn(read.value()));
+    }
+
+    private int numberIn(byte[] answer) {
+        int number = Ledger.numberIn(answer);
+        run.require(answer.length == Integer.BYTES, "a state that is known to be wrong answers", () -> "" + number);
+        return number;
     }
 
     private static <T> CompletableFuture<T> at(
@@ -86,7 +99,7 @@ final class Clients {
         return send.apply(Ledger.bytesOf(command)).whenComplete((answer, thrown) -> {
             Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
             if (thrown == null && epoch == history.epoch) {
-                history.answered(command, Ledger.numberIn(answer));
+                history.answered(command, numberIn(answer));
             } else if (cause instanceof RequestFailedException failed
                     && !failed.failure().mayBeExecuted()) {
                 history.refused(command);

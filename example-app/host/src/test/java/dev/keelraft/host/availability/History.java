@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** What is true of one group: the one order of its commands, its version, and its members. */
 final class History {
@@ -26,6 +27,10 @@ final class History {
     int epoch;
 
     int version = 1;
+
+    /** Null unless the state of a member diverges. */
+    @Nullable
+    Divergence divergence;
 
     private final Consumer<String> problems;
     private final List<Integer> commands = new ArrayList<>();

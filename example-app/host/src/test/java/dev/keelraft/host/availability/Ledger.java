@@ -6,12 +6,16 @@ import dev.keelraft.host.VersionedStateMachine;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 
 /** Counts commands, which are numbers, and shows each to the {@link History} of its group. */
 class Ledger implements DigestingStateMachine, VersionedStateMachine {
     final Server server;
     final History history;
     int count;
+
+    /** Whether this state has diverged. That is part of its digest, its snapshots and its store. */
+    boolean isWrong;
 
     private final int highestVersion;
 
@@ -36,12 +40,24 @@ class Ledger implements DigestingStateMachine, VersionedStateMachine {
         }
         server.withoutState.remove(history.group);
         server.executed.merge(history.group, count + 1, Math::max);
-        return bytesOf(count++);
+        Divergence divergence = history.divergence;
+        isWrong |= divergence != null && divergence.strikes(server, count);
+        return answer(count++);
+    }
+
+    byte[] query() {
+        return answer(count);
+    }
+
+    /* An answer that no client may get has one more byte. */
+    private byte[] answer(int number) {
+        boolean isForbidden = isWrong && history.divergence != null && history.divergence.isKnown();
+        return Arrays.copyOf(bytesOf(number), Integer.BYTES + (isForbidden ? 1 : 0));
     }
 
     @Override
     public long digest() {
-        return server.hasOtherDigest ? -1 : count;
+        return isWrong ? ~count : count;
     }
 
     @Override
@@ -58,12 +74,14 @@ class Ledger implements DigestingStateMachine, VersionedStateMachine {
 
     @Override
     public SnapshotWriter snapshot() {
-        byte[] copy = bytesOf(count);
+        byte[] copy = bytesOf((int) digest());
         return out -> out.write(copy);
     }
 
     @Override
     public void restore(InputStream in) throws IOException {
-        count = numberIn(in.readAllBytes());
+        int number = numberIn(in.readAllBytes());
+        count = number < 0 ? ~number : number;
+        isWrong = number < 0 && history.divergence != null && history.divergence.restoredBy(server);
     }
 }

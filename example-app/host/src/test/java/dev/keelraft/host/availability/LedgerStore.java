@@ -13,11 +13,11 @@ import java.util.TreeMap;
  * fast, and a full disk fails no sync: a store is lost only when the story says so.
  */
 final class LedgerStore extends Ledger implements DiskStateMachine {
-    private record Commit(int count, Map<Integer, byte[]> rows) {}
+    private record Commit(int count, boolean isWrong, Map<Integer, byte[]> rows) {}
 
     /** What a store keeps when its process ends. */
     static final class Contents {
-        private Commit committed = new Commit(0, Map.of());
+        private Commit committed = new Commit(0, false, Map.of());
         private Commit synced = committed;
 
         void losePower() {
@@ -35,6 +35,7 @@ final class LedgerStore extends Ledger implements DiskStateMachine {
         }
         contents = server.stores.get(number);
         count = contents.committed.count;
+        isWrong = contents.committed.isWrong;
     }
 
     @Override
@@ -46,7 +47,7 @@ final class LedgerStore extends Ledger implements DiskStateMachine {
     public void commit(Map<Integer, byte[]> changed) {
         Map<Integer, byte[]> rows = new TreeMap<>(contents.committed.rows);
         rows.putAll(changed);
-        contents.committed = new Commit(count, rows);
+        contents.committed = new Commit(count, isWrong, rows);
     }
 
     @Override

@@ -1,12 +1,7 @@
 package dev.keelraft.host.availability;
 
-import dev.keelraft.host.Backup;
-import dev.keelraft.host.ToolRequests;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.testkit.Dice;
-import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 
 /** Destroys data of single members, but never so much that no core is left. */
 final class Losses {
@@ -101,7 +96,7 @@ final class Losses {
         }
     }
 
-    /** Lets the digest of a member differ, and replaces that member. Afterwards no alarm has a cause. */
+    /** Lets the state of a member diverge, and replaces that member. Afterwards no alarm has a cause. */
     void differ() {
         run.calm();
         Server server = run.any(run.servers());
@@ -109,10 +104,9 @@ final class Losses {
                 && run.histories().stream()
                         .allMatch(history -> run.history(history.group).voters().contains(server.id))
                 && mayLoseDisk(server)) {
-            run.note(server + " has another digest");
-            server.hasOtherDigest = true;
-            run.pass(5 * VirtualHosts.ELECTION_MILLIS);
-            run.histories().forEach(history -> requireDistrust(server, history));
+            History diverging = run.any(run.histories());
+            diverging.divergence = new Divergence(run, server, diverging);
+            diverging.divergence.run();
             Server next = run.operator.newcomer(run.histories());
             for (History history : run.histories()) {
                 run.operator.insist(history, Operator.Change.replace(server.id, next.id));
@@ -122,23 +116,7 @@ final class Losses {
             server.isLost = true;
             server.isSupervised = false;
             run.calm();
-            server.hasOtherDigest = false;
-        }
-    }
-
-    /* A member that says that it differs must act on it. */
-    private void requireDistrust(Server server, History history) {
-        CompletableFuture<List<Map<String, String>>> health = ToolRequests.send(server.host(), "health", history.group);
-        run.await(5_000, health::isDone);
-        if (health.join().get(0).getOrDefault("reason", "").contains("differs")) {
-            run.note(server + " knows that it differs in group " + history.group);
-            CompletableFuture<Backup> backup = ToolRequests.backup(server.host(), history.group, run.files.next());
-            run.await(10_000, backup::isDone);
-            run.require(
-                    !"READY".equals(health.join().get(0).get("state"))
-                            && !backup.join().isCurrent(),
-                    "a member that differs is ready, or its backup is current",
-                    () -> server + " in " + history);
+            diverging.divergence = null;
         }
     }
 }

@@ -52,7 +52,6 @@ final class Server {
     int codeVersion;
     boolean isOldRelease;
     boolean deletesGroups;
-    boolean hasOtherDigest;
     boolean failsToRestore;
 
     /** Whether this process never serves again: it never starts, has lost its disk, or was given up. */
@@ -126,12 +125,15 @@ final class Server {
                     @Override
                     public void snapshotInstalled(long group, long bytes) {
                         withoutState.remove(group);
+                        run.divergenceOf(group).ifPresent(divergence -> divergence.installedBy(Server.this));
                     }
 
                     @Override
                     public void statesDiffer(long group, long index, long member) {
                         run.require(
-                                run.mayDiffer(id, member),
+                                run.divergenceOf(group)
+                                        .filter(divergence -> divergence.explainsAlarm(id, index, member))
+                                        .isPresent(),
                                 "an alarm without a difference",
                                 () -> Server.this + " names member " + member + " at index " + index + " of group "
                                         + group);
@@ -167,7 +169,7 @@ final class Server {
         try {
             RaftGroup<? extends Ledger> started = open(history, start);
             groups.put(group, started);
-            requireNonNull(service).serve(started, (ledger, query) -> Ledger.bytesOf(ledger.count));
+            requireNonNull(service).serve(started, (ledger, query) -> ledger.query());
             var unused = started.ended()
                     .thenAccept(end -> end.ifPresent(failure -> soon(0, () -> {
                         if (groups.get(group) == started) {

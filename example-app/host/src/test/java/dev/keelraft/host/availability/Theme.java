@@ -22,7 +22,7 @@ enum Theme {
     WIPED_MEMBERS,
     /** The group has grown from one founder, which loses its disk. */
     SOLE_FOUNDER,
-    /** A member has another digest than the others, and is replaced. */
+    /** The state of a member diverges while other faults last, and the member is replaced. */
     DIFFERENCE,
     /** The majority is lost, and the survivors are rescued. */
     RESCUE,

@@ -78,7 +78,7 @@ public final class Administration {
                         ? group.transferLeadership(Long.parseUnsignedLong(word(request, 2)), timeout)
                         : CompletableFuture.failedFuture(new IllegalStateException(AdminWire.NOT_LEADER));
             case "raise" -> group.raiseVersion(Integer.parseInt(word(request, 2)), timeout);
-            case "backup" -> backups.take(group, data, timeout, LONG);
+            case "backup" -> group.unlessDiffers(() -> backups.take(group, data, timeout, LONG));
             default ->
                 throw new IllegalArgumentException(
                         "this member does not know the request \"" + verb + "\"; the tool may be newer");
@@ -134,8 +134,19 @@ public final class Administration {
                 health.state(),
                 "lag",
                 health.lag(),
+                "condition",
+                conditionOf(group, health),
                 "reason",
                 group.trouble());
+    }
+
+    private static Report.Condition conditionOf(GroupHandle group, Health health) {
+        Report.Condition ofState = group.condition();
+        return switch (health.state()) {
+            case STOPPED, REMOVED -> Report.Condition.STOPPED;
+            case DISK_FULL, DISK_STALLED -> ofState == Report.Condition.SOUND ? Report.Condition.BAD_DISK : ofState;
+            default -> ofState;
+        };
     }
 
     private static List<List<String>> members(GroupHandle group, Survey survey) {

@@ -23,6 +23,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -43,6 +44,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class KnownGroups {
     public static final String NAME = "known-groups";
 
+    /** For so many groups that differ, a loop thread waits for the file. The marks of more are written together. */
+    private static final int MAX_MARKS_AT_ONCE = 16;
+
     private static final Logger LOG = System.getLogger(KnownGroups.class.getName());
 
     /**
@@ -53,12 +57,18 @@ public final class KnownGroups {
      */
     private record Loss(long witness, long incarnation, long index) {}
 
+    private record Watch(long group, CompletableFuture<?> found) {}
+
     private final Wal wal;
     private final Executor background;
     private final Set<Long> existing = ConcurrentHashMap.newKeySet();
     private final Set<Long> differing = ConcurrentHashMap.newKeySet();
     private final Map<Long, Loss> losses = new ConcurrentHashMap<>();
     private final AtomicBoolean isWriteDue = new AtomicBoolean();
+
+    private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
+
+    private volatile boolean hasWriteFailed;
     private boolean isRestored;
 
     /** Knows nothing yet, and writes on an executor. */
@@ -178,11 +188,31 @@ public final class KnownGroups {
         return !differing.isEmpty() && differing.contains(group);
     }
 
-    /** Notes the result of a comparison, or that the state is a new one. That is durable soon. */
+    /**
+     * Notes the result of a comparison, or that the state is a new one. A mark is written before the call returns: once
+     * a store or a snapshot includes the comparison, no replay finds it again.
+     */
     public void noteDiffers(long group, boolean differs) {
-        if (differs ? differing.add(group) : differing.remove(group)) {
+        boolean isNews = differs ? differing.add(group) : differing.remove(group);
+        if (isNews && differs && differing.size() <= MAX_MARKS_AT_ONCE) {
+            writeOrWarn();
+        } else if (isNews || hasWriteFailed) {
             writeSoon();
         }
+        if (differs) {
+            watches.stream().filter(watch -> watch.group == group).forEach(watch -> watch.found.complete(null));
+        }
+    }
+
+    /** Returns what completes as soon as a group differs. Cancel it when that no longer matters. */
+    public CompletableFuture<?> whenDiffers(long group) {
+        Watch watch = new Watch(group, new CompletableFuture<>());
+        watches.add(watch);
+        var unused = watch.found.whenComplete((any, cancelled) -> watches.remove(watch));
+        if (differs(group)) {
+            watch.found.complete(null);
+        }
+        return watch.found;
     }
 
     /** Notes that a group exists. That is durable soon. */
@@ -229,9 +259,14 @@ public final class KnownGroups {
     private void writeOrWarn() {
         Worker.clearInterrupt();
         try {
+            hasWriteFailed = false;
             write();
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "after a restart, this member may bootstrap a group that exists: " + e);
+            hasWriteFailed = true;
+            LOG.log(
+                    Level.WARNING,
+                    "after a restart, this member may bootstrap a group that exists, or serve a state that differs: "
+                            + e);
         }
     }
 

@@ -6,9 +6,9 @@ import java.lang.System.Logger.Level;
 
 /**
  * Ends the leadership of a member that cannot serve, and <b>cannot transfer it</b>. Its successor may need a snapshot,
- * which a leader without a state or without disk space cannot write. A member that this leader does not reach may have
- * that state, and wins no election while the others hear this one. So this leader falls silent for a while, as if it
- * were cut off. Belongs to the loop thread.
+ * which a leader without a trusted state or without disk space cannot give. A member that this leader does not reach
+ * may have that state, and wins no election while the others hear this one. So this leader falls silent for a while, as
+ * if it were cut off. Belongs to the loop thread.
  */
 final class Abdication {
     /** For how many election timeouts a transfer may make no progress, at first and at most. */
@@ -16,7 +16,7 @@ final class Abdication {
 
     private static final int MOST_PATIENCE = 64;
 
-    /** Long enough for a member with a {@link MissingState} to wait, and then to win. */
+    /** Long enough for a member without a trusted state to wait, and then to win. */
     private static final int SILENT_TIMEOUTS = 6;
 
     private final GroupContext context;

@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The leader puts a {@link DigestProbe} into the log, and each member that applies it answers through the log. A
  * probe or an answer may get lost: the next probe asks again. Probes wake no quiescent group.
+ *
+ * <p>A member differs from when a majority of the voters has another digest, until a majority has its own. Meanwhile it
+ * answers without a digest, so that it cannot help to outvote a correct member.
  */
 final class DigestProbes {
     private final GroupContext context;
@@ -52,6 +55,9 @@ final class DigestProbes {
 
     /** The digests in the answers to that call, by member. */
     private final Map<Long, Long> digests = new TreeMap<>();
+
+    /** Whether this run has found that the state differs. Otherwise a mark may be newer than a replayed comparison. */
+    private boolean hasMarked;
 
     private DigestProbes(GroupContext context, GroupView view, Writes.Proposer proposer, ReplicatedState state) {
         this.context = context;
@@ -115,50 +121,61 @@ final class DigestProbes {
         }
     }
 
-    /** Notes an entry that the application has applied. */
-    void applied(Entry entry, Execution outcome) {
+    /** Notes an entry that the application has applied. Returns whether that entry shows that this member differs. */
+    boolean applied(Entry entry, Execution outcome) {
         Optional<DigestProbe> part = outcome.session() == 0 ? DigestProbe.decode(entry.data()) : Optional.empty();
         if (part.isEmpty()) {
             hasChanged = true;
         } else if (part.get().isCall()) {
-            // The members that an old probe has compared may be repaired or gone by now.
+            keepDigest(entry.index(), outcome);
             if (!view.isHistory(entry.index())) {
-                answer(entry.index(), part.get(), outcome);
+                answer(entry.index(), part.get());
             }
         } else {
-            compare(part.get());
             if (part.get().call() == call) {
                 versions.put(part.get().member(), part.get().highestVersion());
             }
+            return compare(part.get());
+        }
+        return false;
+    }
+
+    private void keepDigest(long index, Execution outcome) {
+        if (outcome.result() instanceof byte[] computed && computed.length == Long.BYTES) {
+            digestCall = index;
+            digests.clear();
+            digestIndex = context.applied().commandIndex();
+            digest = ByteBuffer.wrap(computed).getLong();
         }
     }
 
-    private void answer(long index, DigestProbe asked, Execution outcome) {
+    /** Leaves the present comparison, because a snapshot has replaced the state. */
+    void forgetDigest() {
+        digestCall = 0;
+    }
+
+    private void answer(long index, DigestProbe asked) {
         if (asked.digest().isPresent()) {
             postponeComparison();
             hasChanged = false;
         }
         call = index;
         versions.clear();
-        OptionalLong own = OptionalLong.empty();
-        if (outcome.result() instanceof byte[] computed && computed.length == Long.BYTES) {
-            digestCall = index;
-            digests.clear();
-            digestIndex = context.applied().commandIndex();
-            digest = ByteBuffer.wrap(computed).getLong();
-            digests.put(context.member(), digest);
-            own = OptionalLong.of(digest);
-        }
+        OptionalLong own = digestCall == index && context.isTrusted() ? OptionalLong.of(digest) : OptionalLong.empty();
         propose(new DigestProbe(context.member(), index, highestVersion, own).encode());
     }
 
-    private void compare(DigestProbe answer) {
+    private boolean compare(DigestProbe answer) {
         if (answer.call() != digestCall || answer.digest().isEmpty()) {
-            return;
+            return false;
         }
         digests.put(answer.member(), answer.digest().getAsLong());
-        followMajority(answer.digest().getAsLong());
-        if (answer.digest().getAsLong() != digest) {
+        boolean isReplay = view.isHistory(digestCall);
+        boolean differed = context.differs();
+        // Without a majority for one digest, no member knows which state is right, and all of them continue.
+        digests.values().stream().filter(this::hasMajority).findAny().ifPresent(right -> follow(right, isReplay));
+        // The members that an old probe has compared may be repaired or gone by now.
+        if (answer.digest().getAsLong() != digest && !isReplay) {
             context.log(
                     Level.ERROR,
                     "the states differ at index " + digestIndex + ": this member has the digest "
@@ -166,21 +183,33 @@ final class DigestProbes {
                             + " has " + Long.toHexString(answer.digest().getAsLong()));
             context.host().listener().statesDiffer(context.group(), digestIndex, answer.member());
         }
+        return context.differs() && !differed;
     }
 
-    /* Without a majority for one digest, no member knows which state is right, and all of them continue. */
-    private void followMajority(long candidate) {
+    private boolean hasMajority(long candidate) {
         List<Long> voters = context.applied().confState().voters();
         long agreeing = voters.stream()
                 .filter(voter -> Objects.equals(digests.get(voter), candidate))
+                .filter(voter -> !context.host().lost().contains(voter))
                 .count();
-        if (2 * agreeing > voters.size()) {
-            if (candidate != digest && !context.differs()) {
-                context.log(
-                        Level.ERROR,
-                        "the state of this member differs from that of the majority, so it serves no clients: replace it");
-            }
-            context.host().known().noteDiffers(context.group(), candidate != digest);
+        return 2 * agreeing > voters.size();
+    }
+
+    /*
+     * The process may have ended before it has stored the result, so a replay counts too. It must give the digest that
+     * this member had then: new code may compute digests in another way.
+     */
+    private void follow(long right, boolean isReplay) {
+        boolean differs = right != digest;
+        if (isReplay && !(differs ? Objects.equals(digests.get(context.member()), digest) : hasMarked)) {
+            return;
         }
+        if (differs && !context.differs()) {
+            hasMarked = true;
+            context.log(
+                    Level.ERROR,
+                    "the state of this member differs from that of the majority, so it serves no clients: replace it");
+        }
+        context.host().known().noteDiffers(context.group(), differs);
     }
 }

@@ -2,6 +2,7 @@ package dev.keelraft.host.internal.group;
 
 import dev.keelraft.ConfChangeResult;
 import dev.keelraft.Ready;
+import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.host.SplitOff;
 import dev.keelraft.host.internal.disk.NewGroups;
 import dev.keelraft.host.internal.disk.ReceivedSnapshot.Arrived;
@@ -20,6 +21,7 @@ import dev.keelraft.model.Entry;
 import dev.keelraft.model.Snapshot;
 import java.lang.System.Logger.Level;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,8 +82,9 @@ final class Effects implements Applier.Group {
                 split(entry, outcome.splitOff());
             }
             writes.applied(outcome);
-            if (probes != null) {
-                probes.applied(entry, outcome);
+            if (probes != null && probes.applied(entry, outcome)) {
+                // The commands that are out fail now, or the next entries would answer them.
+                writes.tick(context.host().clock().nanos());
             }
             context.scheduler().served();
         }
@@ -112,8 +115,13 @@ final class Effects implements Applier.Group {
         if (splits == null) {
             splits = new Splits(context.host().newGroups(), this::runLater);
         }
-        splits.add(new NewGroups.Beginning(
-                splitOff.group(), point, () -> applied.snapshot(splitOff, point), view.leads()));
+        boolean differs = context.differs();
+        Supplier<SnapshotWriter> writer = () -> {
+            // No earlier: a replay must not mark a group that this member has already.
+            context.host().known().noteDiffers(splitOff.group(), differs);
+            return applied.snapshot(splitOff, point);
+        };
+        splits.add(new NewGroups.Beginning(splitOff.group(), point, writer, view.leads()));
     }
 
     @Override
@@ -154,11 +162,6 @@ final class Effects implements Applier.Group {
     /** Notes that the log has a new snapshot or checkpoint of the present state. */
     void saved() {
         applied.state().checkpointed();
-    }
-
-    /** Returns whether the kernel's requests for votes may leave. */
-    boolean mayCampaign() {
-        return missing == null || missing.mayCampaign();
     }
 
     /** Notes a leader's snapshot, before the kernel sees it. */
@@ -207,6 +210,9 @@ final class Effects implements Applier.Group {
         missing = null;
         applied.install(installed.state(), installed.snapshot());
         context.host().known().noteDiffers(context.group(), false);
+        if (probes != null) {
+            probes.forgetDigest();
+        }
         members.changed();
         installedSnapshots++;
         context.host().listener().snapshotInstalled(context.group(), installed.bytes());

@@ -178,10 +178,6 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
         if (surveys != null) {
             surveys.tick(nowNanos);
         }
-        if (context.differs() && view.leads() && leadershipTransfers.isIdle()) {
-            // As the leader, it would send its state to other members.
-            leadershipTransfers.leave(new CompletableFuture<>());
-        }
         leadershipTransfers.tick();
         view.tick();
         removal.tick();
@@ -218,8 +214,7 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
     public void step(Message message) {
         if (!storing.admits(message)
                 || (failover != null && failover.drops(message))
-                || (message.type() == MessageType.TIMEOUT_NOW
-                        && !applied.state().isPresent())
+                || (message.type() == MessageType.TIMEOUT_NOW && !context.isTrusted())
                 || !bootstrapper.step(message)) {
             return;
         }
@@ -459,7 +454,9 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
         }
         if (!leaderWork.isEmpty()) {
             // The first entry of a leader comes after all that earlier leaders can have committed.
-            long leading = view.status().leader() == context.member() && applied.term() == view.leaderTerm()
+            long leading = view.status().leader() == context.member()
+                            && applied.term() == view.leaderTerm()
+                            && context.isTrusted()
                     ? applied.term()
                     : 0;
             leaderWork.forEach(work -> work.follow(leading));
@@ -539,7 +536,7 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
             node().reportSnapshot(message.to(), false);
         } else if (type == MessageType.INSTALL_SNAPSHOT) {
             applied.state().send(message, this);
-        } else if (!(type == MessageType.PRE_VOTE || type == MessageType.VOTE) || effects.mayCampaign()) {
+        } else if (!(type == MessageType.PRE_VOTE || type == MessageType.VOTE) || view.mayCampaign()) {
             context.transport().send(context.group(), message);
         }
     }

@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Transfers the leadership of this member: when a client asks for it; when the member is about to stop, so that the
- * group need not wait for an election timeout; when it has lost its state; when another member has a higher priority;
- * and when its disk is full and that of another member is not. A transfer stops all writes, so it begins only when the
- * successor has {@linkplain Reports reported} that it can lead. Belongs to the loop thread.
+ * group need not wait for an election timeout; when its state is not trusted; when another member has a higher
+ * priority; and when its disk is full and that of another member is not. A transfer stops all writes, so it begins only
+ * when the successor has {@linkplain Reports reported} that it can lead. Belongs to the loop thread.
  *
  * <p>If all disks are full, the leader continues, because an election would only interrupt the reads that it serves.
  */
@@ -152,8 +152,7 @@ public final class LeadershipTransfers {
         if (mustLeave() && transferTicks == 0) {
             // A successor that is behind is better than none.
             boolean isLate = searchTicks >= context.timing().electionTicks() / 2;
-            Reports.Need need =
-                    isLate || !context.applied().state().isPresent() ? Reports.Need.RUNS : Reports.Need.LEADS;
+            Reports.Need need = isLate || !context.isTrusted() ? Reports.Need.RUNS : Reports.Need.LEADS;
             best(need, context.host().priority() > 0 && searchTicks < CHOICE_TICKS)
                     .ifPresent(this::transferTo);
         } else if (betterTicks > 0 && transferTicks == 0 && requests.isEmpty()) {
@@ -192,7 +191,7 @@ public final class LeadershipTransfers {
     }
 
     private boolean mustLeave() {
-        return isLeaving() || !context.applied().state().isPresent();
+        return isLeaving() || !context.isTrusted();
     }
 
     private void proceed(Request request) {
@@ -248,9 +247,9 @@ public final class LeadershipTransfers {
         requests = List.of();
     }
 
-    /** Returns whether no transfer is under way. */
+    /** Returns whether no transfer is under way, or due. */
     boolean isIdle() {
-        return requests.isEmpty() && !isLeaving() && betterTicks == 0;
+        return requests.isEmpty() && !isLeaving() && betterTicks == 0 && (context.isTrusted() || !view.leads());
     }
 
     /** Notes that there is a new leader. */
@@ -300,13 +299,12 @@ public final class LeadershipTransfers {
     }
 
     private void tickAbdication() {
-        boolean hasState = context.applied().state().isPresent();
-        if (hasState && !context.disk().isFull()) {
+        if (context.isTrusted() && !context.disk().isFull()) {
             abdication = null;
             successor = 0;
             return;
         }
-        if (view.leads() && (!hasState || successor != 0)) {
+        if (view.leads() && (!context.isTrusted() || successor != 0)) {
             abdication = abdication == null ? new Abdication(context) : abdication;
             abdication.tickAsLeader(successors()
                     .filter(peer -> peer.id() == successor)

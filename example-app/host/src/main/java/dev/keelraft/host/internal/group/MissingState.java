@@ -17,14 +17,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The log is whole, so the member continues to store entries and to vote. It executes nothing, and serves no client.
  * It asks the leader for a snapshot, which the kernel would never do, as the log lacks nothing. When that has arrived,
  * the member passes over the commands up to its index, and takes its state.
- *
- * <p>If its log is the longest, no other member can win an election. So it campaigns too, after the others have had
- * their chance. As the leader it sends its entries, and {@link LeadershipTransfers} then lets a member with the state
- * lead.
  */
 final class MissingState {
-    /** For how many election timeouts without a leader this member leaves the elections to the others. */
-    private static final int WAITING_TIMEOUTS = 3;
 
     private final GroupContext context;
     private final GroupView view;
@@ -68,13 +62,7 @@ final class MissingState {
     /** Returns whether the member can pass over the command of an entry. */
     boolean covers(Entry entry) {
         // The kernel campaigns only when it has applied all changes of the members.
-        return entry.index() <= covered || mayCampaign();
-    }
-
-    /** Returns whether this member may ask for votes, or has won them. */
-    boolean mayCampaign() {
-        return view.leads()
-                || view.silentTicks() >= WAITING_TIMEOUTS * context.timing().electionTicks();
+        return entry.index() <= covered || view.mayCampaign();
     }
 
     /** Takes a snapshot that the kernel does not want. */

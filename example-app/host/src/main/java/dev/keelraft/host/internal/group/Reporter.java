@@ -35,13 +35,7 @@ final class Reporter {
     }
 
     private Report.Condition condition() {
-        if (context.differs()) {
-            return Report.Condition.DIFFERS;
-        }
-        if (!context.applied().state().isPresent()) {
-            return Report.Condition.NO_STATE;
-        }
-        return storing.obstacle().isPresent() ? Report.Condition.BAD_DISK : Report.Condition.SOUND;
+        return context.isTrusted() && storing.obstacle().isPresent() ? Report.Condition.BAD_DISK : context.condition();
     }
 
     private void send(long asker, boolean hasEnded) {

@@ -107,7 +107,7 @@ final class Reports {
     /** Notes that a member has answered a heartbeat. */
     void answeredHeartbeat(long member) {
         Peer peer = peers.isEmpty() ? null : peers.get(member);
-        if (peer != null && peer.askingTicks > 0 && peer.report == null && !peer.isCounted) {
+        if (peer != null && !peer.isCounted) {
             peer.isCounted = true;
             peer.ticksWithoutReport++;
         }
@@ -134,7 +134,9 @@ final class Reports {
     /** Returns what keeps a member from meeting a need; empty if nothing does. Asks the member for a while. */
     Optional<Hindrance> hindranceOf(Status.Peer member, Need need) {
         if (member.id() == context.member()) {
-            return Optional.empty();
+            return context.isTrusted()
+                    ? Optional.empty()
+                    : Optional.of(new Hindrance(reasonOf(context.condition()), member.id()));
         }
         want(member.id(), context.timing().electionTicks());
         return Optional.ofNullable(reasonOf(member, need)).map(reason -> new Hindrance(reason, member.id()));

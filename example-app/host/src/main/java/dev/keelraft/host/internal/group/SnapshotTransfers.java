@@ -19,6 +19,8 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.channels.FileChannel;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.RejectedExecutionException;
@@ -82,6 +84,9 @@ final class SnapshotTransfers {
     private final Snapshots snapshots;
     private final Map<Long, Receiver> receivers = new TreeMap<>();
 
+    /** The files that the transport may still be reading. */
+    private final List<FileChannel> sending = new ArrayList<>();
+
     private @Nullable Stored file;
 
     private int unusedTicks;
@@ -111,7 +116,9 @@ final class SnapshotTransfers {
     /** Sends a stored snapshot that the kernel has named, unless an earlier one is still on its way. */
     void sendStored(long member, Snapshot snapshot) {
         Receiver receiver = receivers.computeIfAbsent(member, any -> new Receiver());
-        if (receiver.phase != Phase.IS_SENT || context.host().clock().nanos() - receiver.overdueNanos >= 0) {
+        if (!context.isTrusted()) {
+            giveUp(member, receiver);
+        } else if (receiver.phase != Phase.IS_SENT || context.host().clock().nanos() - receiver.overdueNanos >= 0) {
             snapshots
                     .find(snapshot)
                     .ifPresentOrElse(stored -> send(stored, member, receiver), () -> giveUp(member, receiver));
@@ -140,6 +147,9 @@ final class SnapshotTransfers {
 
     /** Sends the file to those that wait, or begins a new one. Only while no command is away. */
     void proceed() {
+        if (!context.isTrusted()) {
+            abort();
+        }
         if (receivers.isEmpty()) {
             return;
         }
@@ -166,8 +176,21 @@ final class SnapshotTransfers {
         }
     }
 
+    /* The transport fails at its next read, and reports the end of the transfer. */
+    private void abort() {
+        for (FileChannel channel : sending) {
+            try {
+                channel.close();
+            } catch (IOException e) {
+                context.log(Level.WARNING, "cannot close the file of a snapshot: " + e);
+            }
+        }
+        sending.clear();
+        dropFile();
+    }
+
     private boolean canMake(Receiver receiver) {
-        return context.applied().state().isPresent() && context.applied().index() >= receiver.least;
+        return context.isTrusted() && context.applied().index() >= receiver.least;
     }
 
     private boolean isOfUse(Snapshot snapshot, Receiver receiver) {
@@ -249,6 +272,8 @@ final class SnapshotTransfers {
                 new Body.InstallSnapshot(stored.snapshot()));
         try {
             FileChannel channel = context.host().files().open(stored.file());
+            sending.removeIf(earlier -> !earlier.isOpen());
+            sending.add(channel);
             receiver.phase = Phase.IS_SENT;
             receiver.overdueNanos =
                     context.host().clock().nanos() + stored.file().bytes() * NANOS_PER_BYTE;

@@ -21,6 +21,7 @@ import dev.keelraft.host.internal.group.Survey;
 import dev.keelraft.host.internal.group.Write;
 import dev.keelraft.host.internal.group.Writes;
 import dev.keelraft.host.internal.guard.RequestValidator;
+import dev.keelraft.host.internal.protocol.Report;
 import dev.keelraft.host.internal.state.AppliedState;
 import dev.keelraft.host.internal.state.Command;
 import dev.keelraft.host.internal.threads.Ids;
@@ -114,8 +115,7 @@ public final class GroupHandle {
                 return;
             }
             if (driver.context().differs()) {
-                answer.completeExceptionally(new RequestFailedException(
-                        RequestFailure.NOT_READY, "the state of this member differs from that of the majority"));
+                answer.completeExceptionally(differing());
                 return;
             }
             Worker.clearInterrupt();
@@ -127,6 +127,23 @@ public final class GroupHandle {
         });
         group.submit(state, 0, () -> read.accept(state));
         return answer;
+    }
+
+    /** Begins a backup, unless the state differs. Fails the backup, which aborts it, if that is found meanwhile. */
+    public <T> CompletableFuture<T> unlessDiffers(Supplier<CompletableFuture<T>> backup) {
+        if (driver.context().differs()) {
+            return CompletableFuture.failedFuture(differing());
+        }
+        CompletableFuture<T> done = backup.get();
+        CompletableFuture<?> found = driver.context().host().known().whenDiffers(id());
+        var unused = found.thenRun(() -> done.completeExceptionally(differing()));
+        var unusedToo = done.whenComplete((any, failure) -> found.cancel(false));
+        return done;
+    }
+
+    private static RequestFailedException differing() {
+        return new RequestFailedException(
+                RequestFailure.NOT_READY, "the state of this member differs from that of the majority");
     }
 
     // Members
@@ -220,6 +237,10 @@ public final class GroupHandle {
         CompletableFuture<Health> answer = validator.future(deadline);
         group.checkHealth(deadline, answer);
         return answer.exceptionally(HealthCheck::withoutAnswer);
+    }
+
+    public Report.Condition condition() {
+        return driver.context().condition();
     }
 
     public CompletableFuture<Survey> survey() {

@@ -426,7 +426,6 @@ public final class Groups {
         // In this way the host forgets the group even if it is quiescent.
         group.run(() -> group.driver().end(Optional.of(new MemberRemovedException(host.member(), id))));
         host.addresses().forget(id);
-        host.known().noteDiffers(id, false);
         // The segments of the log refer to the storage for as long as other groups need them.
         group.driver().context().storage().readInBackground(Runnable::run, () -> {});
         // A new state machine of this group must not meet a command of this one.
@@ -442,6 +441,9 @@ public final class Groups {
         StoreDirectories stores = new StoreDirectories(shared.wal, id);
         CompletableFuture<Void> removed = new CompletableFuture<>();
         var unused = removed.whenComplete((nothing, failure) -> {
+            if (failure == null) {
+                host.known().noteDiffers(id, false);
+            }
             if (failure == null && stores.exist()) {
                 host.stores().execute(() -> deleteStores(stores, done));
             } else {

@@ -4,6 +4,7 @@ import dev.keelraft.RawNode;
 import dev.keelraft.host.Transport;
 import dev.keelraft.host.internal.disk.DiskSpace;
 import dev.keelraft.host.internal.disk.KnownGroups;
+import dev.keelraft.host.internal.protocol.Report;
 import dev.keelraft.host.internal.state.AppliedState;
 import dev.keelraft.wal.WalStorage;
 import java.lang.System.Logger;
@@ -88,12 +89,29 @@ public final class GroupContext {
         return applied;
     }
 
-    /** Returns the kernel. Do not keep it: see {@link #found}. */
+    /**
+     * Returns <b>whether the state here can be trusted</b>: it is present, and no majority has contradicted it. A
+     * member without such a state serves no client, and gives its state to no other member. Its log is sound, so it
+     * still votes, and leads only to pass on its entries.
+     */
+    public boolean isTrusted() {
+        return condition() == Report.Condition.SOUND;
+    }
+
+    /** Returns why the state is not {@linkplain #isTrusted trusted}, or {@code SOUND}. Any thread. */
+    public Report.Condition condition() {
+        if (differs()) {
+            return Report.Condition.DIFFERS;
+        }
+        return applied.state().isPresent() ? Report.Condition.SOUND : Report.Condition.NO_STATE;
+    }
+
     /** See {@link KnownGroups#differs}. Any thread. */
     public boolean differs() {
         return host.known().differs(group);
     }
 
+    /** Returns the kernel. Do not keep it: see {@link #found}. */
     public RawNode node() {
         return node;
     }

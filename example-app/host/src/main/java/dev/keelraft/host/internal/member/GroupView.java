@@ -35,6 +35,9 @@ public final class GroupView {
     /** For how many election timeouts a busy line excuses a leader. */
     private static final int EXCUSED_TIMEOUTS = 10;
 
+    /** For how many election timeouts a member without a trusted state leaves the elections to the others. */
+    private static final int WAITING_TIMEOUTS = 3;
+
     private final GroupContext context;
     private Phase phase = Phase.AWAITS_CANDIDATE;
     private HardState hardState;
@@ -152,6 +155,17 @@ public final class GroupView {
     /** Returns for how many ticks this member has neither heard a leader nor led. */
     public int silentTicks() {
         return silentTicks;
+    }
+
+    /**
+     * Returns whether this member may ask for votes, or has won them. If a member without a trusted state has the
+     * longest log, no other one can win. So it campaigns after the others have had their chance, sends its entries,
+     * and then transfers the leadership.
+     */
+    public boolean mayCampaign() {
+        return context.isTrusted()
+                || leads()
+                || silentTicks >= WAITING_TIMEOUTS * context.timing().electionTicks();
     }
 
     /**

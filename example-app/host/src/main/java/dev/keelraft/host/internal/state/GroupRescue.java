@@ -90,6 +90,7 @@ final class GroupRescue {
         List<Long> without =
                 logs.keySet().stream().filter(member -> !log(member).hasState()).toList();
         return new Impossible("the members " + textOf(without) + " have lost their state"
+                + (without.stream().anyMatch(member -> log(member).differs()) ? ", or have one that differs" : "")
                 + (without.size() == logs.size()
                         ? ", and no other member has it. Put a store back, or restore a backup"
                         : ", and the others lack committed entries that no log has any more. Put a store back, or"
@@ -191,7 +192,10 @@ final class GroupRescue {
                                 : ". Member " + Ids.text(owner) + " is not a member in its own log, and becomes one")
                         + (owner == withState
                                 ? ""
-                                : ". Member " + Ids.text(owner) + " has lost its state, and gets that of member "
+                                : ". Member " + Ids.text(owner)
+                                        + (log.differs()
+                                                ? " differs, so replace it afterwards. The state is that of member "
+                                                : " has lost its state, and gets that of member ")
                                         + Ids.text(withState))
                         + (withoutLog.isEmpty()
                                 ? ""

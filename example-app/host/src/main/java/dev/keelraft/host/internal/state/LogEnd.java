@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.joining;
 
 import dev.keelraft.Applied;
 import dev.keelraft.RawNode;
+import dev.keelraft.host.internal.protocol.Report.Condition;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.wal.Wal;
@@ -29,7 +30,7 @@ import java.util.stream.Stream;
  * @param terms the terms of the last entries, each by the first index at which it is known
  * @param members after the last entry
  * @param committedMembers after the last committed entry
- * @param hasState false if the member has lost its store, and its log cannot rebuild it
+ * @param condition of the state: {@code NO_STATE} if the member has lost its store, and its log cannot rebuild it
  */
 public record LogEnd(
         long released,
@@ -38,7 +39,7 @@ public record LogEnd(
         NavigableMap<Long, Long> terms,
         Members members,
         Members committedMembers,
-        boolean hasState) {
+        Condition condition) {
     /** The order of Raft's elections. */
     static final Comparator<LogEnd> LENGTH =
             Comparator.comparingLong(LogEnd::lastTerm).thenComparingLong(LogEnd::last);
@@ -49,7 +50,7 @@ public record LogEnd(
     /** Matches {@link #toString}. */
     static final String TEXT =
             "released (\\d{1,18}), committed (\\d{1,18}), last (\\d{1,18}), terms \\[([\\d@, ]+)\\], " + MEMBERS
-                    + ", committed " + MEMBERS + ", (with|without) state";
+                    + ", committed " + MEMBERS + ", (with|without|with differing) state";
 
     /** How many terms before that of the commit index are reported. */
     private static final int OLD_TERMS = 8;
@@ -82,7 +83,7 @@ public record LogEnd(
     }
 
     /** Reads the log of a group that has entries or a snapshot, and that no host uses. */
-    static LogEnd of(Wal wal, long group) throws IOException {
+    static LogEnd of(Wal wal, long group, boolean differs) throws IOException {
         WalStorage storage = wal.storage(group);
         Snapshot snapshot = wal.recovered(group).snapshot();
         Applied applied = new Applied(snapshot.index(), snapshot.confState());
@@ -94,7 +95,7 @@ public record LogEnd(
                 termsOf(storage, commit),
                 Members.of(RawNode.membersAt(storage.lastIndex(), storage, applied)),
                 Members.of(RawNode.membersAt(commit, storage, applied)),
-                !LostStore.isLost(wal, group));
+                differs ? Condition.DIFFERS : LostStore.isLost(wal, group) ? Condition.NO_STATE : Condition.SOUND);
     }
 
     /* Terms never fall along a log, so a binary search finds where each begins. */
@@ -135,7 +136,11 @@ public record LogEnd(
                 terms,
                 new Members(idsIn(found.group(6)), idsIn(found.group(7)), idsIn(found.group(8))),
                 new Members(idsIn(found.group(9)), idsIn(found.group(10)), idsIn(found.group(11))),
-                found.group(12).equals("with"));
+                switch (found.group(12)) {
+                    case "with" -> Condition.SOUND;
+                    case "without" -> Condition.NO_STATE;
+                    default -> Condition.DIFFERS;
+                });
     }
 
     static List<Long> idsIn(String list) {
@@ -147,6 +152,15 @@ public record LogEnd(
 
     static String textOf(Collection<Long> ids) {
         return ids.stream().map(Long::toUnsignedString).collect(joining(", ", "[", "]"));
+    }
+
+    /** Returns whether the member has a state that can be trusted. */
+    public boolean hasState() {
+        return condition == Condition.SOUND;
+    }
+
+    public boolean differs() {
+        return condition == Condition.DIFFERS;
     }
 
     long lastTerm() {
@@ -176,7 +190,8 @@ public record LogEnd(
                 + terms.entrySet().stream()
                         .map(begin -> begin.getValue() + "@" + begin.getKey())
                         .collect(joining(", ", "[", "]"))
-                + ", " + members + ", committed " + committedMembers + (hasState ? ", with" : ", without") + " state";
+                + ", " + members + ", committed " + committedMembers
+                + (hasState() ? ", with" : differs() ? ", with differing" : ", without") + " state";
     }
 
     /** Returns the ids of all members that the log names as present or as committed, in ascending order. */

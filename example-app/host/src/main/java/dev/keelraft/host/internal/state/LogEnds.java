@@ -32,7 +32,7 @@ public record LogEnds(long cluster, long member, List<Long> givenUp, Map<Long, L
         for (long group : wal.groups()) {
             if (wal.storage(group).lastIndex() > 0
                     && known.witnessOfLoss(group, false).isEmpty()) {
-                groups.put(group, LogEnd.of(wal, group));
+                groups.put(group, LogEnd.of(wal, group, known.differs(group)));
             }
         }
         return new LogEnds(
