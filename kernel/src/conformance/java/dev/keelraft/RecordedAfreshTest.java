@@ -4,7 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import dev.keelraft.testsupport.LongRun;
-import dev.keelraft.testsupport.Runs;
+import dev.keelraft.testsupport.Sampled;
+import dev.keelraft.testsupport.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @LongRun
 class RecordedAfreshTest {
-    private static final int SCRIPTS = Integer.getInteger("keel.conformance.scripts", 200);
     private static final Path BASE = Path.of(System.getProperty("basedir", "")).toAbsolutePath();
     private static final Path SOURCES = BASE.resolve("src/conformance/go");
     private static final String RECORDER = BASE.resolve("target/recorder").toString();
@@ -55,14 +55,16 @@ class RecordedAfreshTest {
     }
 
     @Test
+    @Sampled
     void random_scripts_recorded_afresh_print_what_etcds_library_prints() throws IOException, InterruptedException {
-        long seed = Runs.firstSeed();
-        System.out.printf("conformance: recording %d scripts; repeat with -Dkeel.seed=%d%n", SCRIPTS, seed);
+        Seeds seeds = Seeds.of(Integer.getInteger("keel.conformance.scripts", 200));
+        long seed = seeds.first();
+        System.out.printf("conformance: recording %d scripts; repeat with -Dkeel.seed=%d%n", seeds.count(), seed);
 
-        succeed(RECORDER, "fuzz", "-seed", "" + seed, "-scripts", "" + SCRIPTS, "-out", directory + "/afresh");
+        succeed(RECORDER, "fuzz", "-seed", "" + seed, "-scripts", "" + seeds.count(), "-out", directory + "/afresh");
 
         ConformanceReport report = ConformanceReport.ofDirectory(directory.resolve("afresh"));
-        assertThat(report.runs()).hasSize(SCRIPTS);
+        assertThat(report.runs()).hasSize(seeds.count());
         ConformanceTest.check(report);
     }
 

@@ -9,6 +9,7 @@ import dev.keelraft.testkit.Operation;
 import dev.keelraft.testkit.Simulation;
 import dev.keelraft.testkit.SimulationOptions;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -131,6 +132,7 @@ class LinearizabilityTest {
 
     /** Needs Go and Porcupine's Go module; the test is skipped without them. */
     @Test
+    @LongRun
     void porcupine_comes_to_the_same_verdicts(@TempDir Path directory) throws IOException, InterruptedException {
         assumeTrue(runs(directory, "go", "version"), "Go is not installed");
         for (String name : List.of("main.go", "go.mod", "go.sum")) {

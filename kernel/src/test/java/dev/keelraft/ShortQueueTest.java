@@ -10,7 +10,7 @@ import net.jqwik.api.constraints.IntRange;
 
 class ShortQueueTest {
     /** A positive number adds so many elements, a negative one takes so many, and 0 takes all. */
-    @Property(tries = 200, seed = "1")
+    @Property(tries = 200)
     void it_behaves_like_a_list(@ForAll List<@IntRange(min = -4, max = 4) Integer> calls) {
         ShortQueue<Integer> queue = new ShortQueue<>();
         List<Integer> model = new ArrayList<>();

@@ -13,8 +13,8 @@ import dev.keelraft.testkit.SerialHost;
 import dev.keelraft.testkit.Simulation;
 import dev.keelraft.testkit.SimulationOptions;
 import dev.keelraft.testsupport.LongRun;
-import dev.keelraft.testsupport.Runs;
 import dev.keelraft.testsupport.Sampled;
+import dev.keelraft.testsupport.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,15 +32,15 @@ import net.jqwik.api.Provide;
 import org.junit.jupiter.api.Test;
 
 /** Simulates groups under faults, and expects no violation of a rule. Each seed gives the same run every time. */
-@Sampled
 class SimulationTest {
     /** The number of runs whose traces must be equal on every JVM. */
     private static final int TRACES = 60;
 
     @Test
+    @Sampled
     void no_rule_is_broken() {
-        Lives lives = Lives.simulateRuns(
-                seed -> SimulationOptions.defaults(), Runs.firstSeed(), Runs.ofSimulation(200, 2_500));
+        Seeds seeds = Seeds.of(200, 2_500);
+        Lives lives = Lives.simulateRuns(seed -> SimulationOptions.defaults(), seeds.first(), seeds.count());
         System.out.println("SimulationTest: " + lives + ", 0 violations");
     }
 
@@ -136,6 +136,7 @@ class SimulationTest {
     }
 
     @Test
+    @LongRun
     void the_same_seed_is_the_same_life() {
         for (long seed = 1; seed <= 20; seed++) {
             Report once = Simulation.run(SimulationOptions.defaults(), seed);
@@ -149,6 +150,7 @@ class SimulationTest {
 
     /** The first JVM tells the second one where its traces are. */
     @Test
+    @LongRun
     void the_same_seed_is_the_same_life_on_another_jvm() throws IOException {
         List<String> traces = new ArrayList<>();
         for (long seed = 1; seed <= TRACES; seed++) {
@@ -186,6 +188,7 @@ class SimulationTest {
     }
 
     @Property(tries = 150, edgeCases = EdgeCasesMode.NONE)
+    @Sampled
     void nothing_is_broken_by_any_schedule(@ForAll("seeds") long seed, @ForAll("schedules") Schedule schedule) {
         Simulation.run(SimulationOptions.defaults().withMillis(8_000), seed, schedule)
                 .check();

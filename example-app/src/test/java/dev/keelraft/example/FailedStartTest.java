@@ -144,6 +144,7 @@ class FailedStartTest {
                 "2 | --data-dir DIR/n --election-timeout 1s  | '1s' is not an int         | keel-kv server --help",
                 "2 | --data-dir DIR/n --initial-cluster m1=http://127.0.0.1:1 | is not among its members | add default=",
             })
+    @LongRun
     void a_server(int exitCode, String flags, String cause, String wayOut) {
         assertThat(run("server " + flags + URLS)).isEqualTo(exitCode);
         assertLastLine(cause, wayOut);

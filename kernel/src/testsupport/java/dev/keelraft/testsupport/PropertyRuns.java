@@ -1,5 +1,6 @@
 package dev.keelraft.testsupport;
 
+import net.jqwik.api.Property;
 import net.jqwik.api.lifecycle.AroundPropertyHook;
 import net.jqwik.api.lifecycle.PropagationMode;
 import net.jqwik.api.lifecycle.PropertyAttributes;
@@ -28,14 +29,25 @@ public final class PropertyRuns implements AroundPropertyHook {
     @Override
     public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {
         PropertyAttributes attributes = context.attributes();
-        if (attributes.seed().isEmpty()) {
-            attributes.setSeed(Long.toString(Runs.firstSeed()));
-        }
-        if (context.targetMethod().isAnnotationPresent(Sampled.class)
-                || context.containerClass().isAnnotationPresent(Sampled.class)) {
+        boolean isSampled = context.targetMethod().isAnnotationPresent(Sampled.class)
+                || context.containerClass().isAnnotationPresent(Sampled.class);
+        long seed = Runs.firstSeed();
+        // A chosen seed gets all tries, because checks of coverage can fail by chance in a sample.
+        if (isSampled && Runs.hasFixedSeeds()) {
             int tries = attributes.tries().orElse(DEFAULT_TRIES);
             attributes.setTries(Runs.of(Math.max(1, tries / 10), tries));
+            // With the same seed, the long run would repeat the sample.
+            seed += Runs.of(1, 0);
         }
-        return property.execute();
+        if (attributes.seed().isEmpty()) {
+            attributes.setSeed(Long.toString(seed));
+        }
+        long taken = Seeds.TAKEN.get();
+        PropertyExecutionResult result = property.execute();
+        // An example also comes here, but uses no seed of jqwik.
+        if (context.targetMethod().isAnnotationPresent(Property.class)) {
+            Seeds.TAKEN.set(taken + result.countTries());
+        }
+        return result;
     }
 }

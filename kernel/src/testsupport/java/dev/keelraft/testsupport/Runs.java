@@ -1,6 +1,6 @@
 package dev.keelraft.testsupport;
 
-/** How many cases a {@link Sampled} test runs, and from which seed. Two builds with the same options test the same cases. */
+/** How many cases a {@link Sampled} test runs. A test whose cases are seeds uses {@link Seeds}. */
 public final class Runs {
     private static final boolean IS_LONG = Boolean.getBoolean("keel.long");
 
@@ -11,13 +11,16 @@ public final class Runs {
         return IS_LONG ? inLongProfile : usual;
     }
 
-    /** Returns the number of runs of a simulation: that of {@code -Dkeel.sim.runs}, or else as {@link #of}. */
-    public static int ofSimulation(int usual, int inLongProfile) {
-        return Integer.getInteger("keel.sim.runs", of(usual, inLongProfile));
-    }
-
     /** Returns the first seed of random tests: that of {@code -Dkeel.seed}, or else 1. */
     public static long firstSeed() {
-        return Long.getLong("keel.seed", 1);
+        return Long.parseLong(System.getProperty("keel.seed", "1"));
+    }
+
+    /**
+     * Returns whether the seeds are those of every build. Only then may a test demand that a rare case comes up: a few other
+     * seeds can miss it.
+     */
+    public static boolean hasFixedSeeds() {
+        return System.getProperty("keel.seed") == null;
     }
 }

@@ -23,7 +23,6 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
 /** Tests entries, snapshots, configurations and hard states outside of messages. */
-@Sampled
 class ValueCodecsPropertyTest {
     private interface Decoder<T> {
         T decode(byte[] bytes, DecodeLimits limits) throws MalformedMessageException;
@@ -50,6 +49,7 @@ class ValueCodecsPropertyTest {
     }
 
     @Property
+    @Sampled
     void an_entry_is_coded_as_the_generated_class_codes_it(@ForAll("entries") Entry entry, @ForAll long seed)
             throws MalformedMessageException {
         assertThat(EntryCodec.encodedBytes(entry)).isEqualTo(EntryCodec.encode(entry).length);
@@ -57,18 +57,21 @@ class ValueCodecsPropertyTest {
     }
 
     @Property
+    @Sampled
     void a_snapshot_is_coded_as_the_generated_class_codes_it(@ForAll("snapshots") Snapshot snapshot, @ForAll long seed)
             throws MalformedMessageException {
         check(snapshot, SnapshotCodec.encode(snapshot), GeneratedMessages.of(snapshot), SnapshotCodec::decode, seed);
     }
 
     @Property
+    @Sampled
     void a_configuration_is_coded_as_the_generated_class_codes_it(
             @ForAll("confStates") ConfState state, @ForAll long seed) throws MalformedMessageException {
         check(state, ConfStateCodec.encode(state), GeneratedMessages.of(state), ConfStateCodec::decode, seed);
     }
 
     @Property
+    @Sampled
     void a_hard_state_is_coded_as_the_generated_class_codes_it(@ForAll("hardStates") HardState state, @ForAll long seed)
             throws MalformedMessageException {
         check(state, HardStateCodec.encode(state), GeneratedMessages.of(state), HardStateCodec::decode, seed);

@@ -14,9 +14,9 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.Size;
 
 /** An open handles any bytes in the files: it refuses them with a reason, or continues the log. */
-@Sampled
 class BytesFromDiskTest {
     @Property(tries = 500)
+    @Sampled
     void a_damaged_directory_leads_to_a_verdict(@ForAll @Size(max = 50) byte[] bytes) {
         assertThat(BytesFromDisk.take(bytes)).isNotNull();
     }
@@ -47,6 +47,7 @@ class BytesFromDiskTest {
     }
 
     @Property(tries = 150)
+    @Sampled
     void any_bytes_as_a_file_lead_to_a_verdict(@ForAll @Size(max = 9000) byte[] bytes) {
         for (String file : new String[] {"raft/IDENTITY", "raft/MARK", "raft/wal/0000000000000001.wal"}) {
             assertThat(BytesFromDisk.takeAs(file, bytes)).isNotEqualTo(Outcome.OPENED);

@@ -13,7 +13,7 @@ final class Cases {
     private Cases() {}
 
     /** Returns the first case that runs at a place. */
-    static int first(int place) {
-        return place % STEP;
+    static int first(long place) {
+        return Math.floorMod(place, STEP);
     }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.testsupport.Sampled;
+import dev.keelraft.testsupport.Seeds;
 import dev.keelraft.wal.MemoryFiles.Damage;
 import java.util.List;
 import java.util.Map;
@@ -41,12 +42,12 @@ class CrashTest {
 
     @Example
     void random_workloads_run_without_faults() {
-        for (int seed = 0; seed < 300; seed++) {
-            Driver host = host(seed, seed % 2 == 1);
-            Workload.random(seed, 80).run(host);
+        Seeds.of(50, 300).forEach(seed -> {
+            Driver host = host(seed - 1, seed % 2 == 0);
+            Workload.random(seed - 1, 80).run(host);
             host.close();
             host.open();
-        }
+        });
     }
 
     @Example
@@ -94,9 +95,7 @@ class CrashTest {
         atEvery(Workload::mixed, 1, false, true, 1, then);
         atEvery(Workload::mixed, 1, true, true, 1, then);
         onReusedFiles(true, 1, then);
-        for (int seed = 0; seed < RANDOM_WORKLOADS; seed++) {
-            atEvery(Workload.random(seed, RANDOM_STEPS), seed, seed % 2 == 1, true, 1, then);
-        }
+        inRandomWorkloads(true, 1, then);
     }
 
     /* The first power loss comes at each operation of the recovery in turn, and two more at random operations. */
@@ -126,9 +125,7 @@ class CrashTest {
         };
         atEvery(Workload::mixed, 1, false, true, 4 * OPERATIONS_OF_AN_OPEN, chain);
         onReusedFiles(true, 6, chain);
-        for (int seed = 0; seed < RANDOM_WORKLOADS; seed++) {
-            atEvery(Workload.random(seed, RANDOM_STEPS), seed, seed % 2 == 1, true, 3, chain);
-        }
+        inRandomWorkloads(true, 3, chain);
         report("chains of power losses");
     }
 
@@ -209,9 +206,7 @@ class CrashTest {
         };
         atEvery(Workload::mixed, 1, false, false, OPERATIONS_OF_AN_OPEN, chain);
         onReusedFiles(false, 3, chain);
-        for (int seed = 0; seed < RANDOM_WORKLOADS; seed++) {
-            atEvery(Workload.random(seed, RANDOM_STEPS), seed, seed % 2 == 1, false, 3, chain);
-        }
+        inRandomWorkloads(false, 3, chain);
         report("restarts that failed, each with power losses");
     }
 
@@ -252,9 +247,13 @@ class CrashTest {
         atEvery(Workload::mixed, 1, false, powerOff, OUTCOMES, then);
         atEvery(Workload::mixed, 1, true, powerOff, OUTCOMES / 2, then);
         onReusedFiles(powerOff, 4, then);
-        for (int seed = 0; seed < RANDOM_WORKLOADS; seed++) {
-            atEvery(Workload.random(seed, RANDOM_STEPS), seed, seed % 2 == 1, powerOff, 3, then);
-        }
+        inRandomWorkloads(powerOff, 3, then);
+    }
+
+    private void inRandomWorkloads(boolean powerOff, int outcomes, BiConsumer<Driver, Integer> then) {
+        Seeds.of(RANDOM_WORKLOADS)
+                .forEach(seed -> atEvery(
+                        Workload.random(seed - 1, RANDOM_STEPS), seed - 1, seed % 2 == 0, powerOff, outcomes, then));
     }
 
     /* The random workload has many groups. */
@@ -267,8 +266,9 @@ class CrashTest {
      * Creates one, two or three groups. With spares, the log prepares segments between any two operations, and the
      * faults also hit the preparation.
      */
-    private static Driver host(int seed, boolean spares) {
-        Driver host = new Driver(new MemoryFiles(), Driver.smallOptions(seed), spares).withGroups(1 + seed % 3);
+    private static Driver host(long seed, boolean spares) {
+        Driver host =
+                new Driver(new MemoryFiles(), Driver.smallOptions(seed), spares).withGroups(1 + Math.floorMod(seed, 3));
         if (seed % 4 == 3) {
             host.withGroups(8).asWithManyGroups();
         }
@@ -281,7 +281,7 @@ class CrashTest {
      */
     private void atEvery(
             Workload workload,
-            int seed,
+            long seed,
             boolean spares,
             boolean powerOff,
             int outcomes,

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.testsupport.Runs;
 import dev.keelraft.testsupport.Sampled;
+import dev.keelraft.testsupport.Seeds;
 import dev.keelraft.wal.MemoryFiles.Damage;
 import java.util.List;
 import java.util.Random;
@@ -14,9 +15,7 @@ import net.jqwik.api.Example;
  * such a disk loses with the power. This log never invents data: it shows a complete state that it once had, or refuses
  * to open.
  */
-@Sampled
 class LyingDiskTest {
-    private static final int MEMBERS = Integer.getInteger("keel.wal.liars", Runs.of(300, 1_500));
     private static final int LIVES = 4;
     private static final List<Damage> DAMAGES = List.of(Damage.NONE, Damage.TORN, Damage.HALVES, Damage.GARBAGE);
 
@@ -27,24 +26,22 @@ class LyingDiskTest {
     private int gone;
 
     @Example
+    @Sampled
     void what_a_lying_disk_has_lost_is_refused_or_leaves_the_log_as_it_once_was() {
-        for (int seed = 0; seed < MEMBERS; seed++) {
-            try {
-                live(seed);
-            } catch (RuntimeException | Error e) {
-                throw new AssertionError("seed " + seed + ": " + e, e);
-            }
-        }
+        Seeds.of(300, Integer.getInteger("keel.wal.liars", 1_500)).forEach(seed -> live(seed - 1));
         System.out.println("LyingDiskTest: " + losses + " power losses on disks that had lied: " + kept
                 + " times all was there, " + older + " times the log was as it was earlier, " + refused
                 + " times it was refused, " + gone
                 + " times its directory was gone; 0 times it was what it never had been");
-        assertThat(List.of(kept, older, refused, gone)).doesNotContain(0);
+        if (Runs.hasFixedSeeds()) {
+            assertThat(List.of(kept, older, refused, gone)).doesNotContain(0);
+        }
     }
 
-    private void live(int seed) {
+    private void live(long seed) {
         Random random = new Random(seed);
-        Driver host = new Driver(new MemoryFiles(), Driver.smallOptions(seed), seed % 2 == 1).withGroups(1 + seed % 3);
+        Driver host = new Driver(new MemoryFiles(), Driver.smallOptions(seed), seed % 2 == 1)
+                .withGroups(1 + Math.floorMod(seed, 3));
         host.files().runJobsAtAnyMoment(random);
         if (seed % 8 == 0) {
             host.files().lie(random);

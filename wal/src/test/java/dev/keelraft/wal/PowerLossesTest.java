@@ -3,6 +3,9 @@ package dev.keelraft.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.testsupport.LongRun;
+import dev.keelraft.testsupport.Runs;
+import dev.keelraft.testsupport.Sampled;
+import dev.keelraft.testsupport.Seeds;
 import dev.keelraft.wal.MemoryFiles.Damage;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +22,6 @@ import net.jqwik.api.Example;
 @LongRun
 class PowerLossesTest {
     private static final int LOSSES = Integer.getInteger("keel.wal.losses", 8_000);
-    private static final int FIRST_SEED = Integer.getInteger("keel.wal.seed", 0);
     private static final int LIVES = 12;
     private static final int MOST_OPERATIONS = 50;
     private static final List<Damage> DAMAGES = List.of(Damage.values());
@@ -35,20 +37,20 @@ class PowerLossesTest {
     private long acknowledged;
 
     @Example
+    @Sampled
     void power_losses_in_great_number_lose_nothing_and_raise_no_alarm() {
-        int seed = FIRST_SEED;
-        for (; count < LOSSES; seed++) {
-            try {
-                manyLives(seed);
-            } catch (RuntimeException | Error e) {
-                throw new AssertionError("seed " + seed + " (-Dkeel.wal.seed=" + seed + "): " + e, e);
-            }
+        long first = Runs.firstSeed();
+        long end = first;
+        while (count < LOSSES) {
+            new Seeds(end++, 1).forEach(seed -> manyLives(seed - 1));
         }
         System.out.println("PowerLossesTest: " + count + " power losses and " + deaths + " deaths of the process in "
-                + (seed - FIRST_SEED) + " members, seeds " + FIRST_SEED + " to " + (seed - 1) + ", " + acknowledged
+                + (end - first) + " members, seeds " + first + " to " + (end - 1) + ", " + acknowledged
                 + " acknowledged batches kept, 0 lost, 0 false alarms, " + dropped + " torn ends; " + hosts);
         losses.forEach((phase, by) -> System.out.println("  " + phase + " " + by));
-        assertEverythingWasHit();
+        if (Runs.hasFixedSeeds()) {
+            assertEverythingWasHit();
+        }
     }
 
     private void assertEverythingWasHit() {
@@ -70,7 +72,7 @@ class PowerLossesTest {
         assertThat(dropped).isPositive();
     }
 
-    private void manyLives(int seed) {
+    private void manyLives(long seed) {
         Random random = new Random(seed);
         Driver host = host(seed, random);
         createThroughLosses(host, random);
@@ -95,10 +97,10 @@ class PowerLossesTest {
      * Creates a host with one group or several, with or without spares, and with or without a separate thread for the
      * log.
      */
-    private Driver host(int seed, Random random) {
+    private Driver host(long seed, Random random) {
         boolean spares = seed % 2 == 1;
         boolean ownThread = seed / 2 % 2 == 1;
-        int groups = 1 + seed / 4 % 3;
+        int groups = 1 + Math.floorMod(seed / 4, 3);
         hosts.merge(spares ? "with spares" : "without spares", 1, Integer::sum);
         hosts.merge(ownThread ? "own thread" : "one thread", 1, Integer::sum);
         hosts.merge(groups + " groups", 1, Integer::sum);

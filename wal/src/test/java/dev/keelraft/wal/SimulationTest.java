@@ -9,8 +9,8 @@ import dev.keelraft.testkit.Lives;
 import dev.keelraft.testkit.Report;
 import dev.keelraft.testkit.Simulation;
 import dev.keelraft.testkit.SimulationOptions;
-import dev.keelraft.testsupport.Runs;
 import dev.keelraft.testsupport.Sampled;
+import dev.keelraft.testsupport.Seeds;
 import java.util.EnumSet;
 import java.util.Locale;
 import org.junit.jupiter.api.Test;
@@ -19,7 +19,6 @@ import org.junit.jupiter.api.Test;
  * Simulates groups on this log under faults, and expects no violation of a rule: whatever a crash, an error or a full
  * disk leaves, an open finds a log that the rules of the simulator allow.
  */
-@Sampled
 class SimulationTest {
     /**
      * Returns options in which faults of the log are the most frequent ones. No run has both failing and full disks: an
@@ -34,8 +33,10 @@ class SimulationTest {
     }
 
     @Test
+    @Sampled
     void no_rule_is_broken() {
-        Lives lives = Lives.simulateRuns(SimulationTest::options, Runs.firstSeed(), Runs.ofSimulation(16, 512));
+        Seeds seeds = Seeds.of(16, 512);
+        Lives lives = Lives.simulateRuns(SimulationTest::options, seeds.first(), seeds.count());
         Coverage coverage = lives.coverage();
         System.out.printf(
                 Locale.ROOT,

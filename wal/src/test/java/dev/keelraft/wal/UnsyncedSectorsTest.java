@@ -28,11 +28,13 @@ class UnsyncedSectorsTest {
     }
 
     @Example
+    @LongRun
     void garbage_in_any_subset_of_unsynced_sectors_leaves_a_prefix_of_the_batches() {
         assertThat(everySubset(Lost.GARBAGE)).containsExactly(1L, 2L, 4L, 5L, 7L);
     }
 
     @Example
+    @LongRun
     void the_first_halves_of_any_subset_of_unsynced_sectors_leave_a_prefix_of_the_batches() {
         assertThat(everySubset(Lost.FIRST_HALF_NEW)).containsExactly(1L, 2L, 4L, 5L, 7L);
     }

@@ -9,6 +9,7 @@ import dev.keelraft.host.fixtures.Scripted;
 import dev.keelraft.host.fixtures.TcpMembers;
 import dev.keelraft.host.tcp.TcpTransport;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -39,6 +40,7 @@ class AddressesTest {
     }
 
     @Test
+    @LongRun
     void all_members_move_at_once_and_afterwards_the_old_list_does_no_harm() throws IOException {
         Map<Long, String> old = members.upTo(3);
         members.startThree().forEach(TcpMembers::write);
@@ -68,6 +70,7 @@ class AddressesTest {
     }
 
     @Test
+    @LongRun
     void an_unusable_address_in_the_log_ends_no_group_and_its_member_can_be_removed() throws IOException {
         RaftGroup<Scripted> group = members.open(1, unchecked(1), TcpMembers.options())
                 .group(GROUP, new Scripted.Script()::machine, members.upTo(2));

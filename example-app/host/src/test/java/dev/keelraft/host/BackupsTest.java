@@ -11,6 +11,7 @@ import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.host.internal.disk.StoreDirectories;
 import dev.keelraft.host.internal.state.NewCluster;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.testsupport.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -161,6 +162,7 @@ class BackupsTest {
     }
 
     @Test
+    @LongRun
     void the_file_of_another_process_stays_while_that_runs_and_goes_when_it_has_died() throws IOException {
         Path begun = backups.resolveSibling("begun");
         Process other = JavaProcess.start(

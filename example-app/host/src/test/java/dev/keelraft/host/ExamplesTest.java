@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.bank.MvStoreBank;
+import dev.keelraft.testsupport.LongRun;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -98,6 +99,7 @@ class ExamplesTest {
 
     /* MVStore reuses space after 45 s. H2 2.5.252 then opens most synced files without their last commits. */
     @Test
+    @LongRun
     void the_bank_keeps_its_synced_commits_when_mvstore_reuses_space() throws Exception {
         Path copy = Files.createDirectory(directory.resolve("copy"));
         Path file = directory.resolve("bank.mv");

@@ -10,6 +10,7 @@ import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.fixtures.SingleMember;
 import dev.keelraft.host.fixtures.Store;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalIdentity;
 import dev.keelraft.wal.WalOptions;
@@ -64,6 +65,7 @@ class HostOnFilesTest {
     }
 
     @Test
+    @LongRun
     void each_group_takes_snapshots_of_its_own_and_continues_from_them() throws IOException {
         HostOptions options = quick().snapshotLogBytes(4000).build();
         List<Map<String, Long>> before = new ArrayList<>();

@@ -10,6 +10,7 @@ import dev.keelraft.host.fixtures.Scripted;
 import dev.keelraft.host.fixtures.TcpMembers;
 import dev.keelraft.host.fixtures.VirtualMembers;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -168,6 +169,7 @@ class LeaderJobsTest {
     }
 
     @Test
+    @LongRun
     void the_end_of_a_term_interrupts_the_job_and_the_next_run_waits_for_it(@TempDir Path directory) throws Exception {
         BlockingQueue<String> events = new LinkedBlockingQueue<>();
         Semaphore mayReturn = new Semaphore(0);

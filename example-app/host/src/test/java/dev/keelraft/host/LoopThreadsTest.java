@@ -150,6 +150,7 @@ class LoopThreadsTest {
     }
 
     @Test
+    @LongRun
     void groups_are_spread_over_the_threads_and_each_stays_on_its_own() throws IOException {
         RaftHost host = open(1, THREADS);
         Map<Long, String> threadOf = new HashMap<>();
@@ -177,6 +178,7 @@ class LoopThreadsTest {
     }
 
     @Test
+    @LongRun
     void all_threads_share_one_log_which_a_restart_reads() throws IOException {
         Map<Long, RaftGroup<Store>> groups = new HashMap<>();
         RaftHost first = open(1, THREADS);
@@ -198,6 +200,7 @@ class LoopThreadsTest {
     }
 
     @Test
+    @LongRun
     void a_failure_of_the_log_ends_the_groups_of_all_threads_and_is_reported_once() throws IOException {
         Needs.posixFiles();
         RaftHost host = open(1, THREADS);

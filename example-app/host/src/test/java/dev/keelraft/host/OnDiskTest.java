@@ -380,6 +380,7 @@ class OnDiskTest {
     }
 
     @Test
+    @LongRun
     void the_store_of_another_member_or_of_an_earlier_log_is_refused() throws IOException {
         start(1, 2, SHORT_LOG);
         write(start(2, 2, SHORT_LOG), 1);
@@ -450,6 +451,7 @@ class OnDiskTest {
     }
 
     @Test
+    @LongRun
     void a_sole_voter_refuses_a_store_whose_sync_has_failed_until_the_operator_takes_the_risk() throws IOException {
         RaftGroup<ScriptedStore> group = start(1, 1, SHORT_LOG);
         int commands = writeUntilReleased(group, 1);
@@ -495,6 +497,7 @@ class OnDiskTest {
     }
 
     @Test
+    @LongRun
     void a_sync_that_the_close_of_the_host_interrupts_damages_nothing() throws IOException {
         RaftGroup<ScriptedStore> group = start(1, 1, SHORT_LOG);
         int commands = writeUntilReleased(group, 1);

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.keelraft.host.Move.Kind;
-import dev.keelraft.testsupport.Runs;
 import dev.keelraft.testsupport.Sampled;
+import dev.keelraft.testsupport.Seeds;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -26,7 +26,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class PlacementTest {
-    private static final int SEEDS = Runs.of(10, 50);
     private static final int REPLICAS = 3;
     private static final int MOST_CALLS = 500;
 
@@ -269,7 +268,8 @@ class PlacementTest {
     @Test
     @Sampled
     void with_stuck_steps_the_suggestions_end_and_all_other_groups_have_their_members() {
-        for (long seed = 1; seed <= 50L * SEEDS; seed++) {
+        Seeds seeds = Seeds.of(500, 2_500);
+        for (long seed = seeds.first(); seed < seeds.end(); seed++) {
             Random random = new Random(seed);
             Groups groups = drawGroups(random, 1 + random.nextInt(40), 12);
             Set<Long> processes = processes(3 + random.nextInt(10));
@@ -305,7 +305,8 @@ class PlacementTest {
     @Sampled
     void following_the_suggestions_ends_with_everything_spread() {
         int mostCalls = 0;
-        for (long seed = 1; seed <= SEEDS; seed++) {
+        Seeds seeds = Seeds.of(10, 50);
+        for (long seed = seeds.first(); seed < seeds.end(); seed++) {
             Random random = new Random(seed);
             int tolerance = 1 + random.nextInt(3);
             Groups groups = drawGroups(random, 1 + random.nextInt(60), 8);
@@ -332,7 +333,7 @@ class PlacementTest {
                 }
             }
         }
-        System.out.printf("Placement: %d seeds, %d calls at most%n", SEEDS, mostCalls);
+        System.out.printf("Placement: %d seeds, %d calls at most%n", seeds.count(), mostCalls);
     }
 
     private static int follow(long seed, Groups groups, Set<Long> processes, int tolerance, Random random) {

@@ -19,6 +19,7 @@ import dev.keelraft.host.internal.state.RescuePlan;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
+import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.wal.WalLocked;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -443,6 +444,7 @@ class RescueTest {
     }
 
     @Test
+    @LongRun
     void one_plan_rescues_all_groups_of_a_directory(@TempDir Path directory) throws IOException {
         try (TcpMembers members = new TcpMembers(directory)) {
             List<RaftGroup<Scripted>> groups =

@@ -15,6 +15,7 @@ import dev.keelraft.host.internal.state.NewCluster;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.testkit.Dice;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.wal.OpenLog;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalIdentityMismatch;
@@ -91,6 +92,7 @@ class RestoreTest {
     }
 
     @Test
+    @LongRun
     void a_new_cluster_has_the_state_and_the_sessions_and_gives_out_no_old_number() throws IOException {
         RaftGroup<Diary> old = start(cluster(), 1, 1);
         long session = done(old::openSession);
@@ -117,6 +119,7 @@ class RestoreTest {
     }
 
     @Test
+    @LongRun
     void each_group_of_a_directory_is_restored_on_the_heap_or_on_the_disk() throws IOException {
         TcpMembers first = cluster();
         RaftGroup<Diary> diary = start(first, 1, 1);
@@ -211,6 +214,7 @@ class RestoreTest {
     }
 
     @Test
+    @LongRun
     void each_damaged_or_shortened_backup_is_refused_and_leaves_no_log() throws IOException {
         Path file = backupOf("a");
         byte[] whole = Files.readAllBytes(file);

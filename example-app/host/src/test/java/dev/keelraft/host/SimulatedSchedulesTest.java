@@ -8,6 +8,7 @@ import dev.keelraft.testkit.Report;
 import dev.keelraft.testkit.Schedule;
 import dev.keelraft.testkit.Simulation;
 import dev.keelraft.testkit.SimulationOptions;
+import dev.keelraft.testsupport.LongRun;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(QuietHosts.class)
 class SimulatedSchedulesTest {
     @Test
+    @LongRun
     void the_same_seed_gives_the_same_run() {
         for (long seed = 1; seed <= 5; seed++) {
             Report once = Simulation.run(SimulationTest.hosts(seed), seed);
@@ -29,6 +31,7 @@ class SimulatedSchedulesTest {
      * voter accepts no snapshot that does not name it.
      */
     @Test
+    @LongRun
     void a_second_voter_joins_a_group_of_one_that_has_released_its_log() {
         Fault addVoter = new Fault(10_000, Fault.Kind.JOINT_CHANGE, 0, 1, 0, 0);
         for (long seed = 1; seed <= 20; seed++) {

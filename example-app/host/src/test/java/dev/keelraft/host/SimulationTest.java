@@ -5,8 +5,8 @@ import dev.keelraft.host.fixtures.SimulatedClients;
 import dev.keelraft.host.fixtures.SimulatedHost;
 import dev.keelraft.testkit.Lives;
 import dev.keelraft.testkit.SimulationOptions;
-import dev.keelraft.testsupport.Runs;
 import dev.keelraft.testsupport.Sampled;
+import dev.keelraft.testsupport.Seeds;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -103,7 +103,8 @@ class SimulationTest {
 
     @Test
     void no_rule_is_broken() {
-        Lives lives = Lives.simulateRuns(SimulationTest::hosts, Runs.firstSeed(), Runs.ofSimulation(8, 32));
+        Seeds seeds = Seeds.of(8, 32);
+        Lives lives = Lives.simulateRuns(SimulationTest::hosts, seeds.first(), seeds.count());
         System.out.println("host.SimulationTest: " + lives + ", 0 violations");
     }
 
@@ -116,7 +117,8 @@ class SimulationTest {
 
     @Test
     void no_rule_is_broken_when_hosts_run_many_groups_over_one_log() {
-        Lives lives = Lives.simulateRuns(SimulationTest::manyGroups, Runs.firstSeed(), Runs.ofSimulation(6, 48));
+        Seeds seeds = Seeds.of(6, 48);
+        Lives lives = Lives.simulateRuns(SimulationTest::manyGroups, seeds.first(), seeds.count());
         System.out.println("host.SimulationTest, 2 to 17 groups: " + lives + ", 0 violations");
     }
 
@@ -135,7 +137,8 @@ class SimulationTest {
 
     @Test
     void no_rule_is_broken_when_groups_rest_for_several_election_time_outs() {
-        Lives lives = Lives.simulateRuns(SimulationTest::quiescentGroups, Runs.firstSeed(), Runs.ofSimulation(6, 64));
+        Seeds seeds = Seeds.of(6, 64);
+        Lives lives = Lives.simulateRuns(SimulationTest::quiescentGroups, seeds.first(), seeds.count());
         System.out.println("host.SimulationTest, groups at rest: " + lives + ", 0 violations");
     }
 }

@@ -102,6 +102,7 @@ class UserCodeTest {
     }
 
     @Test
+    @LongRun
     void a_stuck_thread_is_reported_with_its_stack_and_all_requests_get_an_answer() throws Exception {
         RaftGroup<Scripted> group = alone(options().requestTimeout(Duration.ofMillis(500)));
         write(group);
@@ -122,6 +123,7 @@ class UserCodeTest {
     }
 
     @Test
+    @LongRun
     void a_stage_that_blocks_keeps_no_other_late_answer_back() throws Exception {
         RaftGroup<Scripted> group = alone(options().requestTimeout(Duration.ofMillis(300)));
         write(group);
@@ -160,6 +162,7 @@ class UserCodeTest {
     }
 
     @Test
+    @LongRun
     void a_writer_that_does_not_return_costs_only_the_snapshots_of_its_group() throws Exception {
         script.afterWriting = out -> neverReturn();
         RaftGroup<Scripted> group = alone(options());
@@ -290,6 +293,7 @@ class UserCodeTest {
 
     @ParameterizedTest
     @MethodSource("brokenFactories")
+    @LongRun
     void a_broken_thread_factory_is_replaced(ThreadFactory factory) throws Exception {
         TcpOptions tcp = TcpOptions.builder().threads(factory).build();
         Transport transport = new TcpTransport(TcpMembers.CLUSTER, 1, members.address(1), tcp);

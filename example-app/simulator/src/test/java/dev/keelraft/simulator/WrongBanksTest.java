@@ -237,6 +237,7 @@ class WrongBanksTest {
 
     /* Keys that share a bucket are in the order in which they came, and a snapshot has another one. */
     @Test
+    @LongRun
     void hash_order_of_texts_in_an_answer() {
         GroupSimulation<HeapBank> simulation = GroupSimulation.of(() -> new HeapBank() {
             @Override
@@ -255,6 +256,7 @@ class WrongBanksTest {
     }
 
     @Test
+    @LongRun
     void a_snapshot_that_misses_a_field_and_the_page_and_the_seed_of_its_failure() throws IOException {
         GroupSimulation<HeapBank> simulation = GroupSimulation.of(() -> new HeapBank() {
             private long receipts;
@@ -281,6 +283,7 @@ class WrongBanksTest {
     }
 
     @Test
+    @LongRun
     void a_snapshot_that_shares_data_with_later_commands() {
         GroupSimulation<HeapBank> simulation = GroupSimulation.of(() -> new HeapBank() {
             @Override

@@ -7,8 +7,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import bank.Bank;
 import dev.keelraft.simulator.GroupSimulation;
 import dev.keelraft.testsupport.LongRun;
+import dev.keelraft.testsupport.Runs;
+import dev.keelraft.testsupport.Sampled;
+import dev.keelraft.testsupport.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,13 +30,19 @@ class BankTest {
     }
 
     @Test
+    @Sampled
     void the_bank_keeps_its_money_through_crashes_and_an_upgrade_from_its_old_schema() {
-        GroupSimulation.Summary summary = GroupSimulation.onDisk(Bank::new)
+        GroupSimulation<Bank> simulation = GroupSimulation.onDisk(Bank::new)
                 .upgradingFromStore(directory -> new Bank(directory, Bank.ACCOUNTS))
                 .commands(BankTest::command)
-                .invariant("no money is made or lost", bank -> bank.total() == 0)
-                .run(3);
-        assertThat(summary.snapshots()).isPositive();
+                .invariant("no money is made or lost", bank -> bank.total() == 0);
+        LongAdder snapshots = new LongAdder();
+
+        Seeds.of(1, 3).forEach(seed -> snapshots.add(simulation.runSeed(seed).snapshots()));
+
+        if (Runs.hasFixedSeeds()) {
+            assertThat(snapshots.sum()).isPositive();
+        }
     }
 
     /** New code that does not wait for its version. */

@@ -9,6 +9,7 @@ import dev.keelraft.example.etcd.TestServer;
 import dev.keelraft.example.etcd.wire.PutRequest;
 import dev.keelraft.host.tcp.FreePorts;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import io.grpc.Status;
 import java.io.IOException;
 import java.time.Duration;
@@ -60,6 +61,7 @@ class WritersTest {
     }
 
     @Test
+    @LongRun
     void a_write_whose_answer_is_lost_is_repeated_and_found_done()
             throws IOException, DemoFailedException, InterruptedException {
         Run run = run(Fault.ANSWER_LOST);
@@ -93,6 +95,7 @@ class WritersTest {
     }
 
     @Test
+    @LongRun
     void a_group_that_executes_a_request_twice_is_found_out()
             throws IOException, DemoFailedException, InterruptedException {
         Run run = run(Fault.EXECUTED_TWICE);

@@ -41,7 +41,6 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
-@Sampled
 class SnapshotFormatTest {
     static final Position POSITION = new Position(-3, 1_000_000, 7, ByteString.copyFromUtf8("who is who"));
 
@@ -76,6 +75,7 @@ class SnapshotFormatTest {
     }
 
     @Property(tries = 300)
+    @Sampled
     void a_state_is_read_as_it_was_written(@ForAll long seed, @ForAll @IntRange(max = 60) int commands)
             throws IOException {
         KeyValueState state = state(seed, commands);
@@ -202,6 +202,7 @@ class SnapshotFormatTest {
      * A reader attaches the keys to their leases again, and counts the bytes again: so the state machine must have done both right.
      */
     @Property(tries = 200)
+    @Sampled
     void leases_are_read_as_they_were_written(@ForAll long seed) throws IOException {
         Random random = new Random(seed);
         TestMember member = new TestMember();

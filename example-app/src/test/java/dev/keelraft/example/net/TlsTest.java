@@ -91,6 +91,7 @@ class TlsTest {
     }
 
     @Test
+    @LongRun
     void a_certificate_is_for_the_hosts_in_it() throws Exception {
         TestAuthority authority = new TestAuthority(directory);
         X509Certificate certificate = read(authority
@@ -108,6 +109,7 @@ class TlsTest {
     }
 
     @Test
+    @LongRun
     void a_key_belongs_to_one_certificate() throws Exception {
         for (String algorithm : new String[] {"RSA", "EC", "Ed25519"}) {
             KeyPairGenerator generator = KeyPairGenerator.getInstance(algorithm);
@@ -131,6 +133,7 @@ class TlsTest {
 
     /** The other two forms are the last part of the form that Java writes. For EC keys, tools add the name of the curve. */
     @Test
+    @LongRun
     void keys_are_read_in_all_forms() throws Exception {
         KeyPairGenerator rsa = KeyPairGenerator.getInstance("RSA");
         rsa.initialize(2048);

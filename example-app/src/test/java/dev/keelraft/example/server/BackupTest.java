@@ -50,6 +50,7 @@ class BackupTest {
     }
 
     @Test
+    @LongRun
     void a_new_cluster_begins_with_the_data() throws Exception {
         assertThat(Files.size(file) % 512).as("what etcdctl demands").isEqualTo(32);
         assertThat(run("status", file.toString())).isZero();
@@ -118,6 +119,7 @@ class BackupTest {
     }
 
     @Test
+    @LongRun
     void the_directory_of_a_stopped_member_is_restored_with_a_higher_revision() throws Exception {
         Path stopped = directory.resolve("old").resolve("m1");
         assertThat(run("restore", stopped.toString(), "--bump-revision=5")).isEqualTo(2);
@@ -138,6 +140,7 @@ class BackupTest {
     }
 
     @Test
+    @LongRun
     void a_file_of_etcd_is_refused_with_the_way_to_its_data() throws IOException {
         byte[] firstPage = new byte[4096];
         firstPage[8] = 4;
@@ -148,6 +151,7 @@ class BackupTest {
     }
 
     @Test
+    @LongRun
     void a_file_that_is_not_there_is_named() {
         String missing = directory.resolve("missing.db").toString();
         assertThat(run("status", missing)).isEqualTo(2);
@@ -168,6 +172,7 @@ class BackupTest {
     }
 
     @Test
+    @LongRun
     void a_file_that_is_damaged_or_not_complete_is_refused() throws IOException {
         byte[] whole = Files.readAllBytes(file);
         for (int place : new int[] {0, 9, 100, whole.length / 2, whole.length - 40, whole.length - 1}) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.keelraft.example.files.Directories;
 import dev.keelraft.example.server.ServerFailure.Kind;
 import dev.keelraft.example.server.ServerOptions.ClusterState;
+import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.testsupport.Needs;
 import dev.keelraft.testsupport.WindowsRules;
 import dev.keelraft.wal.SpareStatus;
@@ -132,6 +133,7 @@ class DataDirectoryTest {
     }
 
     @Test
+    @LongRun
     void a_member_that_joins_needs_a_running_member() throws Exception {
         List<URI> urls = TestCluster.freeUrls(2);
         Map<String, List<URI>> nobody = Map.of("m1", List.of(urls.get(0)), "m2", List.of(urls.get(1)));

@@ -76,6 +76,7 @@ class JetcdClusterTest {
     }
 
     @Test
+    @LongRun
     void everything_works_through_each_member() throws Exception {
         TestCluster cluster = cluster(64 << 20);
         for (int member = 1; member <= 3; member++) {

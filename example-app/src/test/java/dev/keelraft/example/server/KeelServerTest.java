@@ -72,6 +72,7 @@ class KeelServerTest {
     }
 
     @Test
+    @LongRun
     void the_others_go_on_without_the_leader_and_it_catches_up_when_it_comes_back() throws Exception {
         try (TestCluster cluster = cluster(3, NO_SNAPSHOT).startAll()) {
             int leader = cluster.awaitLeader();
@@ -116,6 +117,7 @@ class KeelServerTest {
     }
 
     @Test
+    @LongRun
     void a_follower_that_missed_more_than_the_log_has_comes_back_through_a_snapshot() throws Exception {
         ByteString value = ByteString.copyFrom(new byte[4096]);
         try (TestCluster cluster = cluster(3, 64 << 10).startAll()) {
@@ -155,6 +157,7 @@ class KeelServerTest {
     }
 
     @Test
+    @LongRun
     void old_snapshots_and_old_segments_go() throws Exception {
         ByteString value = ByteString.copyFrom(new byte[64 << 10]);
         try (TestCluster cluster = cluster(1, 1 << 20).startAll();
@@ -296,6 +299,7 @@ class KeelServerTest {
     }
 
     @Test
+    @LongRun
     void the_largest_write_fits_and_a_larger_one_is_refused() throws Exception {
         try (TestCluster cluster = cluster(3, NO_SNAPSHOT).startAll()) {
             for (int member = 1; member <= 3; member++) {
@@ -328,6 +332,7 @@ class KeelServerTest {
     }
 
     @Test
+    @LongRun
     void a_stopped_member_leaves_no_thread_and_no_open_port() throws Exception {
         Set<Thread> before = keelThreads();
         TestCluster cluster = cluster(3, NO_SNAPSHOT).startAll();

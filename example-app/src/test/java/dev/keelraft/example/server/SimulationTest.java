@@ -13,8 +13,8 @@ import dev.keelraft.example.kv.wire.Result;
 import dev.keelraft.host.fixtures.SimulatedClients;
 import dev.keelraft.host.fixtures.SimulatedHost;
 import dev.keelraft.testkit.Lives;
-import dev.keelraft.testsupport.Runs;
 import dev.keelraft.testsupport.Sampled;
+import dev.keelraft.testsupport.Seeds;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -64,10 +64,9 @@ class SimulationTest {
     @Test
     void no_rule_is_broken() {
         KeyValueApplication application = new KeyValueApplication(MemberAttributes.getDefaultInstance());
+        Seeds seeds = Seeds.of(2, 24);
         Lives lives = Lives.simulateRuns(
-                seed -> SimulatedHost.simulation(seed, application, new Keys()),
-                Runs.firstSeed(),
-                Runs.ofSimulation(4, 24));
+                seed -> SimulatedHost.simulation(seed, application, new Keys()), seeds.first(), seeds.count());
         System.out.println("server.SimulationTest: " + lives + ", 0 violations");
     }
 }

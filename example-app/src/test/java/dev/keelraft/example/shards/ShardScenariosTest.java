@@ -9,6 +9,7 @@ import dev.keelraft.example.shards.wire.StoreAnswer;
 import dev.keelraft.example.shards.wire.StoreAnswer.Outcome;
 import dev.keelraft.example.shards.wire.StoreCommand;
 import dev.keelraft.example.shards.wire.Write;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -214,6 +215,7 @@ class ShardScenariosTest {
 
     /** The groups restart between all steps, so also between sending a shard and deleting it. */
     @Test
+    @LongRun
     void what_has_moved_is_deleted_where_it_was() {
         groups.restartAtEachStep();
         groups.digits(1_000);

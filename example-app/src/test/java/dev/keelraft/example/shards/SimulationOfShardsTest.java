@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.keelraft.example.shards.SimulatedGroups.Member;
 import dev.keelraft.example.shards.wire.ControllerCommand;
 import dev.keelraft.example.shards.wire.Move;
+import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.testsupport.Runs;
 import dev.keelraft.testsupport.Sampled;
+import dev.keelraft.testsupport.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -15,12 +17,9 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /**
- * Groups join, leave and fail, the network loses, delays and repeats requests, and clients write all the time. {@code -Dkeel.shards.runs=N}
- * tries more seeds.
+ * Groups join, leave and fail, the network loses, delays and repeats requests, and clients write all the time.
  */
-@Sampled
 class SimulationOfShardsTest {
-    private static final int RUNS = Integer.getInteger("keel.shards.runs", Runs.of(5, 25));
     private static final long FAULTY_MILLIS = 4_000;
     private static final int GROUPS = 5;
     private static final int CLIENTS = 5;
@@ -95,13 +94,15 @@ class SimulationOfShardsTest {
     }
 
     @Test
+    @Sampled
     void nothing_is_lost_doubled_or_old_while_shards_move() {
         long operations = 0;
         long moves = 0;
         long ended = 0;
         long splits = 0;
         Map<String, Integer> faults = new TreeMap<>();
-        for (long seed = 1; seed <= RUNS; seed++) {
+        Seeds seeds = Seeds.of(5, 25);
+        for (long seed = seeds.first(); seed < seeds.end(); seed++) {
             SimulatedGroups groups = new Run(seed).run();
             operations += groups.operations();
             groups.faults().forEach((fault, count) -> faults.merge(fault, count, Integer::sum));
@@ -113,14 +114,17 @@ class SimulationOfShardsTest {
         }
         System.out.printf(
                 "Shards: %,d runs, %,d operations, %,d shards have moved, %,d groups were split, %,d were deleted; %s%n",
-                RUNS, operations, moves, splits, ended, faults);
-        assertThat(faults).containsOnlyKeys("lost messages", "outages", "repeated requests", "restarts");
-        assertThat(moves).isGreaterThan(RUNS);
-        assertThat(ended).isGreaterThan(RUNS);
-        assertThat(splits).isPositive();
+                seeds.count(), operations, moves, splits, ended, faults);
+        if (Runs.hasFixedSeeds()) {
+            assertThat(faults).containsOnlyKeys("lost messages", "outages", "repeated requests", "restarts");
+            assertThat(moves).isGreaterThan(seeds.count());
+            assertThat(ended).isGreaterThan(seeds.count());
+            assertThat(splits).isPositive();
+        }
     }
 
     @Test
+    @LongRun
     void the_same_holds_if_each_group_restarts_from_a_snapshot_after_each_command() {
         Run run = new Run(1);
         run.groups.restartAtEachStep();

@@ -15,6 +15,7 @@ import dev.keelraft.host.tcp.FreePorts;
 import dev.keelraft.host.tcp.TcpOptions;
 import dev.keelraft.host.tcp.TcpTransport;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -178,6 +179,7 @@ class KeelToolTest {
     }
 
     @Test
+    @LongRun
     void beyond_loopback_the_port_needs_tls_and_the_tool_a_trusted_certificate() throws Exception {
         RaftHost host = start(Bank::new, "open a 5 Ada");
         assertThatThrownBy(() -> AdminPort.open(host, "0.0.0.0:0")).hasMessageContaining("only on a loopback address");

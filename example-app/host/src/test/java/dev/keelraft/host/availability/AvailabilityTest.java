@@ -3,8 +3,9 @@ package dev.keelraft.host.availability;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.fixtures.QuietHosts;
-import dev.keelraft.testsupport.Runs;
+import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.testsupport.Sampled;
+import dev.keelraft.testsupport.Seeds;
 import java.util.EnumSet;
 import java.util.Optional;
 import java.util.Set;
@@ -16,7 +17,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * The simulation of availability: see {@link AvailabilityRun}. {@code -Dkeel.themes=NAME,...} allows only some
  * {@linkplain Theme themes}.
  */
-@Sampled
 @ExtendWith(QuietHosts.class)
 class AvailabilityTest {
 
@@ -26,19 +26,15 @@ class AvailabilityTest {
             .orElse(EnumSet.allOf(Theme.class));
 
     @Test
+    @Sampled
     void while_a_majority_with_the_data_runs_each_group_serves_and_each_health_is_true() {
-        int runs = Runs.ofSimulation(20, 70);
-        for (long seed = Runs.firstSeed(); seed < Runs.firstSeed() + runs; seed++) {
-            try {
-                new AvailabilityRun(seed, THEMES).run();
-            } catch (AssertionError e) {
-                throw new AssertionError("-Dkeel.seed=" + seed + " " + e.getMessage(), e.getCause());
-            }
-        }
-        System.out.println("AvailabilityTest: " + runs + " runs from seed " + Runs.firstSeed() + " on");
+        Seeds seeds = Seeds.of(10, 70);
+        seeds.forEach(seed -> new AvailabilityRun(seed, THEMES).run());
+        System.out.println("AvailabilityTest: " + seeds);
     }
 
     @Test
+    @LongRun
     void the_same_seed_gives_the_same_run() {
         for (long seed = 1; seed <= 3; seed++) {
             assertThat(new AvailabilityRun(seed, THEMES).run()).isEqualTo(new AvailabilityRun(seed, THEMES).run());

@@ -10,8 +10,8 @@ import dev.keelraft.host.fixtures.Fleet.Pod;
 import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.testkit.Dice;
-import dev.keelraft.testsupport.Runs;
 import dev.keelraft.testsupport.Sampled;
+import dev.keelraft.testsupport.Seeds;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,14 +23,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The simulation of availability for processes that all have one command line. {@code CarelessNodesTest} has their operator's mistakes. */
-@Sampled
 @ExtendWith(QuietHosts.class)
 class NodesTest {
     private final Fleet fleet = new Fleet(1);
 
     @Test
+    @Sampled
     void processes_come_and_lose_their_disks_and_a_majority_serves_all_commands() {
-        Fleet.simulate(Runs.ofSimulation(3, 10), NodesTest::run);
+        Fleet.simulate(Seeds.of(3, 10), NodesTest::run);
     }
 
     private static void run(Fleet fleet, Dice dice) {

@@ -6,8 +6,8 @@ import dev.keelraft.host.fixtures.Fleet;
 import dev.keelraft.host.fixtures.Fleet.Pod;
 import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.testkit.Dice;
-import dev.keelraft.testsupport.Runs;
 import dev.keelraft.testsupport.Sampled;
+import dev.keelraft.testsupport.Seeds;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class CarelessNodesTest {
     @Test
     void no_mistake_makes_a_second_cluster_or_loses_a_command() {
-        Fleet.simulate(Runs.ofSimulation(3, 10), (fleet, dice) -> new Story(fleet, dice).run());
+        Fleet.simulate(Seeds.of(3, 10), (fleet, dice) -> new Story(fleet, dice).run());
     }
 
     private static final class Story {

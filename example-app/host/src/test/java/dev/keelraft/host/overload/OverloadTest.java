@@ -10,8 +10,8 @@ import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.simulator.internal.Line;
 import dev.keelraft.testkit.Dice;
-import dev.keelraft.testsupport.Runs;
 import dev.keelraft.testsupport.Sampled;
+import dev.keelraft.testsupport.Seeds;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -34,10 +34,7 @@ class OverloadTest {
 
     @Test
     void a_group_under_overload_refuses_what_it_cannot_do_and_serves_the_rest() {
-        int runs = Runs.ofSimulation(2, 4);
-        for (long seed = Runs.firstSeed(); seed < Runs.firstSeed() + runs; seed++) {
-            run(seed);
-        }
+        Seeds.of(2, 4).forEach(OverloadTest::run);
     }
 
     private static void run(long seed) {

@@ -15,6 +15,7 @@ import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.internal.client.Answer;
 import dev.keelraft.host.internal.client.Request;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -238,6 +239,7 @@ class ClientPortTest {
     }
 
     @Test
+    @LongRun
     void a_client_that_does_not_read_is_closed_and_others_are_served() throws IOException {
         ClientPort port = port(TcpOptions.builder().queueBytes(4 << 20).silenceTimeout(Duration.ofMillis(500)));
         Connection deaf = raw(port);
@@ -273,6 +275,7 @@ class ClientPortTest {
     }
 
     @Test
+    @LongRun
     void with_tls_only_a_trusted_client_is_served_and_only_by_a_trusted_member() throws Exception {
         KeyStore member = Certificates.make(directory, "member", "localhost,ip:127.0.0.1");
         KeyStore known = Certificates.make(directory, "client", "client.example.org");
@@ -296,6 +299,7 @@ class ClientPortTest {
     }
 
     @Test
+    @LongRun
     void the_threads_of_a_port_and_of_the_clients_do_not_grow_with_the_connections() throws IOException {
         CountedThreads ofPort = new CountedThreads();
         CountedThreads ofClients = new CountedThreads();

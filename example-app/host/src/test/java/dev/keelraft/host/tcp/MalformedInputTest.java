@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.proto.MessageCodec;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -85,6 +86,7 @@ class MalformedInputTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
+    @LongRun
     void frames_with_random_content(long seed) throws IOException {
         Random random = new Random(seed);
         for (int i = 0; i < 100; i++) {

@@ -6,6 +6,7 @@ import dev.keelraft.model.Body;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -62,6 +63,7 @@ class ManyMembersTest {
 
     @ParameterizedTest
     @ValueSource(ints = {3, 16, 100})
+    @LongRun
     void a_member_has_two_threads_whatever_the_number_of_members(int members) throws IOException {
         TestHost ofOthers = new TestHost();
         start(members, ofOthers);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.Transport;
 import dev.keelraft.host.TransportContract;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -56,6 +57,7 @@ class TcpTransportTest extends TransportContract {
     }
 
     @Test
+    @LongRun
     void a_heartbeat_overtakes_the_appends_of_other_groups() throws Exception {
         Member a = member(1);
         Member b = member(2);

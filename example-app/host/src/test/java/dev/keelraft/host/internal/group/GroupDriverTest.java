@@ -23,6 +23,7 @@ import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.wal.MemoryLogDisk;
 import dev.keelraft.wal.Recovered;
 import dev.keelraft.wal.Wal;
@@ -196,11 +197,13 @@ class GroupDriverTest {
     }
 
     @Test
+    @LongRun
     void acknowledged_writes_survive_a_power_loss_at_any_operation() {
         sweep(MemoryLogDisk::powerOffIn);
     }
 
     @Test
+    @LongRun
     void a_failed_operation_ends_the_host_and_every_acknowledged_write_is_durable() {
         sweep(MemoryLogDisk::failIn);
     }

@@ -16,8 +16,8 @@ import dev.keelraft.model.Body;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.testsupport.LongRun;
-import dev.keelraft.testsupport.Runs;
 import dev.keelraft.testsupport.Sampled;
+import dev.keelraft.testsupport.Seeds;
 import dev.keelraft.wal.MemoryLogDisk;
 import dev.keelraft.wal.WalIdentity;
 import java.nio.file.Path;
@@ -492,6 +492,7 @@ class QuiescenceTest {
 
     /** Two candidates would split the votes of the two members, and the clients would wait for another time-out. */
     @Test
+    @LongRun
     void a_member_that_a_client_wakes_long_after_a_loss_lets_the_chosen_member_campaign_first() {
         loseProcessDuringWrites();
         List<CompletableFuture<byte[]>> answers = new ArrayList<>();
@@ -625,6 +626,7 @@ class QuiescenceTest {
 
     /** Member 3 has no client, but the client of member 2 waits for it too. */
     @Test
+    @LongRun
     void while_there_are_clients_groups_elect_in_small_batches_and_afterwards_all_at_once() {
         loseProcessDuringWrites();
         for (long member = 2; member <= 3; member++) {
@@ -637,6 +639,7 @@ class QuiescenceTest {
     }
 
     @Test
+    @LongRun
     void the_next_batch_does_not_wait_for_a_tick() {
         loseProcessDuringWrites();
         sent.clear();
@@ -674,6 +677,7 @@ class QuiescenceTest {
     }
 
     @Test
+    @LongRun
     void a_member_without_clients_is_busy_too_if_many_entries_wait_in_its_log() {
         loseProcessDuringWrites();
         List<Integer> led = ledBy(2, 2);
@@ -906,7 +910,8 @@ class QuiescenceTest {
         startAll();
         List<Long> terms = terms(1);
         moreTurns = 2;
-        for (long seed = Runs.firstSeed(); seed < Runs.firstSeed() + Runs.of(40, 200); seed++) {
+        Seeds seeds = Seeds.of(40, 200);
+        for (long seed = seeds.first(); seed < seeds.end(); seed++) {
             Random random = new Random(seed);
             long one = 1L + random.nextInt(3);
             long other = 1 + (one + random.nextInt(2)) % 3;
