@@ -66,15 +66,16 @@
     <project.build.outputTimestamp>2026-11-21T00:00:00Z</project.build.outputTimestamp>
     <!-- Surefire's @{argLine} must resolve also where the coverage agent, which sets it, is off. -->
     <argLine/>
+    <keel.test.phase>test</keel.test.phase>
     <!-- How many JVMs run the tests of a module at a time. -->
     <keel.test.forks>1</keel.test.forks>
     <!-- Which tests run, by their tags, and with how many cases. The profile "long" changes these. -->
     <keel.tests.only/>
     <keel.tests.excluded>long | faults</keel.tests.excluded>
     <keel.long>false</keel.long>
-    <keel.short>true</keel.short>
+    <keel.test25.phase>none</keel.test25.phase>
     <!-- The profile "strict" runs some tests again with other versions of a library that users bring: see kernel/docs/release.md. -->
-    <keel.versions.skip>true</keel.versions.skip>
+    <keel.versions.phase>none</keel.versions.phase>
     <!-- It also compares the API with that of the last release. -->
     <keel.api.phase>none</keel.api.phase>
     <!-- In a JVM that runs for seconds, the optimizing compiler takes more time than it saves. -->
@@ -371,6 +372,10 @@
           <version>3.5.0</version>
         </plugin>
         <plugin>
+          <artifactId>maven-dependency-plugin</artifactId>
+          <version>3.8.1</version>
+        </plugin>
+        <plugin>
           <artifactId>maven-resources-plugin</artifactId>
           <version>3.5.0</version>
         </plugin>
@@ -512,6 +517,12 @@
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
+          <executions>
+            <execution>
+              <id>default-test</id>
+              <phase>${keel.test.phase}</phase>
+            </execution>
+          </executions>
           <configuration>
             <useModulePath>false</useModulePath>
             <trimStackTrace>false</trimStackTrace>
@@ -685,7 +696,7 @@
         <keel.tests.only>long | sampled</keel.tests.only>
         <keel.tests.excluded>faults</keel.tests.excluded>
         <keel.long>true</keel.long>
-        <keel.short>false</keel.short>
+        <keel.test25.phase>${keel.test.phase}</keel.test25.phase>
         <keel.test.jvm/>
       </properties>
     </profile>
@@ -698,7 +709,7 @@
       <id>strict</id>
       <properties>
         <keel.api.phase>verify</keel.api.phase>
-        <keel.versions.skip>false</keel.versions.skip>
+        <keel.versions.phase>test</keel.versions.phase>
       </properties>
       <build>
         <pluginManagement>
@@ -756,11 +767,11 @@
       <properties>
         <keel.tests.only/>
         <keel.tests.excluded>faults</keel.tests.excluded>
-        <keel.versions.skip>true</keel.versions.skip>
+        <keel.versions.phase>none</keel.versions.phase>
       </properties>
     </profile>
     <profile>
-      <!-- -DskipTests also skips the tests with other versions of libraries. -->
+      <!-- .mvn/jvm.config lets Surefire print its counts even with -q. Without tests it has nothing to say, so it does not run. -->
       <id>no-tests</id>
       <activation>
         <property>
@@ -769,7 +780,8 @@
         </property>
       </activation>
       <properties>
-        <keel.versions.skip>true</keel.versions.skip>
+        <keel.test.phase>none</keel.test.phase>
+        <keel.versions.phase>none</keel.versions.phase>
       </properties>
     </profile>
     <profile>
@@ -1017,7 +1029,7 @@
             <executions>
               <execution>
                 <id>test-on-25</id>
-                <phase>test</phase>
+                <phase>${keel.test25.phase}</phase>
                 <goals>
                   <goal>test</goal>
                 </goals>
@@ -1144,7 +1156,7 @@
         <test>Mixed*Test</test>
         <keel.tests.excluded/>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
-        <keel.versions.skip>true</keel.versions.skip>
+        <keel.versions.phase>none</keel.versions.phase>
         <keel.mixed.seeds>10</keel.mixed.seeds>
         <keel.mixed.seed>1</keel.mixed.seed>
       </properties>

@@ -15,7 +15,7 @@
 
   <properties>
     <keel.mutants.skip>false</keel.mutants.skip>
-    <keel.test25.skip>${keel.short}</keel.test25.skip>
+    <keel.test25.skip>false</keel.test25.skip>
     <!-- What a newer JVM can change: processes, sockets, certificates, native code, the order in hash tables. -->
     <keel.test25.classes>%regex[.*/(Demo|Jetcd|JetcdCluster|SecureCluster|KeelServer|MemberProcess|Launcher|Messages|Simulation|SnapshotFormat|MonitorServer)Test.class]</keel.test25.classes>
     <!-- More JVMs than processors: many of these tests wait for time-outs. -->

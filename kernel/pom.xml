@@ -15,7 +15,7 @@
 
   <properties>
     <keel.mutants.skip>false</keel.mutants.skip>
-    <keel.test25.skip>${keel.short}</keel.test25.skip>
+    <keel.test25.skip>false</keel.test25.skip>
     <keel.test.forks>2</keel.test.forks>
   </properties>
 
@@ -94,11 +94,11 @@
           <execution>
             <!-- The contracts of the testkit run in the JUnit of its users. -->
             <id>oldest-junit</id>
+            <phase>${keel.versions.phase}</phase>
             <goals>
               <goal>test</goal>
             </goals>
             <configuration>
-              <skipTests>${keel.versions.skip}</skipTests>
               <reportsDirectory>${project.build.directory}/surefire-reports-oldest-junit</reportsDirectory>
               <forkCount>1</forkCount>
               <includes>
@@ -123,11 +123,11 @@
           </execution>
           <execution>
             <id>newest-junit</id>
+            <phase>${keel.versions.phase}</phase>
             <goals>
               <goal>test</goal>
             </goals>
             <configuration>
-              <skipTests>${keel.versions.skip}</skipTests>
               <reportsDirectory>${project.build.directory}/surefire-reports-newest-junit</reportsDirectory>
               <forkCount>1</forkCount>
               <includes>

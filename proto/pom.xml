@@ -80,11 +80,11 @@
           </execution>
           <execution>
             <id>oldest-protobuf</id>
+            <phase>${keel.versions.phase}</phase>
             <goals>
               <goal>test</goal>
             </goals>
             <configuration>
-              <skipTests>${keel.versions.skip}</skipTests>
               <reportsDirectory>${project.build.directory}/surefire-reports-oldest-protobuf</reportsDirectory>
               <includes>
                 <include>DecodeLimitsTest</include>

@@ -15,7 +15,7 @@
 
   <properties>
     <keel.mutants.skip>false</keel.mutants.skip>
-    <keel.test25.skip>${keel.short}</keel.test25.skip>
+    <keel.test25.skip>false</keel.test25.skip>
     <keel.test.forks>2</keel.test.forks>
   </properties>
 
@@ -302,7 +302,7 @@
       <id>crashes</id>
       <properties>
         <keel.wal.losses>1000000</keel.wal.losses>
-        <keel.wal.seed>0</keel.wal.seed>
+        <keel.long>true</keel.long>
         <keel.test.jvm/>
         <keel.test25.skip>true</keel.test25.skip>
       </properties>
@@ -314,7 +314,6 @@
               <test>PowerLossesTest,LyingDiskTest,LimitsTest,CrashTest,SweepTest,ReusedSweepTest,WalRepairTest</test>
               <systemPropertyVariables>
                 <keel.wal.losses>${keel.wal.losses}</keel.wal.losses>
-                <keel.wal.seed>${keel.wal.seed}</keel.wal.seed>
                 <keel.wal.liars>20000</keel.wal.liars>
                 <keel.wal.step>1</keel.wal.step>
                 <keel.wal.segments>10000</keel.wal.segments>

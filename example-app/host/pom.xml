@@ -18,6 +18,9 @@
     <!-- More JVMs than processors: many of these tests wait for time-outs. -->
     <keel.test.forks>4</keel.test.forks>
     <keel.mutants.skip>false</keel.mutants.skip>
+    <keel.test25.skip>false</keel.test25.skip>
+    <!-- What a newer JVM can change: sockets and TLS. -->
+    <keel.test25.classes>%regex[.*/(ClientPort|TcpTransport|Tls|TlsChannel|TlsTransport)Test.class]</keel.test25.classes>
   </properties>
 
   <dependencyManagement>
@@ -137,11 +140,11 @@
           <execution>
             <!-- The queue of jctools-core-jdk11 uses jctools-core, which users may have in an older version. -->
             <id>oldest-jctools</id>
+            <phase>${keel.versions.phase}</phase>
             <goals>
               <goal>test</goal>
             </goals>
             <configuration>
-              <skipTests>${keel.versions.skip}</skipTests>
               <reportsDirectory>${project.build.directory}/surefire-reports-oldest-jctools</reportsDirectory>
               <forkCount>1</forkCount>
               <includes>
@@ -314,7 +317,6 @@
           </plugin>
           <plugin>
             <artifactId>maven-dependency-plugin</artifactId>
-            <version>3.8.1</version>
             <executions>
               <execution>
                 <!-- The versions that SOFAJRaft was built with. This build has others. -->

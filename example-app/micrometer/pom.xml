@@ -75,11 +75,11 @@
           <execution>
             <!-- All tests again, on the classes that were compiled against the oldest version. -->
             <id>newest-micrometer</id>
+            <phase>${keel.versions.phase}</phase>
             <goals>
               <goal>test</goal>
             </goals>
             <configuration>
-              <skipTests>${keel.versions.skip}</skipTests>
               <reportsDirectory>${project.build.directory}/surefire-reports-newest-micrometer</reportsDirectory>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>io.micrometer:*</classpathDependencyExclude>

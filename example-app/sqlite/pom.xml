@@ -62,11 +62,11 @@
           <execution>
             <!-- Spring Boot chooses the version of the driver. -->
             <id>oldest-driver</id>
+            <phase>${keel.versions.phase}</phase>
             <goals>
               <goal>test</goal>
             </goals>
             <configuration>
-              <skipTests>${keel.versions.skip}</skipTests>
               <reportsDirectory>${project.build.directory}/surefire-reports-oldest-driver</reportsDirectory>
               <includes>
                 <include>SqliteStateMachineTest</include>
