@@ -4,6 +4,9 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -14,9 +17,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [short, long, javadoc, benchmarks, releases]
+        # A change is tested with fixed seeds. New seeds and the planted faults run every night, and on request.
+        stage: >-
+          ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
+          && '["short", "long", "javadoc", "benchmarks", "releases"]' || '["soak", "mutants"]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: ${{ (matrix.stage == 'soak' || matrix.stage == 'mutants') && 240 || 30 }}
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-java@v5
@@ -31,15 +37,21 @@ jobs:
         with:
           go-version-file: kernel/src/conformance/go/go.mod
           cache-dependency-path: "**/go.sum"
-      - run: sudo apt-get update -qq && sudo apt-get install -y -qq etcd-client
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq etcd-client strace
       - run: JAVA_25_HOME="$JAVA_HOME_25_X64" .ci/run ${{ matrix.stage }}
       - if: failure()
         uses: actions/upload-artifact@v7
         with:
           name: test-logs-${{ matrix.stage }}
-          path: "**/target/test-logs*"
+          path: |
+            **/target/test-logs*
+            **/target/mutants.txt
+            **/target/fuzz/**/crash-*
+            example-app/target/**/*.log
+            target/soak
 
   other-systems:
+    if: github.event_name == 'push' || github.event_name == 'pull_request'
     strategy:
       fail-fast: false
       matrix:
