@@ -188,6 +188,39 @@
 
   <profiles>
     <profile>
+      <!-- The tests on JDK 25 forbid sun.misc.Unsafe, which the oldest protobuf-java needs. -->
+      <id>jdk25</id>
+      <activation>
+        <file>
+          <exists>${env.JAVA_25_HOME}/bin/java</exists>
+        </file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>test-on-25</id>
+                <configuration>
+                  <classpathDependencyExcludes>
+                    <classpathDependencyExclude>com.google.protobuf:protobuf-java</classpathDependencyExclude>
+                  </classpathDependencyExcludes>
+                  <additionalClasspathDependencies>
+                    <additionalClasspathDependency>
+                      <groupId>com.google.protobuf</groupId>
+                      <artifactId>protobuf-java</artifactId>
+                      <version>${protobuf.version}</version>
+                    </additionalClasspathDependency>
+                  </additionalClasspathDependencies>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!--
         The benchmark of src/bench/java, in a build directory of its own, so that no jar of another build has it:
         mvn -B -ntp -q -Pbench -pl kernel,proto,wal,example-app/host process-test-classes -Dbench.args="1000 10"
