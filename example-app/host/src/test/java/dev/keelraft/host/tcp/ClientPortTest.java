@@ -279,7 +279,9 @@ class ClientPortTest {
     void with_tls_only_a_trusted_client_is_served_and_only_by_a_trusted_member() throws Exception {
         KeyStore member = Certificates.make(directory, "member", "localhost,ip:127.0.0.1");
         KeyStore known = Certificates.make(directory, "client", "client.example.org");
-        int port = port(TcpOptions.builder().tls(() -> Certificates.context(member, known)))
+        int port = port(TcpOptions.builder()
+                        .connectTimeout(Await.PATIENCE)
+                        .tls(() -> Certificates.context(member, known)))
                 .port();
 
         remote(port, TcpOptions.builder().tls(() -> Certificates.context(known, member)))
