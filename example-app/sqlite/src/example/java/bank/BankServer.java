@@ -26,6 +26,10 @@ public final class BankServer {
     public static void run(String[] arguments, DiskStateMachine.Opener<Bank> banks) throws IOException {
         RaftNode<Bank> node = RaftNode.builder(CLUSTER, Path.of(arguments[0]), arguments[1], List.of(arguments[2]))
                 .options(HostOptions.builder().raiseVersionOnRequest(true).build())
+                .clusterExists(!System.getenv()
+                        .getOrDefault("CLUSTER_EXISTS", "false")
+                        .strip()
+                        .equalsIgnoreCase("false"))
                 .startOnDisk(banks);
         Runtime.getRuntime().addShutdownHook(new Thread(node::close));
         try (node) {

@@ -3,6 +3,7 @@ package dev.keelraft.host;
 import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.host.internal.admin.Administration;
+import dev.keelraft.host.internal.disk.IdentityFile;
 import dev.keelraft.host.internal.disk.KnownGroups;
 import dev.keelraft.host.internal.disk.LogThread;
 import dev.keelraft.host.internal.disk.LostMembers;
@@ -24,8 +25,11 @@ import dev.keelraft.host.internal.loop.LoopThreads;
 import dev.keelraft.host.internal.loop.ManualTurns;
 import dev.keelraft.host.internal.loop.ScheduledGroup;
 import dev.keelraft.host.internal.member.AddressBook;
+import dev.keelraft.host.internal.member.Greetings;
+import dev.keelraft.host.internal.member.HostAccess;
 import dev.keelraft.host.internal.member.HostParts;
 import dev.keelraft.host.internal.member.MovedMembers;
+import dev.keelraft.host.internal.member.OwnIdentity;
 import dev.keelraft.host.internal.member.Timing;
 import dev.keelraft.host.internal.protocol.PeerHeartbeat;
 import dev.keelraft.host.internal.quiescence.Quiescence;
@@ -156,6 +160,10 @@ public final class RaftHost implements AutoCloseable {
 
     /** The logs that were given to {@link #over}. Two hosts on one log would damage it. */
     private static final Set<Wal> IN_USE = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
+    static {
+        HostAccess.provide(host -> ((RaftHost) host).loops.first().host());
+    }
 
     private final Wal wal;
     private final Transport transport;
@@ -317,7 +325,8 @@ public final class RaftHost implements AutoCloseable {
                 options.clock(),
                 threads,
                 new AbsentGroups(wal, transport, newGroups, parts.known(), options.random()),
-                parts.lost());
+                parts.lost(),
+                parts.greetings());
         groups = new Groups(
                 parts,
                 new Groups.Shared(settings, wal, loops, validator, background.sequential(Job.OLD_ENTRIES)),
@@ -342,6 +351,14 @@ public final class RaftHost implements AutoCloseable {
                 options.onNewGroup(),
                 timing.election().toNanos(),
                 options.clock());
+        LostMembers lost = LostMembers.open(wal, stores);
+        KnownGroups known = KnownGroups.read(wal, stores);
+        Greetings greetings = new Greetings(
+                wal,
+                options.random().nextLong(),
+                options.electionTicks(),
+                new OwnIdentity(wal, IdentityFile.read(wal), stores, options.random()),
+                new Greetings.Parts(transport, moved, lost, known));
         return new HostParts(
                 cluster,
                 member,
@@ -351,8 +368,9 @@ public final class RaftHost implements AutoCloseable {
                 options.random(),
                 new AddressBook(moved::stored, member, LEAVING_TIMEOUTS * options.electionTicks()),
                 moved,
-                LostMembers.open(wal, stores),
-                KnownGroups.read(wal, stores),
+                lost,
+                known,
+                greetings,
                 log,
                 files,
                 newGroups,
@@ -420,11 +438,12 @@ public final class RaftHost implements AutoCloseable {
      * {@link HostOptions.Builder#requireAllFounders}. Otherwise this founder receives the data from the leader; but if
      * it had data before and lost it, the group {@linkplain RaftGroup#ended stops} here with a
      * {@link MemberDataLostException}. A sole founder has no other founder to ask, so it bootstraps the group, and
-     * stops when a member of the older group reaches it.
+     * stops if a member of the older group reaches it within ten election timeouts. After that, the two groups are
+     * different clusters, and refuse each other.
      *
      * <p><b>Addresses may change between starts.</b> If a member does not respond at the address that the group has
-     * stored, but responds at its address in {@code founders}, the group uses and stores the new address. This needs
-     * {@link Transport#probe}, which the TCP transport implements.
+     * stored, but responds at its address in its own {@code founders} or in those of another member, the group uses and
+     * stores the new address. This needs {@link Transport#probe}, which the TCP transport implements.
      *
      * @param id the id of the group. A group that has stopped can be started again
      * @param machines creates a new, empty state machine at each call. The host calls it when the group starts, and for
@@ -486,7 +505,7 @@ public final class RaftHost implements AutoCloseable {
 
     /** Returns what answers the requests of operators. */
     Administration administration() {
-        return new Administration(cluster, member(), groups, ofGroups.backups(), options.requestTimeout());
+        return new Administration(loops.first().host(), groups, ofGroups.backups(), options.requestTimeout());
     }
 
     private <M extends StateMachine> RaftGroup<M> groupOf(GroupHandle handle) {

@@ -60,6 +60,38 @@ public interface TransportHandler {
     }
 
     /**
+     * Returns what this host tells another one about itself, such as the identity of its cluster: at most 2,048 bytes.
+     * The transport sends the greeting first on each connection, in both directions. It calls this method several times
+     * a second, and sends a changed greeting over the connections that carry messages. Without greetings, only the
+     * transport can keep two clusters apart. The default implementation returns no bytes.
+     *
+     * @since 0.5.0
+     */
+    default byte[] greeting() {
+        return new byte[0];
+    }
+
+    /**
+     * Checks the greeting of another process, after the transport has authenticated that process, and before the
+     * connection is used or replaces another one. The answer can change, so the transport repeats the check for the
+     * connections that carry messages: several times a second, and in {@link Transport#members}.
+     *
+     * @param greeting empty if the process has sent none
+     * @param isIncoming whether this is the first greeting on a connection that the other process has opened
+     * @throws IOException if the transport must close the connection; the message is for the logs of both processes
+     * @since 0.5.0
+     */
+    default void checkGreeting(long member, byte[] greeting, boolean isIncoming) throws IOException {}
+
+    /**
+     * Receives each checked greeting of the connection that carries the messages of a member, even an empty one, before
+     * the messages that follow it.
+     *
+     * @since 0.5.0
+     */
+    default void greeted(long member, byte[] greeting) {}
+
+    /**
      * Reports that messages to a member are being lost. The transport reports this once when the member cannot be
      * reached, until it has been reached again, and once when its queue is full, until half of the queue is empty.
      */

@@ -169,20 +169,15 @@ class LostDataTest {
         hosts.network.run(ELECTION_MILLIS);
     }
 
-    /** With restarts, the second history has higher terms and a longer log than the first one. */
-    @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2, 10})
-    void a_sole_founder_ends_when_the_older_group_reaches_it_and_does_not_disturb_that(int restartsAlone) {
+    @Test
+    void a_sole_founder_ends_when_the_older_group_reaches_it_and_does_not_disturb_that() {
         growFromOneToThree();
         wipe(1);
         hosts.network.isolate(1);
         hosts.network.run(5 * ELECTION_MILLIS);
         long term = group(2).status().term();
         start(1);
-        for (int start = 0; start < restartsAlone; start++) {
-            write(1, "new");
-            restart(1);
-        }
+        write(1, "new");
         hosts.network.heal();
 
         assertEndsWithLoss(group(1));
@@ -190,6 +185,30 @@ class LostDataTest {
         assertThat(group(2).status().term()).isEqualTo(term);
         hosts.network.isolate(1);
         assertEndsWithLoss(restart(1));
+    }
+
+    /** It may be a cluster of its own that has got the address. With restarts, it has the higher terms. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 10})
+    void a_sole_founder_that_has_restarted_or_run_for_long_and_the_older_group_both_continue(int restartsAlone) {
+        growFromOneToThree();
+        wipe(1);
+        hosts.network.isolate(1);
+        hosts.network.run(5 * ELECTION_MILLIS);
+        long term = group(2).status().term();
+        start(1);
+        write(1, "new");
+        hosts.network.run(restartsAlone == 0 ? LONG_MILLIS : 0);
+        for (int start = 0; start < restartsAlone; start++) {
+            hosts.until(() -> group(1).status().leader() == 1);
+            restart(1);
+        }
+        hosts.network.heal();
+        hosts.network.run(LONG_MILLIS);
+
+        assertThat(hosts.answer(group(1).read(Diary::lines))).containsExactly("new");
+        assertThat(hosts.answer(group(2).read(Diary::lines))).containsExactly("old");
+        assertThat(group(2).status().term()).isEqualTo(term);
     }
 
     @Test
@@ -243,8 +262,11 @@ class LostDataTest {
         assertThat(hosts.answer(group(2).read(Diary::lines))).containsExactly("old", "alone");
     }
 
-    @Test
-    void a_majority_that_has_bootstrapped_again_ends_when_it_meets_the_last_member_of_the_first_group() {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void a_majority_that_has_bootstrapped_again_and_the_last_member_of_the_first_group_both_keep_their_data(
+            boolean greets) {
+        hosts.withoutGreetings.addAll(greets ? List.of() : upTo(3).values());
         loseMajority();
         hosts.close(3);
         start(1);
@@ -253,8 +275,10 @@ class LostDataTest {
 
         start(3);
 
-        List.of(group(1), group(2)).forEach(this::assertEndsWithLoss);
+        hosts.network.run(LONG_MILLIS);
+        assertThat(hosts.answer(group(1).read(Diary::lines))).containsExactly("new");
         assertThat(hosts.answer(group(3).readLocal(0, Diary::lines)).value()).containsExactly("old");
         assertThat(group(3).ended()).isNotDone();
+        assertThat(group(3).status().leader()).isZero();
     }
 }

@@ -51,7 +51,7 @@ final class Acceptor implements Port.Admission {
 
     private void use(Connection connection, Hello hello, List<Address> checked) throws IOException {
         if (hello.purpose() == Hello.PROBE) {
-            connection.greet(context.identity.hello(hello.from(), Hello.PROBE, 0));
+            connection.greet(context.hello(hello.from(), Hello.PROBE, 0));
             return;
         }
         Link link = links.apply(hello.from());
@@ -71,6 +71,7 @@ final class Acceptor implements Port.Admission {
             throw new RefusedException("this is the port of the members; a client needs the address of a ClientPort");
         }
         hello.check(context.identity);
+        context.sockets.checkMember(connection, hello.from());
         if (hello.purpose() == Hello.PROBE) {
             // The other member may have moved too, and it learns nothing but who answers here.
             return List.of();
@@ -78,7 +79,7 @@ final class Acceptor implements Port.Admission {
         if (hello.purpose() != Hello.MESSAGES && hello.purpose() != Hello.SNAPSHOT) {
             throw new RefusedException("unknown purpose of a connection: " + hello.purpose());
         }
-        context.sockets.checkMember(connection, hello.from());
+        context.checkGreeting(hello.from(), hello.greeting(), true);
         Link link = links.apply(hello.from());
         if (link == null) {
             throw new RefusedException("member " + Hello.name(hello.from()) + " is not a member that member "

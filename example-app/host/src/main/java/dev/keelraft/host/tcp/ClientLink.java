@@ -4,9 +4,13 @@ import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.host.internal.client.Answer;
 import dev.keelraft.host.internal.client.Calls;
+import dev.keelraft.host.internal.client.ChosenCluster;
 import dev.keelraft.host.internal.client.Request;
+import dev.keelraft.host.internal.protocol.ClusterIdentity;
+import dev.keelraft.host.internal.protocol.Greeting;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -28,11 +32,28 @@ final class ClientLink implements FrameChannel.Receiver {
     /** Runs code that may complete futures of the client. */
     private final Consumer<Runnable> asClient;
 
+    private final ChosenCluster cluster;
+
+    /** Lets all links of the client {@link #review} their connections. */
+    private final Runnable reviewAll;
+
     private volatile @Nullable Up up;
     private volatile String trouble = "not connected yet";
     private volatile boolean isRefused;
 
-    ClientLink(Context context, Address address, Calls calls, int place, Consumer<Runnable> asClient) {
+    /** Whether the member at the other end is of the cluster that the client has chosen. */
+    private volatile boolean isChosen;
+
+    ClientLink(
+            Context context,
+            Address address,
+            Calls calls,
+            int place,
+            Consumer<Runnable> asClient,
+            ChosenCluster cluster,
+            Runnable reviewAll) {
+        this.cluster = cluster;
+        this.reviewAll = reviewAll;
         this.context = context;
         this.address = address;
         this.calls = calls;
@@ -43,12 +64,12 @@ final class ClientLink implements FrameChannel.Receiver {
     /** Returns the member at the other end; 0 if there is no connection. */
     long member() {
         Up now = up;
-        return now == null ? 0 : now.member;
+        return now == null || !isChosen ? 0 : now.member;
     }
 
     /** Returns why there is no connection; empty if there is one. */
     String trouble() {
-        return up == null ? "; " + address + ": " + trouble : "";
+        return member() == 0 ? "; " + address + ": " + trouble : "";
     }
 
     /** Returns whether the member has refused the last attempt to connect. */
@@ -60,6 +81,7 @@ final class ClientLink implements FrameChannel.Receiver {
     boolean send(Request request) {
         Up now = up;
         return now != null
+                && isChosen
                 && now.outbox.bytes() <= context.options.queueBytes
                 && now.outbox.add(new Frame.OfClient(FrameType.REQUEST, request.bytes(), request::write));
     }
@@ -92,7 +114,35 @@ final class ClientLink implements FrameChannel.Receiver {
             connectAgain(e, failures);
             return;
         }
-        asClient.accept(calls::connected);
+        reviewAll.run();
+    }
+
+    /** Begins to use the connection, or ends it, as the client has chosen. */
+    void review() {
+        boolean isNew;
+        synchronized (this) {
+            Up now = up;
+            if (now == null) {
+                return;
+            }
+            Optional<String> objection = cluster.objection(place);
+            objection.ifPresent(why -> now.connection.fail(new RefusedException(why)));
+            boolean wasChosen = isChosen;
+            isChosen = objection.isEmpty() && (wasChosen || !cluster.waits(place));
+            isNew = isChosen && !wasChosen;
+            trouble = objection.orElse("the addresses of this client do not agree on one cluster yet");
+        }
+        if (isNew) {
+            asClient.accept(calls::connected);
+        }
+    }
+
+    private void take(byte[] greeting) throws IOException {
+        cluster.shows(place, Greeting.decode(greeting).identity());
+        Optional<String> objection = cluster.objection(place);
+        if (objection.isPresent()) {
+            throw new RefusedException(objection.get());
+        }
     }
 
     private void connectAgain(Throwable cause, int failures) {
@@ -101,6 +151,8 @@ final class ClientLink implements FrameChannel.Receiver {
         if (context.isClosed()) {
             return;
         }
+        cluster.shows(place, ClusterIdentity.NONE);
+        reviewAll.run();
         if (isRefused) {
             context.log.warn("The client cannot use " + address + ": " + trouble);
         }
@@ -108,7 +160,8 @@ final class ClientLink implements FrameChannel.Receiver {
     }
 
     private Hello greet(Connection connection) throws IOException {
-        connection.greet(context.identity.hello(0, Hello.CLIENT, context.options.maxMessageBytes));
+        connection.greet(
+                context.identity.hello(0, Hello.CLIENT, context.options.maxMessageBytes, Greeting.NONE.encode()));
         Hello hello;
         try {
             connection.expectStart();
@@ -123,6 +176,7 @@ final class ClientLink implements FrameChannel.Receiver {
                     "the other process is not a client port of cluster " + Hello.name(context.identity.cluster()));
         }
         context.sockets.checkMember(connection, hello.from());
+        take(hello.greeting());
         return hello;
     }
 
@@ -138,7 +192,14 @@ final class ClientLink implements FrameChannel.Receiver {
     @Override
     public boolean readFrame(FrameInput in) throws IOException {
         ByteBuffer body = in.poll(context.options.maxMessageBytes);
-        if (body != null && body.get() == FrameType.ANSWER) {
+        if (body == null) {
+            return false;
+        }
+        byte type = body.get();
+        if (type == FrameType.GREETING) {
+            take(Frame.OfGreeting.read(body));
+            reviewAll.run();
+        } else if (type == FrameType.ANSWER) {
             Answer answer = Answer.read(body).orElseThrow(() -> new MalformedFrameException("an answer is too short"));
             if (answer.id() == Answer.STILL_RECEIVING.id()) {
                 calls.progresses(place);
@@ -146,7 +207,7 @@ final class ClientLink implements FrameChannel.Receiver {
                 asClient.accept(() -> calls.answered(place, answer));
             }
         }
-        return body != null;
+        return true;
     }
 
     @Override
@@ -159,7 +220,10 @@ final class ClientLink implements FrameChannel.Receiver {
     @Override
     public void ended(Throwable cause) {
         requireNonNull(up).outbox.close();
-        up = null;
+        synchronized (this) {
+            up = null;
+            isChosen = false;
+        }
         asClient.accept(() -> calls.lost(place));
         connectAgain(cause, 0);
     }

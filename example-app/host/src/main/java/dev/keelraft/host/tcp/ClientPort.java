@@ -6,6 +6,8 @@ import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RaftHost;
 import dev.keelraft.host.StateMachine;
 import dev.keelraft.host.internal.client.Service;
+import dev.keelraft.host.internal.member.HostAccess;
+import dev.keelraft.host.internal.member.OwnIdentity;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
@@ -37,6 +39,7 @@ public final class ClientPort implements AutoCloseable {
     private final Context context;
     private final Port port;
     private final Service service;
+    private final OwnIdentity identity;
     private final ServedClient.Load load = new ServedClient.Load();
     private final Semaphore places;
 
@@ -44,6 +47,7 @@ public final class ClientPort implements AutoCloseable {
         Network network = new Network(options.threads, Buffers.forClients());
         this.context = new Context(host.cluster(), host.member(), options, network);
         this.service = new Service(host.member());
+        this.identity = HostAccess.partsOf(host).greetings().identity();
         this.places = new Semaphore(options.maxClients);
         this.port = new Port(context, address, this::admit);
     }
@@ -101,7 +105,7 @@ public final class ClientPort implements AutoCloseable {
                     "member " + Hello.name(context.identity.member()) + " has " + context.options.maxClients
                             + " clients already; use one RaftClient for each process, or raise TcpOptions.Builder.maxClients");
         }
-        return new ServedClient(context, connection, hello, service, load, places::release)::start;
+        return new ServedClient(context, connection, hello, service, identity, load, places::release)::start;
     }
 
     private void stop() {

@@ -3,6 +3,7 @@ package dev.keelraft.host.tcp;
 import dev.keelraft.host.TransportHandler;
 import dev.keelraft.host.transport.Backoff;
 import dev.keelraft.host.transport.Traffic;
+import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.security.SecureRandom;
 import java.util.Objects;
@@ -55,6 +56,24 @@ final class Context {
     /** Returns the handler. Only for what happens after the start. */
     TransportHandler handler() {
         return Objects.requireNonNull(handler, "the transport is not started");
+    }
+
+    /** Returns the first frame of a connection to another member, with the greeting of the host if there is one. */
+    Hello hello(long to, byte purpose, long number) {
+        TransportHandler own = handler;
+        return identity.hello(to, purpose, number, own == null ? new byte[0] : own.greeting());
+    }
+
+    /** See {@link TransportHandler#checkGreeting}. */
+    void checkGreeting(long member, byte[] greeting, boolean isIncoming) throws RefusedException {
+        TransportHandler own = handler;
+        try {
+            if (own != null) {
+                own.checkGreeting(member, greeting, isIncoming);
+            }
+        } catch (IOException e) {
+            throw new RefusedException(String.valueOf(e.getMessage()));
+        }
     }
 
     /** Tells the handler something, on another thread than the caller's while there is one. */

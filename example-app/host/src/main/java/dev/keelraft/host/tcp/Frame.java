@@ -58,6 +58,38 @@ sealed interface Frame {
         }
     }
 
+    /** See {@link FrameType#GREETING}. */
+    record OfGreeting(byte[] greeting) implements Frame {
+        @Override
+        public byte type() {
+            return FrameType.GREETING;
+        }
+
+        @Override
+        public long group() {
+            return 0;
+        }
+
+        @Override
+        public int bytes() {
+            return greeting.length;
+        }
+
+        @Override
+        public void write(ByteBuffer content) {
+            content.put(greeting);
+        }
+
+        static byte[] read(ByteBuffer content) throws MalformedFrameException {
+            if (content.remaining() > Hello.BYTES_MAX) {
+                throw new MalformedFrameException("a greeting has " + content.remaining() + " bytes");
+            }
+            byte[] greeting = new byte[content.remaining()];
+            content.get(greeting);
+            return greeting;
+        }
+    }
+
     /** A message: 8 bytes for the group, then the message. */
     record OfMessage(long group, Message message, int messageBytes) implements Frame {
         OfMessage(long group, Message message) {

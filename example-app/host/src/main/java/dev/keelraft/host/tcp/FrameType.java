@@ -46,5 +46,8 @@ final class FrameType {
     /** The query of a starting process, or the reply to it. */
     static final byte QUERY = 18;
 
+    /** A greeting that has changed. Only for a process whose {@link #HELLO} had a greeting. */
+    static final byte GREETING = 19;
+
     private FrameType() {}
 }

@@ -19,6 +19,7 @@ import java.nio.ByteBuffer;
  * @param process a random number of the process
  * @param number for {@link #MESSAGES}: higher than in all earlier frames of this kind from this process to this member.
  *     From a client: the length of the longest frame that it reads
+ * @param greeting see {@link dev.keelraft.host.TransportHandler#greeting}; empty before release 0.5.0
  */
 record Hello(
         int versionMin,
@@ -29,7 +30,8 @@ record Hello(
         long from,
         long to,
         long process,
-        long number) {
+        long number,
+        byte[] greeting) {
     static final int VERSION_MIN = 1;
     static final int VERSION = 1;
 
@@ -53,7 +55,7 @@ record Hello(
     private static final int BYTES = 49;
 
     void write(FrameOutput out) throws IOException {
-        out.begin(FrameType.HELLO, BYTES)
+        out.begin(FrameType.HELLO, BYTES + Short.BYTES + greeting.length)
                 .putShort((short) versionMin)
                 .putShort((short) version)
                 .put(purpose)
@@ -62,7 +64,9 @@ record Hello(
                 .putLong(from)
                 .putLong(to)
                 .putLong(process)
-                .putLong(number);
+                .putLong(number)
+                .putShort((short) greeting.length)
+                .put(greeting);
         out.end();
     }
 
@@ -84,10 +88,17 @@ record Hello(
                     content.getLong(),
                     content.getLong(),
                     content.getLong(),
-                    content.getLong());
+                    content.getLong(),
+                    greetingIn(content));
         } catch (BufferUnderflowException e) {
             throw new RefusedException("the first frame is too short");
         }
+    }
+
+    private static byte[] greetingIn(ByteBuffer content) {
+        byte[] greeting = new byte[content.hasRemaining() ? Short.toUnsignedInt(content.getShort()) : 0];
+        content.get(greeting);
+        return greeting;
     }
 
     /** Checks that this comes from another process of the same cluster, which means to talk to this member. */

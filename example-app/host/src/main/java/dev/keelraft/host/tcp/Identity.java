@@ -11,8 +11,9 @@ package dev.keelraft.host.tcp;
  */
 record Identity(long cluster, long member, long process, int silenceMillis, int snapshotMillis) {
     /** Returns the first frame of a connection to another member; see {@link Hello}. */
-    Hello hello(long to, byte purpose, long number) {
+    Hello hello(long to, byte purpose, long number, byte[] greeting) {
         int millis = purpose == Hello.SNAPSHOT ? snapshotMillis : silenceMillis;
-        return new Hello(Hello.VERSION_MIN, Hello.VERSION, purpose, millis, cluster, member, to, process, number);
+        return new Hello(
+                Hello.VERSION_MIN, Hello.VERSION, purpose, millis, cluster, member, to, process, number, greeting);
     }
 }

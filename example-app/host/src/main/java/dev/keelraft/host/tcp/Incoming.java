@@ -21,6 +21,7 @@ final class Incoming implements FrameChannel.Receiver {
     private final long member;
     private final ForwardedProposals<?> proposals;
     private final MemberQueue answers;
+    private final GreetingExchange greetings;
     private final Consumer<Throwable> whenEnded;
     private final DecodeLimits limits;
 
@@ -36,11 +37,13 @@ final class Incoming implements FrameChannel.Receiver {
             long member,
             ForwardedProposals<?> proposals,
             MemberQueue answers,
+            GreetingExchange greetings,
             Consumer<Throwable> whenEnded) {
         this.context = context;
         this.member = member;
         this.proposals = proposals;
         this.answers = answers;
+        this.greetings = greetings;
         this.whenEnded = whenEnded;
         limits = limits(context.options);
     }
@@ -83,6 +86,7 @@ final class Incoming implements FrameChannel.Receiver {
         try {
             switch (type) {
                 case FrameType.ALIVE -> {}
+                case FrameType.GREETING -> greetings.received(Frame.OfGreeting.read(body));
                 case FrameType.MESSAGE -> message(body.getLong(), body);
                 case FrameType.PROPOSE -> propose(Frame.OfProposal.read(body));
                 case FrameType.RESULT -> result(body.getLong(), body);

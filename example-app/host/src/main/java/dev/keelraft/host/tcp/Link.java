@@ -88,6 +88,8 @@ final class Link {
     /** The writer of the present connection. */
     private volatile @Nullable Writer writer;
 
+    private volatile @Nullable GreetingExchange greetings;
+
     // The following fields belong to the monitor of this object.
     private List<Address> addresses;
     private @Nullable Chosen chosen;
@@ -230,6 +232,14 @@ final class Link {
         report.run();
     }
 
+    /** See {@link GreetingExchange#review}. */
+    void review(byte[] own) {
+        GreetingExchange exchange = greetings;
+        if (exchange != null) {
+            exchange.review(own);
+        }
+    }
+
     /** Ends the link. */
     void close(String why) {
         Runnable report;
@@ -350,7 +360,7 @@ final class Link {
                 number = ++lastNumber;
                 choicesBefore = choices;
             }
-            connection.greet(context.identity.hello(member, Hello.MESSAGES, number));
+            connection.greet(context.hello(member, Hello.MESSAGES, number));
             Hello hello = answer(context, connection, member);
             Runnable report;
             synchronized (this) {
@@ -383,6 +393,7 @@ final class Link {
                     + " answers at the address of member " + Hello.name(member) + "; correct the address");
         }
         context.sockets.checkMember(connection, member);
+        context.checkGreeting(member, hello.greeting(), false);
         return hello;
     }
 
@@ -406,7 +417,7 @@ final class Link {
                 number = ++lastNumber;
             }
             report.run();
-            use(connection, hello, () -> connection.greet(context.identity.hello(member, Hello.MESSAGES, number)));
+            use(connection, hello, () -> connection.greet(context.hello(member, Hello.MESSAGES, number)));
         } else if (awaitStart(connection, hello, checked)) {
             use(connection, hello, () -> {});
         }
@@ -441,7 +452,7 @@ final class Link {
         Runnable report = () -> {};
         boolean isStarted = false;
         try {
-            connection.greet(context.identity.hello(member, Hello.MESSAGES, number));
+            connection.greet(context.hello(member, Hello.MESSAGES, number));
             connection.in.expectEmpty(FrameType.START);
             isStarted = true;
         } catch (IOException e) {
@@ -493,7 +504,9 @@ final class Link {
             if (state == State.DOWN) {
                 queue = newQueue();
             }
-            Incoming incoming = new Incoming(context, member, proposals, queue, whenEnded);
+            GreetingExchange exchange = new GreetingExchange(context, connection, hello, !chosen.isOutgoing, queue);
+            greetings = exchange;
+            Incoming incoming = new Incoming(context, member, proposals, queue, exchange, whenEnded);
             FrameChannel channel = new FrameChannel(context, connection, hello, queue, reading, incoming);
             queue.wakeUpWith(channel::wakeUp);
             writer = channel.writer;
@@ -545,6 +558,7 @@ final class Link {
             ended = chosen.hello;
             chosen = null;
             writer = null;
+            greetings = null;
         }
         boolean news = state != State.DOWN;
         String what = state == State.UP ? "has lost the connection to" : "does not reach";

@@ -6,19 +6,23 @@ import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RaftHost;
 import dev.keelraft.host.StateMachine;
+import dev.keelraft.host.internal.disk.IdentityFile;
+import dev.keelraft.host.internal.node.CommandLine;
 import dev.keelraft.host.internal.node.FormerData;
 import dev.keelraft.host.internal.node.Node;
 import dev.keelraft.host.internal.node.Query;
 import dev.keelraft.host.internal.node.Standing;
+import dev.keelraft.host.internal.protocol.ClusterIdentity;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalIdentity;
+import dev.keelraft.wal.WalOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Map;
-import java.util.SortedMap;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -35,14 +39,7 @@ final class NodeProcess<M extends StateMachine> implements Node.Surroundings {
     }
 
     /** What a process was started with. */
-    record Settings(
-            long cluster,
-            Path directory,
-            String address,
-            SortedMap<Long, String> initial,
-            String listen,
-            HostOptions host,
-            TcpOptions tcp) {}
+    record Settings(CommandLine line, Path directory, String listen, HostOptions host, TcpOptions tcp) {}
 
     final Node node;
     private final Settings settings;
@@ -66,13 +63,10 @@ final class NodeProcess<M extends StateMachine> implements Node.Surroundings {
         this.settings = settings;
         this.starter = starter;
         Files.createDirectories(settings.directory);
-        node = new Node(
-                this,
-                settings.cluster,
-                settings.address,
-                settings.initial,
-                Wal.identityIn(settings.directory),
-                new SecureRandom());
+        Optional<WalIdentity> stored = Wal.identityIn(settings.directory);
+        ClusterIdentity identity =
+                stored.isPresent() ? IdentityFile.read(settings.directory, stored.get()) : ClusterIdentity.NONE;
+        node = new Node(this, settings.line, stored, identity, new SecureRandom());
         asking = newContext();
         listening = newContext();
         thread = new ScheduledThreadPoolExecutor(
@@ -83,7 +77,8 @@ final class NodeProcess<M extends StateMachine> implements Node.Surroundings {
     }
 
     private Context newContext() {
-        return new Context(settings.cluster, 0, settings.tcp, new Network(settings.tcp.threads, Buffers.forClients()));
+        return new Context(
+                settings.line.cluster(), 0, settings.tcp, new Network(settings.tcp.threads, Buffers.forClients()));
     }
 
     /** Answers the queries of other processes, until the host opens. */
@@ -111,16 +106,25 @@ final class NodeProcess<M extends StateMachine> implements Node.Surroundings {
     }
 
     @Override
-    public void setDataAside(Standing cluster) throws IOException {
-        FormerData.setAside(settings.directory, RaftNode.GROUP, cluster);
+    public synchronized <T> T withLog(WalIdentity owner, Node.LogWork<T> work) throws IOException {
+        checkOpen();
+        try (Wal wal = Wal.exists(settings.directory)
+                ? Wal.open(settings.directory, owner, WalOptions.defaults())
+                : Wal.create(settings.directory, owner, WalOptions.defaults())) {
+            return work.run(wal);
+        }
+    }
+
+    @Override
+    public synchronized void setDataAside() throws IOException {
+        checkOpen();
+        FormerData.setAside(settings.directory);
     }
 
     @Override
     public synchronized Node.Started open(WalIdentity identity, boolean bootstraps, Map<Long, String> members)
             throws IOException {
-        if (isClosed) {
-            throw new IOException("the node is closed");
-        }
+        checkOpen();
         stopListening();
         TcpTransport transport =
                 new TcpTransport(identity.clusterId(), identity.memberId(), settings.listen, settings.tcp);
@@ -128,7 +132,13 @@ final class NodeProcess<M extends StateMachine> implements Node.Surroundings {
         HostOptions options = settings.host.toBuilder().requireAllFounders(true).build();
         host = RaftHost.open(settings.directory, identity.clusterId(), identity.memberId(), transport, options);
         group = starter.start(host, bootstraps, members);
-        return new Node.Started(group, transport);
+        return new Node.Started(host, group);
+    }
+
+    private void checkOpen() throws IOException {
+        if (isClosed) {
+            throw new IOException("the node is closed");
+        }
     }
 
     synchronized RaftHost host() {

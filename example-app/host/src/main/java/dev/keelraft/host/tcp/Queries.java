@@ -37,11 +37,12 @@ final class Queries implements Port.Admission {
     /** Asks the process at an address, and waits for its reply. */
     static Standing ask(Context context, Address address, Query query) throws IOException {
         try (Connection connection = context.sockets.connect(address)) {
-            connection.greet(new Identity(query.cluster(), query.member(), 0, 0, 0).hello(0, Hello.QUERY, 0));
+            connection.greet(
+                    new Identity(query.cluster(), query.member(), 0, 0, 0).hello(0, Hello.QUERY, 0, new byte[0]));
             send(connection, query::write);
             connection.timeout(patienceMillis(context));
             connection.expectStart();
-            connection.hello();
+            context.sockets.checkMember(connection, connection.hello().from());
             return Standing.read(receive(connection));
         }
     }
@@ -54,6 +55,7 @@ final class Queries implements Port.Admission {
     public Runnable admit(Connection connection, Hello hello) throws RefusedException {
         if (hello.purpose() != Hello.QUERY) {
             // Only the port of a process without a host gets here. The caller tries again.
+            context.sockets.checkMember(connection, hello.from());
             node.calledBy(hello.cluster(), hello.from());
             return () -> {
                 connection.refuse(new RefusedException("it is starting, and runs no member yet"));
@@ -68,7 +70,6 @@ final class Queries implements Port.Admission {
         } catch (IOException | IllegalArgumentException e) {
             throw new RefusedException(String.valueOf(e.getMessage()));
         }
-        node.calledBy(query.cluster(), query.member());
         return () -> {
             try (connection) {
                 reply(connection, query);
@@ -89,7 +90,7 @@ final class Queries implements Port.Admission {
                     String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage())));
             return;
         }
-        connection.greet(context.identity.hello(query.member(), Hello.QUERY, 0));
+        connection.greet(context.hello(query.member(), Hello.QUERY, 0));
         send(connection, standing::write);
     }
 

@@ -3,6 +3,7 @@ package dev.keelraft.host.tcp;
 import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.host.internal.client.Calls;
+import dev.keelraft.host.internal.client.ChosenCluster;
 import dev.keelraft.host.internal.client.Request;
 import dev.keelraft.host.internal.threads.Clock;
 import dev.keelraft.host.internal.threads.HostThreads;
@@ -30,6 +31,9 @@ import java.util.stream.IntStream;
  * leader is at one of the addresses, and otherwise to any member. All clients of a process that have the same
  * {@linkplain TcpOptions.Builder#threads thread factory} share two threads.
  *
+ * <p>The client stays with the cluster that most of its addresses lead to at its start. It refuses a member of any
+ * other cluster, even one with the same id, such as a second deployment or a cluster that was bootstrapped again.
+ *
  * @since 0.3.0
  */
 public final class RaftClient implements AutoCloseable {
@@ -37,9 +41,13 @@ public final class RaftClient implements AutoCloseable {
     private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(2);
     private static final int ADDRESSES_MAX = 256;
 
+    /** For how long the choice of the cluster waits for addresses that do not answer. */
+    private static final long CHOICE_MILLIS = 1_000;
+
     private final Context context;
     private final List<ClientLink> links;
     private final Calls calls;
+    private final ChosenCluster chosen;
     private final Runnable tick;
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
@@ -49,8 +57,10 @@ public final class RaftClient implements AutoCloseable {
     private RaftClient(long cluster, List<Address> addresses, TcpOptions options) {
         context = new Context(cluster, 0, options, ClientNetworks.acquire(options.threads));
         calls = new Calls(new Links(), Clock.SYSTEM, options.queueBytes);
+        chosen = new ChosenCluster(addresses.size());
         links = IntStream.range(0, addresses.size())
-                .mapToObj(place -> new ClientLink(context, addresses.get(place), calls, place, this::asClient))
+                .mapToObj(place -> new ClientLink(
+                        context, addresses.get(place), calls, place, this::asClient, chosen, this::review))
                 .toList();
         tick = () -> asClient(calls::tick);
     }
@@ -82,6 +92,14 @@ public final class RaftClient implements AutoCloseable {
     private void start() {
         links.forEach(ClientLink::start);
         context.network.repeat(tick, Network.TICK_MILLIS);
+        context.network.runBlocking(CHOICE_MILLIS, () -> {
+            chosen.stopWaiting();
+            review();
+        });
+    }
+
+    private void review() {
+        links.forEach(ClientLink::review);
     }
 
     /** Runs a task on a shared thread. Meanwhile the futures of this client refuse to block that thread. */

@@ -8,7 +8,9 @@ import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RaftHost;
 import dev.keelraft.host.StateMachine;
+import dev.keelraft.host.internal.node.CommandLine;
 import dev.keelraft.host.internal.node.InitialMembers;
+import dev.keelraft.host.internal.node.Node;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
@@ -37,15 +39,18 @@ import java.util.function.Supplier;
  * }</pre>
  *
  * <ul>
- *   <li>If the directory has the data of a member, the node <b>restarts</b> that member.
+ *   <li>If the directory has the data of a member, the node <b>restarts</b> that member, also at a new address.
  *   <li>If the directory is empty, and one of the initial members knows the cluster, the node <b>joins</b> under a new
  *       id. If a member had the same address, the node <b>replaces</b> it. No other member is removed.
  *   <li>If <b>all</b> initial members are empty, they <b>bootstrap</b> a new cluster. So that a minority with empty disks
- *       is too small for that, a cluster may have at most twice as many voters as initial members. To grow further,
- *       first restart all processes with a longer list.
+ *       is too small for that, a cluster may have at most twice as many voters as initial members.
+ *       {@link Builder#clusterExists} forbids a bootstrap, and lifts that limit.
  *   <li>A member that is removed stays idle until its process ends. Its next start moves the old data into the folder
  *       {@code former} of the directory, and joins as a new member.
  * </ul>
+ *
+ * <p>A cluster draws an identity at its bootstrap. Its members refuse those of any other cluster, even if ids and
+ * addresses are the same.
  *
  * <p>Any process that reaches the members' port can join. With {@link TcpOptions.Builder#tls} it needs the
  * certificate of a member, for the host of its address.
@@ -55,7 +60,7 @@ import java.util.function.Supplier;
  */
 public final class RaftNode<M extends StateMachine> implements AutoCloseable {
     /** The id of the group, for {@link RaftClient#group}. */
-    public static final long GROUP = 1;
+    public static final long GROUP = Node.GROUP;
 
     private final NodeProcess<M> process;
     private final RaftHost host;
@@ -127,6 +132,7 @@ public final class RaftNode<M extends StateMachine> implements AutoCloseable {
         private final String address;
         private final SortedMap<Long, String> initial;
         private String listen;
+        private boolean clusterExists;
         private HostOptions hostOptions = HostOptions.defaults();
         private TcpOptions tcpOptions = TcpOptions.defaults();
 
@@ -141,6 +147,17 @@ public final class RaftNode<M extends StateMachine> implements AutoCloseable {
         /** Sets where the node listens, such as {@code 0.0.0.0:7000}. Default: its address. */
         public Builder listen(String at) {
             listen = Address.toListenAt(requireNonNull(at, "at")).toString();
+            return this;
+        }
+
+        /**
+         * Sets whether the cluster has been bootstrapped already. Then this node never bootstraps, even if all disks are
+         * empty, and sets no limit on the voters. Turn this on in all processes after the first start. Default: false.
+         *
+         * @since 0.5.0
+         */
+        public Builder clusterExists(boolean exists) {
+            clusterExists = exists;
             return this;
         }
 
@@ -161,8 +178,8 @@ public final class RaftNode<M extends StateMachine> implements AutoCloseable {
          * have shown whether there is a cluster, and logs what it waits for. It does not wait for a leader.
          *
          * @param machines see {@link RaftHost#group(long, Supplier, Map)}
-         * @throws IOException if the port or the directory cannot be used, the directory belongs to another cluster,
-         *     or the caller is interrupted
+         * @throws IOException if the port or the directory cannot be used, the directory is a copy of that of a
+         *     running member, or the caller is interrupted
          */
         public <M extends StateMachine> RaftNode<M> start(Supplier<M> machines) throws IOException {
             requireNonNull(machines, "machines");
@@ -184,7 +201,12 @@ public final class RaftNode<M extends StateMachine> implements AutoCloseable {
 
         private <M extends StateMachine> RaftNode<M> run(NodeProcess.Starter<M> starter) throws IOException {
             NodeProcess<M> process = new NodeProcess<>(
-                    new NodeProcess.Settings(cluster, directory, address, initial, listen, hostOptions, tcpOptions),
+                    new NodeProcess.Settings(
+                            new CommandLine(cluster, address, initial, clusterExists),
+                            directory,
+                            listen,
+                            hostOptions,
+                            tcpOptions),
                     starter);
             try {
                 process.listen();

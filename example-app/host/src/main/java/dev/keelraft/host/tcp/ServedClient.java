@@ -4,6 +4,9 @@ import dev.keelraft.host.RequestFailure;
 import dev.keelraft.host.internal.client.Answer;
 import dev.keelraft.host.internal.client.Request;
 import dev.keelraft.host.internal.client.Service;
+import dev.keelraft.host.internal.member.OwnIdentity;
+import dev.keelraft.host.internal.protocol.ClusterIdentity;
+import dev.keelraft.host.internal.protocol.Greeting;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -44,6 +47,7 @@ final class ServedClient implements FrameChannel.Receiver {
     private final TcpOptions options;
     private final Connection connection;
     private final Service service;
+    private final OwnIdentity identity;
     private final Load load;
     private final Outbox outbox;
     private final Hello hello;
@@ -58,11 +62,23 @@ final class ServedClient implements FrameChannel.Receiver {
 
     private long signNanos = System.nanoTime();
 
-    ServedClient(Context context, Connection connection, Hello hello, Service service, Load load, Runnable whenEnded) {
+    /** The identity that the client has been told. */
+    private ClusterIdentity told;
+
+    ServedClient(
+            Context context,
+            Connection connection,
+            Hello hello,
+            Service service,
+            OwnIdentity identity,
+            Load load,
+            Runnable whenEnded) {
         this.context = context;
         this.options = context.options;
         this.connection = connection;
         this.service = service;
+        this.identity = identity;
+        this.told = identity.durable();
         this.load = load;
         this.outbox = new Outbox(load.answerBytes);
         this.hello = hello;
@@ -73,7 +89,8 @@ final class ServedClient implements FrameChannel.Receiver {
     void start() {
         FrameChannel channel;
         try {
-            connection.greet(context.identity.hello(0, Hello.CLIENT, 0));
+            connection.greet(context.identity.hello(
+                    0, Hello.CLIENT, 0, Greeting.of(told, 0).encode()));
             channel = new FrameChannel(context, connection, hello, outbox, new ReentrantLock(), this);
         } catch (IOException | RuntimeException | Error e) {
             connection.close();
@@ -88,6 +105,11 @@ final class ServedClient implements FrameChannel.Receiver {
     public boolean mayRead(long fullNanos) throws IOException {
         if (fullNanos > options.silenceTimeout.toNanos()) {
             throw new IOException("the client does not read");
+        }
+        // A new cluster gets its identity after its first election. An idle client sends a frame each second.
+        if (hello.greeting().length > 0 && !told.equals(identity.durable())) {
+            told = identity.durable();
+            outbox.add(new Frame.OfGreeting(Greeting.of(told, 0).encode()));
         }
         return outbox.size() <= ANSWERS_MAX;
     }

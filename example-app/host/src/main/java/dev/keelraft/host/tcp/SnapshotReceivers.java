@@ -36,7 +36,7 @@ final class SnapshotReceivers {
     void accepted(Connection connection, Hello hello) {
         try {
             connection.timeout(context.options.snapshotTimeout.toMillis());
-            connection.greet(context.identity.hello(hello.from(), Hello.SNAPSHOT, 0));
+            connection.greet(context.hello(hello.from(), Hello.SNAPSHOT, 0));
             SnapshotOffer offer = SnapshotOffer.read(context, connection.in);
             Key key = new Key(hello.from(), hello.process(), offer.transfer());
             SnapshotReceiver begun =

@@ -151,7 +151,7 @@ final class SnapshotSender implements Runnable {
                 progress.pause().toMillis(),
                 TimeUnit.MILLISECONDS);
         try {
-            connection.greet(context.identity.hello(message.to(), Hello.SNAPSHOT, 0));
+            connection.greet(context.hello(message.to(), Hello.SNAPSHOT, 0));
             Hello hello = Link.answer(context, connection, message.to());
             connection.timeout(Math.max(timeoutMillis, hello.silenceMillis()));
             offer.write(connection.out);

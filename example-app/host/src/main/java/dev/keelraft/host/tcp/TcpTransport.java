@@ -121,9 +121,15 @@ public final class TcpTransport implements Transport {
         started = true;
         context.start(handler);
         listening.start();
+        context.network.repeat(this::reviewGreetings, Network.TICK_MILLIS);
         links.values().forEach(Link::start);
         beforeStart.forEach(this::execute);
         beforeStart.clear();
+    }
+
+    private void reviewGreetings() {
+        byte[] own = context.handler().greeting();
+        links.values().forEach(link -> link.review(own));
     }
 
     /**
@@ -221,7 +227,7 @@ public final class TcpTransport implements Transport {
 
     private boolean answersAt(long member, Address one) {
         try (Connection connection = context.sockets.connect(one)) {
-            connection.greet(context.identity.hello(member, Hello.PROBE, 0));
+            connection.greet(context.hello(member, Hello.PROBE, 0));
             Link.answer(context, connection, member);
             return true;
         } catch (IOException e) {
@@ -262,6 +268,9 @@ public final class TcpTransport implements Transport {
                 added.start();
             }
         });
+        if (started) {
+            reviewGreetings();
+        }
     }
 
     /**

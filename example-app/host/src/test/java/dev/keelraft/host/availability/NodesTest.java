@@ -12,9 +12,11 @@ import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.testkit.Dice;
 import dev.keelraft.testsupport.Sampled;
 import dev.keelraft.testsupport.Seeds;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -116,11 +118,12 @@ class NodesTest {
     }
 
     @Test
-    void the_operator_cannot_add_a_voter_beyond_the_limit() {
+    void the_operator_cannot_add_a_voter_beyond_the_limit() throws IOException {
         List<Pod> pods = fleet.start(6);
         RaftGroup<Diary> group = pods.get(0).group().orElseThrow().withTimeout(Duration.ofSeconds(10));
-        fleet.hosts.startDiary(7, 3);
-        assertThat(fleet.hosts.thrown(group.add(7, VirtualHosts.address(7))))
+        String address = VirtualHosts.address(7);
+        fleet.hosts.start(7).join(VirtualHosts.GROUP, Diary::new, Map.of(1L, pods.get(0).address, 7L, address));
+        assertThat(fleet.hosts.thrown(group.add(7, address)))
                 .hasMessageContaining("member 7 would be one voter too many");
     }
 
@@ -146,6 +149,10 @@ class NodesTest {
         fleet.list(next, old);
         fleet.pass(10_000);
         next.forEach(Pod::start);
+        fleet.pass(30_000);
+        assertThat(next).as("processes whose own list leads to no member").allMatch(pod -> pod.id == 0);
+
+        fleet.list(Stream.concat(Stream.of(old.get(0)), next.stream()).toList(), next);
         List<Pod> all = Stream.concat(old.stream(), next.stream()).toList();
         fleet.requireVoters(all, all);
 
@@ -193,12 +200,31 @@ class NodesTest {
     }
 
     @Test
-    void a_process_that_a_later_member_has_only_connected_to_does_not_bootstrap() {
+    void processes_do_not_bootstrap_while_a_later_member_keeps_connecting() {
         List<Pod> pods = IntStream.range(0, 3).mapToObj(fleet::add).toList();
         pods.forEach(Pod::start);
-        pods.forEach(pod -> pod.calledBy(4));
-        fleet.pass(60_000);
+        for (int call = 0; call < 30; call++) {
+            pods.forEach(pod -> pod.calledBy(4));
+            fleet.pass(2_000);
+        }
         assertThat(fleet.founders).isEmpty();
+
+        fleet.requireVoters(pods, pods);
+    }
+
+    @Test
+    void a_cluster_that_is_declared_to_exist_outgrows_its_list_and_never_bootstraps_again() {
+        List<Pod> pods = fleet.start(3);
+        fleet.clusterExists = true;
+        fleet.list(pods, pods);
+        IntStream.range(3, 7).mapToObj(fleet::add).forEach(pods::add);
+        pods.forEach(Pod::start);
+        fleet.requireVoters(pods, pods);
+
+        pods.forEach(Pod::wipe);
+        pods.forEach(Pod::start);
+        fleet.pass(60_000);
+        assertThat(pods).allMatch(pod -> pod.id == 0);
     }
 
     @Test

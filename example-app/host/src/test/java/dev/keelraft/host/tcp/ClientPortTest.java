@@ -106,7 +106,7 @@ class ClientPortTest {
         Connection connection = keep(new Sockets(TcpOptions.defaults(), Buffers.forClients())
                 .connect(new Address("127.0.0.1", port.port())));
         connection.timeout(Await.PATIENCE.toMillis());
-        connection.greet(new Hello(1, 1, Hello.CLIENT, 5000, CLUSTER, 0, 0, 1, 16 << 20));
+        connection.greet(new Hello(1, 1, Hello.CLIENT, 5000, CLUSTER, 0, 0, 1, 16 << 20, new byte[0]));
         connection.expectStart();
         connection.hello();
         return connection;

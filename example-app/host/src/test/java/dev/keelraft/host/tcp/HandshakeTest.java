@@ -67,7 +67,7 @@ class HandshakeTest {
     }
 
     private static Hello hello(int versionMin, int version, long cluster, long from, long to) {
-        return new Hello(versionMin, version, Hello.MESSAGES, 5000, cluster, from, to, 123, 1);
+        return new Hello(versionMin, version, Hello.MESSAGES, 5000, cluster, from, to, 123, 1, new byte[0]);
     }
 
     @Test
@@ -204,7 +204,8 @@ class HandshakeTest {
     private byte connect(Socket socket, long process, long number) throws IOException {
         socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), transport.port()));
         socket.getOutputStream()
-                .write(hello(new Hello(1, 1, Hello.MESSAGES, 5000, TestHost.CLUSTER, 2, 1, process, number)));
+                .write(hello(
+                        new Hello(1, 1, Hello.MESSAGES, 5000, TestHost.CLUSTER, 2, 1, process, number, new byte[0])));
         assertThat(socket.getInputStream().readNBytes(4)).asString().isEqualTo("KEEL");
         return new FrameInput(Channels.newChannel(socket.getInputStream()), Buffers.forMembers())
                 .next(Hello.BYTES_MAX)

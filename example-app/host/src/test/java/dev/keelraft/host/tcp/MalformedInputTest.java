@@ -43,7 +43,7 @@ class MalformedInputTest {
             ByteArrayOutputStream all = new ByteArrayOutputStream();
             all.writeBytes("KEEL".getBytes(StandardCharsets.US_ASCII));
             FrameOutput out = new FrameOutput(Channels.newChannel(all), Buffers.forMembers());
-            new Hello(1, 1, purpose, 5000, TestHost.CLUSTER, 2, 1, 123, connections).write(out);
+            new Hello(1, 1, purpose, 5000, TestHost.CLUSTER, 2, 1, 123, connections, new byte[0]).write(out);
             out.flush();
             all.writeBytes(bytes);
             socket.getOutputStream().write(all.toByteArray());

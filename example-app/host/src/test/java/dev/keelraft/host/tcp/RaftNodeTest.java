@@ -8,9 +8,9 @@ import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.RaftHost;
 import dev.keelraft.host.fixtures.Diary;
 import dev.keelraft.host.fixtures.QuietHosts;
-import dev.keelraft.host.internal.node.FormerData;
 import dev.keelraft.host.internal.node.InitialMembers;
 import dev.keelraft.host.internal.node.Query;
+import dev.keelraft.host.internal.node.Sender;
 import dev.keelraft.host.internal.node.Standing;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
@@ -120,31 +120,25 @@ class RaftNodeTest {
                     .hasMessageContaining("the certificate is for");
             assertThatThrownBy(() -> ask(address, Certificates.context(stranger, member), "127.0.0.1:1"))
                     .isInstanceOf(IOException.class);
+            assertThatThrownBy(() -> ask(
+                            address,
+                            TcpOptions.builder()
+                                    .tls(() -> own)
+                                    .certificateCheck((id, any) -> false)
+                                    .build(),
+                            "127.0.0.1:1"))
+                    .as("the reply of a process whose certificate is refused")
+                    .isInstanceOf(RefusedException.class);
         }
     }
 
     private static Standing ask(String address, SSLContext tls, String claimed) throws IOException {
-        TcpOptions options = TcpOptions.builder().tls(() -> tls).build();
-        Context context = new Context(CLUSTER, 0, options, new Network(options.threads, Buffers.forClients()));
-        return Queries.ask(context, Address.ofMember(address).get(0), new Query(CLUSTER, 0, claimed, false));
+        return ask(address, TcpOptions.builder().tls(() -> tls).build(), claimed);
     }
 
-    @Test
-    void data_that_is_ahead_of_the_running_members_is_not_set_aside() throws IOException {
-        try (RaftHost host = RaftHost.open(
-                directory,
-                CLUSTER,
-                4,
-                new TcpTransport(CLUSTER, 4, "127.0.0.1:0", TcpOptions.defaults()),
-                HostOptions.defaults())) {
-            host.group(RaftNode.GROUP, Diary::new, Map.of(4L, "127.0.0.1:1"))
-                    .withTimeout(Await.PATIENCE)
-                    .propose(Diary.bytes("real"))
-                    .join();
-        }
-        assertThatThrownBy(() -> FormerData.setAside(
-                        directory, RaftNode.GROUP, new Standing(1, CLUSTER, "", true, true, 1, 1, List.of(), "")))
-                .hasMessageContaining("a later history");
-        assertThat(Wal.exists(directory)).isTrue();
+    private static Standing ask(String address, TcpOptions options, String claimed) throws IOException {
+        Context context = new Context(CLUSTER, 0, options, new Network(options.threads, Buffers.forClients()));
+        return Queries.ask(
+                context, Address.ofMember(address).get(0), new Query(CLUSTER, 0, claimed, false, Sender.UNKNOWN));
     }
 }

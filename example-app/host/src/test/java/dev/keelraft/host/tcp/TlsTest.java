@@ -271,7 +271,7 @@ class TlsTest {
             socket.setEnabledProtocols(new String[] {protocol});
             socket.getOutputStream().write("KEEL".getBytes(StandardCharsets.US_ASCII));
             FrameOutput out = new FrameOutput(Channels.newChannel(socket.getOutputStream()), Buffers.forMembers());
-            new Hello(1, 1, Hello.MESSAGES, 5000, TestHost.CLUSTER, 2, 1, 123, 1).write(out);
+            new Hello(1, 1, Hello.MESSAGES, 5000, TestHost.CLUSTER, 2, 1, 123, 1, new byte[0]).write(out);
             Frame proposal = new Frame.OfProposal(TestHost.GROUP, 7, 60_000, new byte[300_000]);
             proposal.write(out.begin(proposal.type(), proposal.bytes()));
             out.end();
@@ -303,7 +303,7 @@ class TlsTest {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         bytes.writeBytes("KEEL".getBytes(StandardCharsets.US_ASCII));
         FrameOutput out = new FrameOutput(Channels.newChannel(bytes), Buffers.forMembers());
-        new Hello(1, 1, Hello.MESSAGES, 5000, TestHost.CLUSTER, 2, 1, 123, 1).write(out);
+        new Hello(1, 1, Hello.MESSAGES, 5000, TestHost.CLUSTER, 2, 1, 123, 1, new byte[0]).write(out);
         for (int length : new int[] {61_000, 10_000}) {
             Frame frame = new Frame.OfMessage(
                     1, new Message(MessageType.HEARTBEAT, 2, 1, 1, new Body.Heartbeat(1, new byte[length])));

@@ -42,7 +42,7 @@ class WriterTest {
         try (ServerSocketChannel port =
                 ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))) {
             sender = sockets.connect(new Address("127.0.0.1", port.socket().getLocalPort()));
-            sender.greet(new Identity(TestHost.CLUSTER, 1, 1, 1_000, 1_000).hello(2, Hello.MESSAGES, 1));
+            sender.greet(new Identity(TestHost.CLUSTER, 1, 1, 1_000, 1_000).hello(2, Hello.MESSAGES, 1, new byte[0]));
             receiver = sockets.accept(sockets.add(port.accept()));
             receiver.hello();
         }

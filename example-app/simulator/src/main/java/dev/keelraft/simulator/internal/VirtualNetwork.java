@@ -16,11 +16,14 @@ import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Set;
@@ -37,12 +40,32 @@ import org.jspecify.annotations.Nullable;
 /**
  * Virtual time, and a network in it that loses, delays and cuts, also in one direction only. As over TCP, two members
  * of a cluster are connected if one of them knows the present address of the other, and the other accepts the caller.
- * An address needs a port.
+ * A process has at most one connection for each member id, and a newer one replaces the older. An address needs a port.
  */
 public final class VirtualNetwork {
     /** Is notified of each message that is on its way. */
     public interface Listener {
         void sent(Message message, long arrivalMillis);
+    }
+
+    /** Is notified of the calls of transports at a place where a process listens that runs no host yet. */
+    public interface CallListener {
+        void calledBy(long cluster, long member);
+    }
+
+    /** One end of a connection for messages. */
+    private static final class Connection {
+        final Port other;
+        byte[] sent;
+        byte[] heard;
+        boolean isIncoming;
+
+        Connection(Port other, byte[] sent, byte[] heard, boolean isIncoming) {
+            this.other = other;
+            this.sent = sent;
+            this.heard = heard;
+            this.isIncoming = isIncoming;
+        }
     }
 
     private record Event(long at, long number, Runnable action) {}
@@ -57,18 +80,36 @@ public final class VirtualNetwork {
     /** About the size of the answer to a proposal. */
     private static final int RESULT_BYTES = 50;
 
+    /** How often a transport checks its connections, and calls the members that have none. */
+    private static final int CHECK_MILLIS = 100;
+
+    /** How long a transport waits after a refusal, or after another process has replaced its connection. */
+    private static final int RETRY_MILLIS = 900;
+
+    /** The deployment of the transports that name none. */
+    public final Deployment firstDeployment = new Deployment("first");
+
     private final Dice dice;
     private final int maxMessageBytes;
     private final Listener listener;
     private final PriorityQueue<Event> events =
             new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::number));
-    private final Map<Long, Port> ports = new TreeMap<>();
+
+    /** The running transports by member id: at most one of each deployment. */
+    private final Map<Long, List<Port>> ports = new TreeMap<>();
+
+    private final Map<String, CallListener> callListeners = new HashMap<>();
+    private final Set<String> cutOffPlaces = new HashSet<>();
     private final Set<Long> isolated = new TreeSet<>();
     private final Set<Link> cuts = new HashSet<>();
     private final Map<Link, Line> lines = new HashMap<>();
     private long millis;
     private long eventCount;
     private int lossPermille;
+
+    /** Whether a host is checking a greeting. Its questions to the transport open no connection meanwhile. */
+    private boolean isChecking;
+
     private Predicate<Message> isDropped = message -> false;
 
     public VirtualNetwork(Dice dice, int maxMessageBytes, Listener listener) {
@@ -108,6 +149,29 @@ public final class VirtualNetwork {
         isolated.add(member);
     }
 
+    /** Cuts a place off from all other places, or connects it again. */
+    public void cutOff(String place, boolean cuts) {
+        if (cuts) {
+            cutOffPlaces.add(place);
+        } else {
+            cutOffPlaces.remove(place);
+        }
+    }
+
+    /** Returns whether no cut separates two places. */
+    public boolean hasRoute(String from, String to) {
+        return !(cutOffPlaces.contains(from) || cutOffPlaces.contains(to)) || from.equals(to);
+    }
+
+    /** Replaces the listener of a place. */
+    public void listen(String place, CallListener calls) {
+        callListeners.put(place, calls);
+    }
+
+    private List<Port> portsOf(long member) {
+        return ports.getOrDefault(member, List.of());
+    }
+
     /** Cuts the link from one member to another, or mends it. The other direction stays as it is. */
     public void setOpen(long from, long to, boolean isOpen) {
         if (isOpen) {
@@ -142,26 +206,26 @@ public final class VirtualNetwork {
         if (one == other || !isOpen(one, other) || !isOpen(other, one)) {
             return;
         }
-        closed(one, other);
-        closed(other, one);
+        portsOf(one).forEach(port -> closed(port, other));
+        portsOf(other).forEach(port -> closed(port, one));
         List<Link> both = List.of(new Link(one, other), new Link(other, one));
         cuts.addAll(both);
         in(forMillis, () -> both.forEach(cuts::remove));
     }
 
     /** Lets a member see that another one has closed its connection, after all that was sent over it. */
-    private void closed(long closer, long member) {
-        Port from = ports.get(closer);
-        Port to = ports.get(member);
-        if (from == null || to == null || !from.isReachable(member)) {
+    private void closed(Port from, long member) {
+        if (!from.isReachable(member)) {
             return;
         }
+        long closer = from.self;
+        Port to = from.connected(member).orElseThrow();
         Line line = lines.get(new Link(closer, member));
         // The next attempt takes a round trip.
         long noticed =
                 Math.max(millis + (line == null ? 0 : 3 * line.delayMillis), from.lastArrival.getOrDefault(member, 0L));
         in(noticed - millis + dice.between(1, 30), () -> {
-            if (ports.get(member) == to && !to.isReachable(closer)) {
+            if (to.isRunning && !to.isReachable(closer)) {
                 to.handler().gone(closer);
             }
         });
@@ -180,6 +244,7 @@ public final class VirtualNetwork {
         isDropped = message -> false;
         isolated.clear();
         cuts.clear();
+        cutOffPlaces.clear();
         lossPermille = 0;
     }
 
@@ -187,7 +252,8 @@ public final class VirtualNetwork {
     public final class Port implements Transport {
         private final long cluster;
         private final long self;
-        private final String address;
+        private final Deployment deployment;
+        private final String place;
         private final Consumer<Runnable> whileTurning;
         private final Runnable beforeSend;
         private final Map<Long, Long> lastArrival = new HashMap<>();
@@ -196,6 +262,14 @@ public final class VirtualNetwork {
         /** The members that the host has been told it cannot reach. */
         private final Set<Long> reported = new HashSet<>();
 
+        private final Map<Long, Connection> connections = new TreeMap<>();
+
+        /** The process whose frames are read, for each member. Frames still arrive after their sender has ended. */
+        private final Map<Long, Port> senders = new HashMap<>();
+
+        private final Map<Long, Long> nextCallMillis = new HashMap<>();
+        private boolean isRunning;
+        private boolean greets;
         private Map<Long, String> known = Map.of();
         private @Nullable TransportHandler handler;
 
@@ -206,17 +280,40 @@ public final class VirtualNetwork {
          * @param beforeSend may throw
          */
         public Port(long cluster, long self, String address, Consumer<Runnable> whileTurning, Runnable beforeSend) {
+            this(firstDeployment, cluster, self, address, whileTurning, beforeSend);
+        }
+
+        /** Creates a transport that listens and calls with the names of a deployment. */
+        public Port(
+                Deployment deployment,
+                long cluster,
+                long self,
+                String address,
+                Consumer<Runnable> whileTurning,
+                Runnable beforeSend) {
+            this.deployment = deployment;
             this.cluster = cluster;
             this.self = self;
-            this.address = address;
+            this.place = deployment.placeOf(address);
             this.whileTurning = whileTurning;
             this.beforeSend = beforeSend;
+        }
+
+        /** Lets this transport exchange greetings, unlike one of a release before 0.5.0. Only before the start. */
+        public void exchangeGreetings() {
+            greets = true;
         }
 
         @Override
         public void start(TransportHandler receiver) {
             handler = receiver;
-            ports.put(self, this);
+            portsOf(self).stream()
+                    .filter(earlier -> earlier.deployment == deployment)
+                    .findFirst()
+                    .ifPresent(Port::vanish);
+            ports.computeIfAbsent(self, any -> new ArrayList<>()).add(this);
+            isRunning = true;
+            in(0, this::keepConnected);
         }
 
         @Override
@@ -234,23 +331,171 @@ public final class VirtualNetwork {
         @Override
         public void members(Map<Long, String> addresses) {
             addresses.values().forEach(this::checkAddress);
-            known = addresses;
+            for (Connection connection : List.copyOf(connections.values())) {
+                long member = connection.other.self;
+                if (!Objects.equals(known.get(member), addresses.get(member))) {
+                    disconnect(member);
+                }
+            }
+            nextCallMillis.keySet().removeIf(member -> !Objects.equals(known.get(member), addresses.get(member)));
+            known = new TreeMap<>(addresses);
             roster.name(addresses.keySet());
+            reviewGreetings();
         }
 
-        private Optional<Port> running(long member) {
-            return Optional.ofNullable(ports.get(self) == this && isOpen(self, member) ? ports.get(member) : null)
-                    .filter(other -> other.cluster == cluster);
+        private void keepConnected() {
+            if (!isRunning) {
+                return;
+            }
+            for (Connection connection : List.copyOf(connections.values())) {
+                Port other = connection.other;
+                if (!reaches(other) && !other.reaches(this)) {
+                    disconnect(other.self);
+                }
+            }
+            reviewGreetings();
+            known.forEach((member, address) -> {
+                if (mayCall(member) && isOpen(self, member) && isOpen(member, self)) {
+                    listening(member, address).ifPresentOrElse(this::call, () -> callWithoutHost(member, address));
+                }
+            });
+            in(CHECK_MILLIS, this::keepConnected);
         }
 
+        private boolean mayCall(long member) {
+            return member != self
+                    && !connections.containsKey(member)
+                    && millis >= nextCallMillis.getOrDefault(member, 0L);
+        }
+
+        private void callWithoutHost(long member, String address) {
+            String target = deployment.resolve(address);
+            CallListener calls = callListeners.get(target);
+            if (calls != null && hasRoute(place, target)) {
+                nextCallMillis.put(member, millis + RETRY_MILLIS);
+                calls.calledBy(cluster, self);
+            }
+        }
+
+        private boolean reaches(Port other) {
+            return isRunning && other.isRunning && isOpen(self, other.self) && hasRoute(place, other.place);
+        }
+
+        /** Returns the transport at an address, if it has the expected ids. */
+        private Optional<Port> listening(long member, @Nullable String address) {
+            return portsOf(member).stream()
+                    .filter(other -> finds(other, address) && reaches(other))
+                    .findFirst();
+        }
+
+        private boolean finds(Port other, @Nullable String address) {
+            return address != null && other.cluster == cluster && other.place.equals(deployment.resolve(address));
+        }
+
+        /** Returns the process that gets the messages for a member. A connection that can be opened takes no time. */
         private Optional<Port> connected(long member) {
-            return running(member).filter(other -> calls(other) || other.calls(this));
+            for (Port other : portsOf(member)) {
+                if (!isChecking && !connections.containsKey(member) && reaches(other)) {
+                    call(other);
+                    other.call(this);
+                }
+            }
+            return Optional.ofNullable(connections.get(member))
+                    .map(open -> open.other)
+                    .filter(this::reaches);
         }
 
-        private boolean calls(Port other) {
-            return other.address.equals(known.get(other.self))
-                    && (!other.roster.removed().contains(self)
-                            || other.handler().admits(self));
+        private void call(Port other) {
+            if (!mayCall(other.self)
+                    || !finds(other, known.get(other.self))
+                    || (other.roster.removed().contains(self)
+                            && !other.handler().admits(self))) {
+                return;
+            }
+            byte[] own = greeting();
+            byte[] answer = other.greeting();
+            if (!other.accepts(self, own, true) || !accepts(other.self, answer, false)) {
+                nextCallMillis.put(other.self, millis + RETRY_MILLIS);
+                return;
+            }
+            Connection older = other.connections.get(self);
+            if (older != null) {
+                older.other.nextCallMillis.put(other.self, millis + dice.between(1, RETRY_MILLIS));
+                other.disconnect(self);
+            }
+            use(new Connection(other, own, answer, false));
+            other.use(new Connection(this, answer, own, true));
+        }
+
+        private void use(Connection connection) {
+            Port other = connection.other;
+            connections.put(other.self, connection);
+            senders.put(other.self, other);
+            if (greets) {
+                handler().greeted(other.self, connection.heard);
+            }
+        }
+
+        private byte[] greeting() {
+            return greets ? handler().greeting() : new byte[0];
+        }
+
+        private boolean accepts(long member, byte[] greeting, boolean isIncoming) {
+            isChecking = true;
+            try {
+                if (greets) {
+                    handler().checkGreeting(member, greeting, isIncoming);
+                }
+                return true;
+            } catch (IOException refused) {
+                return false;
+            } finally {
+                isChecking = false;
+            }
+        }
+
+        /** Checks the connected processes again, and sends them the own greeting if that is new. */
+        private void reviewGreetings() {
+            if (!greets || connections.isEmpty()) {
+                return;
+            }
+            byte[] own = greeting();
+            for (Connection connection : List.copyOf(connections.values())) {
+                Port other = connection.other;
+                if (!accepts(other.self, connection.heard, connection.isIncoming)) {
+                    refuse(other.self);
+                } else if (other.greets && !Arrays.equals(own, connection.sent) && reaches(other)) {
+                    connection.sent = own;
+                    Connection otherEnd = requireNonNull(other.connections.get(self));
+                    in(lastArrival.merge(other.self, millis + 1, Math::max) - millis, () -> other.hear(otherEnd, own));
+                }
+            }
+        }
+
+        private void hear(Connection connection, byte[] greeting) {
+            long member = connection.other.self;
+            if (connections.get(member) != connection) {
+                return;
+            }
+            if (accepts(member, greeting, false)) {
+                connection.heard = greeting;
+                connection.isIncoming = false;
+                handler().greeted(member, greeting);
+            } else {
+                refuse(member);
+            }
+        }
+
+        private void refuse(long member) {
+            disconnect(member);
+            senders.remove(member);
+        }
+
+        private void disconnect(long member) {
+            Connection connection = connections.remove(member);
+            if (connection != null) {
+                connection.other.connections.remove(self);
+            }
         }
 
         @Override
@@ -263,8 +508,8 @@ public final class VirtualNetwork {
             CompletableFuture<Boolean> answers = new CompletableFuture<>();
             in(
                     dice.between(1, 50),
-                    () -> answers.complete(running(member)
-                            .filter(other -> other.address.equals(at) && isOpen(member, self))
+                    () -> answers.complete(listening(member, at)
+                            .filter(other -> other.reaches(this) && accepts(member, other.greeting(), false))
                             .isPresent()));
             return answers;
         }
@@ -291,7 +536,7 @@ public final class VirtualNetwork {
                 long at = lastArrival.merge(member, through + dice.between(1, lossPermille == 0 ? 10 : 200), Math::max);
                 onItsWay.accept(at);
                 in(at - millis, () -> {
-                    if (ports.get(member) == other) {
+                    if (other.isRunning && other.senders.get(self) == this) {
                         arrival.accept(other);
                     }
                 });
@@ -309,7 +554,8 @@ public final class VirtualNetwork {
                 Duration soFar = Duration.ofMillis(at - first);
                 in(
                         at - millis,
-                        () -> running(receiver.self)
+                        () -> Optional.of(receiver)
+                                .filter(this::reaches)
                                 .ifPresent(other -> other.handler().receiving(self, soFar)));
             }
             return last;
@@ -362,10 +608,12 @@ public final class VirtualNetwork {
                 return;
             }
             boolean[] arrived = {false};
-            carry(
-                    message,
-                    0,
-                    other -> other.whileTurning.accept(() -> arrived[0] = other.receive(group, message, bytes)));
+            carry(message, 0, connected -> {
+                Port other = listening(message.to(), known.get(message.to())).orElse(connected);
+                if (other.accepts(self, greeting(), true) && accepts(other.self, other.greeting(), false)) {
+                    other.whileTurning.accept(() -> arrived[0] = other.receive(group, message, bytes));
+                }
+            });
             long queued = line == null ? 0 : line.freeAt(millis) - millis + 2 * line.delayMillis;
             in(queued + 300, () -> handler().snapshotSent(group, message.to(), arrived[0]));
         }
@@ -388,15 +636,19 @@ public final class VirtualNetwork {
 
         @Override
         public void close() {
-            if (ports.get(self) == this) {
-                ports.keySet().stream().filter(other -> other != self).forEach(other -> closed(self, other));
+            if (isRunning) {
+                ports.keySet().stream().filter(other -> other != self).forEach(other -> closed(this, other));
             }
             vanish();
         }
 
         /** Ends the transport without a word, as a machine that loses its power. */
         public void vanish() {
-            ports.remove(self, this);
+            if (isRunning) {
+                isRunning = false;
+                portsOf(self).remove(this);
+                List.copyOf(connections.keySet()).forEach(this::disconnect);
+            }
         }
     }
 }

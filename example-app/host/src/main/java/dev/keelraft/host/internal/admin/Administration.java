@@ -7,6 +7,7 @@ import dev.keelraft.host.internal.group.Survey;
 import dev.keelraft.host.internal.loop.Backups;
 import dev.keelraft.host.internal.loop.GroupHandle;
 import dev.keelraft.host.internal.loop.Groups;
+import dev.keelraft.host.internal.member.HostParts;
 import dev.keelraft.host.internal.protocol.Report;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -22,15 +23,15 @@ public final class Administration {
     /** A new member may have to receive a large state, and a backup has to write it. The operator can give up. */
     private static final Duration LONG = Duration.ofDays(1);
 
-    private final long cluster;
+    private final HostParts host;
     private final long member;
     private final Groups groups;
     private final Backups backups;
     private final Duration timeout;
 
-    public Administration(long cluster, long member, Groups groups, Backups backups, Duration timeout) {
-        this.cluster = cluster;
-        this.member = member;
+    public Administration(HostParts host, Groups groups, Backups backups, Duration timeout) {
+        this.host = host;
+        this.member = host.member();
         this.groups = groups;
         this.backups = backups;
         this.timeout = timeout;
@@ -107,7 +108,7 @@ public final class Administration {
         GroupStatus status = group.status();
         return row(
                 "cluster",
-                cluster,
+                host.cluster(),
                 "member",
                 text(member),
                 "group",
@@ -121,7 +122,9 @@ public final class Administration {
                 "applied",
                 status.appliedIndex(),
                 "version",
-                group.version());
+                group.version(),
+                "identity",
+                host.greetings().identity().durable());
     }
 
     private List<String> health(GroupHandle group, Health health) {

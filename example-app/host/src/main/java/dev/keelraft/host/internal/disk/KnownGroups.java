@@ -1,21 +1,13 @@
 package dev.keelraft.host.internal.disk;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.keelraft.host.internal.protocol.PeerHeartbeat;
 import dev.keelraft.host.internal.threads.Worker;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalStorage;
-import dev.keelraft.wal.files.FileNames;
 import java.io.IOException;
-import java.io.InputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -80,17 +72,7 @@ public final class KnownGroups {
     /** Reads the file, before any group runs. */
     public static KnownGroups read(Wal wal, Executor background) throws IOException {
         KnownGroups known = new KnownGroups(wal, background);
-        if (!Files.exists(known.file())) {
-            return known;
-        }
-        List<String> lines;
-        try (InputStream in = Files.newInputStream(known.file())) {
-            lines = new String(in.readAllBytes(), UTF_8)
-                    .lines()
-                    .map(String::strip)
-                    .filter(line -> !line.isEmpty())
-                    .toList();
-        }
+        List<String> lines = TextFile.read(known.file());
         if (!lines.isEmpty() && lines.get(0).equals(known.head())) {
             for (String line : lines.subList(1, lines.size())) {
                 known.take(line);
@@ -277,13 +259,6 @@ public final class KnownGroups {
         new TreeMap<>(losses)
                 .forEach((group, loss) -> text.append("lost " + group + " " + Long.toUnsignedString(loss.witness) + " "
                         + loss.incarnation + " " + loss.index + "\n"));
-        Path unfinished = file().resolveSibling(NAME + ".tmp");
-        Files.deleteIfExists(unfinished);
-        try (FileChannel out = FileChannel.open(unfinished, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-            Channels.newOutputStream(out).write(text.toString().getBytes(UTF_8));
-            out.force(true);
-        }
-        FileNames.rename(unfinished, file());
-        StoreDirectories.sync(StoreDirectories.dataOf(wal));
+        TextFile.write(StoreDirectories.dataOf(wal), NAME, text.toString());
     }
 }

@@ -1,19 +1,12 @@
 package dev.keelraft.host.internal.disk;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.keelraft.host.internal.threads.Ids;
 import dev.keelraft.wal.Wal;
-import dev.keelraft.wal.files.FileNames;
 import java.io.IOException;
-import java.io.InputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -86,7 +79,7 @@ public final class LostMembers {
             LOG.log(
                     Level.ERROR,
                     "member " + Ids.text(member) + " was given up in a rescue, and runs again. It is refused:"
-                            + " stop it, and delete its directory. A new member needs a new id");
+                            + " stop it, and move its directory away. A new member needs a new id");
         }
         return isLost;
     }
@@ -100,15 +93,10 @@ public final class LostMembers {
     public static Set<Long> of(Wal wal) throws IOException {
         Path file = StoreDirectories.dataOf(wal).resolve(NAME);
         Set<Long> lost = new TreeSet<>();
-        if (Files.exists(file)) {
-            try (InputStream in = Files.newInputStream(file)) {
-                new String(in.readAllBytes(), UTF_8)
-                        .lines()
-                        .filter(line -> !line.isBlank())
-                        .forEach(line -> lost.add(Long.parseUnsignedLong(line.strip())));
-            } catch (NumberFormatException e) {
-                throw new IOException(file + " must have the id of a member in each line: " + e.getMessage(), e);
-            }
+        try {
+            TextFile.read(file).forEach(line -> lost.add(Long.parseUnsignedLong(line)));
+        } catch (NumberFormatException e) {
+            throw new IOException(file + " must have the id of a member in each line: " + e.getMessage(), e);
         }
         return lost;
     }
@@ -118,14 +106,6 @@ public final class LostMembers {
         Set<Long> all = of(wal);
         all.addAll(members);
         String text = all.stream().map(id -> Long.toUnsignedString(id) + "\n").collect(Collectors.joining());
-        Path directory = StoreDirectories.dataOf(wal);
-        Path unfinished = directory.resolve(NAME + ".tmp");
-        Files.deleteIfExists(unfinished);
-        try (FileChannel out = FileChannel.open(unfinished, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-            Channels.newOutputStream(out).write(text.getBytes(UTF_8));
-            out.force(true);
-        }
-        FileNames.rename(unfinished, directory.resolve(NAME));
-        StoreDirectories.sync(directory);
+        TextFile.write(StoreDirectories.dataOf(wal), NAME, text);
     }
 }

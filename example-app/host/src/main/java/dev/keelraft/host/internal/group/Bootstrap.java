@@ -6,6 +6,7 @@ import dev.keelraft.Storage;
 import dev.keelraft.host.MemberDataLostException;
 import dev.keelraft.host.Transport;
 import dev.keelraft.host.internal.disk.KnownGroups;
+import dev.keelraft.host.internal.member.Greetings;
 import dev.keelraft.host.internal.member.HostParts;
 import dev.keelraft.host.internal.protocol.BootstrapAnswer;
 import dev.keelraft.host.internal.protocol.BootstrapAnswer.Knowledge;
@@ -57,6 +58,7 @@ public final class Bootstrap {
     private final int electionTicks;
     private final Transport transport;
     private final KnownGroups known;
+    private final Greetings greetings;
 
     /** Whether a restore should have written the directory, and has not. */
     private final boolean lacksRestore;
@@ -90,6 +92,7 @@ public final class Bootstrap {
         this.number = number;
         this.needsAll = needsAll;
         this.known = parts.known();
+        this.greetings = parts.greetings();
         // Only a state machine, which has an incarnation, can be restored with such an id.
         this.lacksRestore = config.incarnation() != 0
                 && !known.isRestored()
@@ -102,7 +105,7 @@ public final class Bootstrap {
 
     /** Returns whether this founder counts towards the majority that bootstraps the group. */
     boolean counts() {
-        return !known.exists(group) && !known.hasLoss() && !lacksRestore;
+        return !known.exists(group) && !known.hasLoss() && !lacksRestore && !greetings.isCalled();
     }
 
     /** Returns the node of a founder, whose first entries add all founders. */
@@ -232,6 +235,10 @@ public final class Bootstrap {
             return "this member has no data, and waits for the others: " + known.file() + " says that "
                     + (known.exists(group) ? "the group exists" : "this member has lost the data of another group")
                     + ". For a new cluster, give all founders empty directories";
+        }
+        if (greetings.isCalled()) {
+            return "a cluster calls this empty member, and no address of the founders leads to that cluster. If this"
+                    + " member belongs to it, correct the addresses";
         }
         return lacksRestore
                 ? "the id of the cluster is from Restore.newCluster, but no restore has written this directory. This"

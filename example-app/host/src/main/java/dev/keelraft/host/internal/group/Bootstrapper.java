@@ -32,8 +32,7 @@ public final class Bootstrapper {
     private final Applier applier;
     private @Nullable Bootstrap bootstrap;
 
-    /** Whether this member was started as the only founder, and has a log. */
-    private boolean isSoleFounder;
+    private final OtherHistories histories;
 
     /** Whether {@link KnownGroups} may still list the group as one without data here. */
     private boolean mayBeListed = true;
@@ -43,6 +42,7 @@ public final class Bootstrapper {
         this.view = view;
         this.campaigns = campaigns;
         this.applier = applier;
+        this.histories = new OtherHistories(context, view);
     }
 
     /** Lets this founder take no part before it has asked the others. Only before the first turn of the group. */
@@ -52,7 +52,9 @@ public final class Bootstrapper {
 
     /** Notes that this member was started as the only founder. Only before the first turn. */
     public void startedAlone() {
-        isSoleFounder = context.storage().lastIndex() > 0;
+        if (context.storage().lastIndex() > 0) {
+            histories.startedAlone(false);
+        }
     }
 
     /**
@@ -72,21 +74,46 @@ public final class Bootstrapper {
             mayBeListed = false;
             context.host().known().noteStored(context.group());
         }
-        if (!OtherHistories.admit(context, view, message, isSoleFounder)) {
+        if (!histories.admits(message)) {
             return false;
         }
         try {
             context.node().step(message);
             return true;
         } catch (RaftFailedException e) {
-            OtherHistories.failed(context, message, e);
+            histories.failed(message, e);
             throw e;
         }
     }
 
     /** Takes an answer that is for no bootstrap. */
     public void heard(BootstrapAnswer answer) {
-        OtherHistories.heard(context, answer);
+        histories.heard(answer);
+    }
+
+    /** Returns whether the snapshot with this message may go to the kernel. */
+    boolean admits(Message snapshot) {
+        return !waits() && histories.admits(snapshot);
+    }
+
+    /** Returns whether this leader has yet to mark the group with the identity of the cluster. */
+    boolean isMarking() {
+        return view.leads()
+                && context.host()
+                        .greetings()
+                        .identity()
+                        .canMark(context.group(), context.applied().confState(), context.transport());
+    }
+
+    /** Lets a tick pass. */
+    void tick() {
+        // Before its first entry is applied, a leader may know only former members.
+        if (isMarking() && context.applied().term() == view.leaderTerm()) {
+            context.host()
+                    .greetings()
+                    .identity()
+                    .mark(context.group(), context.applied().confState(), !histories.listens());
+        }
     }
 
     /** Returns whether this founder takes no part yet. */
@@ -106,7 +133,9 @@ public final class Bootstrapper {
         Bootstrap.Decision decision = asked.decision();
         if (decision == Bootstrap.Decision.BOOTSTRAP) {
             context.found(asked.found(context.storage()));
-            isSoleFounder = asked.founders().size() == 1;
+            if (asked.founders().size() == 1) {
+                histories.startedAlone(true);
+            }
             // No member leads a new group, so one founder need not wait for that long.
             if (Campaigns.chosen(context.group(), asked.founders()) == context.member()) {
                 campaigns.leadFirst();

@@ -181,6 +181,7 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
         leadershipTransfers.tick();
         view.tick();
         removal.tick();
+        bootstrapper.tick();
         storing.tick();
         if (storing.isStuck()) {
             // The rest was never stored.
@@ -295,7 +296,7 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
 
     /** Gives the kernel a leader's snapshot whose file is complete. */
     public void step(Arrived<ReplicatedState> snapshot) {
-        if (bootstrapper.waits()) {
+        if (!bootstrapper.admits(snapshot.message())) {
             storing.dismiss(snapshot);
             return;
         }
@@ -704,6 +705,7 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
         return !isAwaited()
                 && leadershipTransfers.isIdle()
                 && reports.isIdle()
+                && !bootstrapper.isMarking()
                 && (surveys == null || surveys.isIdle())
                 && !(holdsRequests() && view.hasLeader())
                 && members.changes().isIdle()

@@ -60,6 +60,11 @@ public final class MemberChanges {
         /** Returns whether a member has sent commands. Such a member has told the group of its own incarnation. */
         boolean isUsed();
 
+        /** Returns whether the address of a member is in the state, and not only in the list of founders. */
+        default boolean hasStoredAddress(long member) {
+            return true;
+        }
+
         /** Returns whether this member leads. */
         boolean leads();
 
@@ -445,7 +450,9 @@ public final class MemberChanges {
             return wish.goal == Goal.MOVED ? Optional.empty() : change(ChangeType.ADD_LEARNER, wish.member, 0, stored);
         }
         MemberInfo known = group.members().getOrDefault(wish.member, new MemberInfo("", 0));
-        if (!wish.address.isEmpty() && !ReplicaMark.addressIn(stored).equals(ReplicaMark.addressIn(known.address()))) {
+        boolean hasAddress = ReplicaMark.addressIn(stored).equals(ReplicaMark.addressIn(known.address()))
+                && (wish.goal != Goal.MOVED || group.hasStoredAddress(wish.member));
+        if (!wish.address.isEmpty() && !hasAddress) {
             return change(ChangeType.UPDATE, wish.member, 0, stored);
         }
         if (wish.goal == Goal.VOTER && isMember(wish.replaced)) {

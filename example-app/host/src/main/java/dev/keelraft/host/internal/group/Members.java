@@ -315,6 +315,11 @@ final class Members implements MemberChanges.Group {
     }
 
     @Override
+    public boolean hasStoredAddress(long member) {
+        return context.applied().members().containsKey(member);
+    }
+
+    @Override
     public boolean isUsed() {
         for (MemberInfo member : context.applied().members().values()) {
             if (member.incarnation() != 0) {

@@ -15,50 +15,124 @@ import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.model.NodeId;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
- * Keeps two histories of a group apart, and ends the newer one. Founders that have lost their disks bootstrap the group
- * again if they cannot ask a member with data; a sole founder has no member to ask. Both histories then use the same
- * terms and indexes, so no kernel must get a message of the other one. Belongs to the loop thread.
+ * Keeps the messages of another history of the group from the kernel, since both use the same terms and indexes. The
+ * greetings refuse another cluster much earlier. This class is for processes that cannot show an identity: those of an
+ * earlier release, or in their first moments. Belongs to the loop thread.
  */
 final class OtherHistories {
-    private OtherHistories() {}
+    /** A sole founder has no member to ask. For so many election timeouts, it listens for one that knows its id. */
+    private static final int LISTENING_TIMEOUTS = 10;
 
-    /**
-     * Returns whether a message may go to the kernel.
-     *
-     * @param isSoleFounder whether this member was started as the only founder, and has a log
-     */
-    static boolean admit(GroupContext context, GroupView view, Message message, boolean isSoleFounder) {
-        MessageType type = message.type();
-        boolean isOfLeader = type == MessageType.APPEND || type == MessageType.HEARTBEAT;
-        if (!isOfLeader && type != MessageType.PRE_VOTE && type != MessageType.VOTE) {
-            return true;
-        }
-        if (hasReplacedItsDirectory(context.applied(), message)) {
-            BootstrapAnswer unasked = new BootstrapAnswer(
-                    context.member(), message.from(), Knowledge.KNOWS_YOU, message.incarnation(), 0);
-            context.transport().send(context.group(), unasked.encode());
+    /** Release 0.2.0 answers no question, so this many election timeouts without an answer count as a good one. */
+    private static final int ASKING_TIMEOUTS = 3;
+
+    /** A directory that the group does not know, and what its member has said about this one. */
+    private record Doubt(long incarnation, long sinceNanos, Knowledge answer) {}
+
+    private final GroupContext context;
+    private final GroupView view;
+    private Map<Long, Doubt> doubts = Map.of();
+
+    /** Whether this member was started as the only founder, and has a log. */
+    private boolean isSoleFounder;
+
+    private boolean hasBootstrapped;
+    private long startNanos;
+
+    OtherHistories(GroupContext context, GroupView view) {
+        this.context = context;
+        this.view = view;
+    }
+
+    /** Notes that this member is the only founder, and whether it has bootstrapped the group just now. */
+    void startedAlone(boolean bootstraps) {
+        isSoleFounder = true;
+        hasBootstrapped = bootstraps;
+        startNanos = context.host().clock().nanos();
+    }
+
+    /** Returns whether this sole founder still stops if another member knows an earlier directory of it. */
+    boolean listens() {
+        return hasBootstrapped
+                && view.members().size() <= 1
+                && context.applied().hasAlwaysHadOneVoter()
+                && !havePassed(LISTENING_TIMEOUTS, startNanos)
+                && context.host().greetings().identity().durable().settled().isNone();
+    }
+
+    private boolean havePassed(int timeouts, long sinceNanos) {
+        return context.host().clock().nanos() - sinceNanos
+                >= timeouts * context.timing().electionNanos();
+    }
+
+    /** Returns whether a message may go to the kernel. */
+    boolean admits(Message message) {
+        long known = context.applied().confState().incarnation(message.from());
+        boolean isKnown = known != 0 && known == message.incarnation();
+        // The kernel counts no response of a directory that it does not know.
+        boolean isRequest = !message.type().isResponse() && !message.type().namesOrigin();
+        if (isRequest && (!fitsSoleVoter(message) || !(isKnown || fitsMembers(message)))) {
             return false;
         }
-        if (!isAlone(context, view, isSoleFounder)) {
+        if (isKnown || message.type() == MessageType.APPEND || message.type() == MessageType.HEARTBEAT) {
+            context.host().greetings().identity().sharesHistoryWith(message.from());
+        }
+        return true;
+    }
+
+    private boolean fitsSoleVoter(Message message) {
+        if (!isAlone()) {
             return true;
         }
-        // A former member may still ask for votes, or lead an older term. No other member can lead a later one.
-        boolean isCurrent = type != MessageType.PRE_VOTE && message.term() >= view.term();
-        boolean isForeign = view.leads()
-                && !view.isReplaying()
-                && (context.applied().hasAlwaysHadOneVoter() || (isOfLeader && isCurrent));
-        // Without incarnations, the answer says only that this id has taken part. And if this member has joined under
-        // its old id, a former member knows only its earlier directory.
-        if (isForeign || (isSoleFounder && context.incarnation() != 0)) {
-            long number = context.host().known().incarnationOf(context.group());
-            BootstrapQuestion question =
-                    new BootstrapQuestion(context.member(), message.from(), number, context.incarnation());
-            context.transport().send(context.group(), question.encode());
+        if (listens()) {
+            ask(message.from(), context.host().known().incarnationOf(context.group()));
         }
-        return !isForeign && !isCurrent;
+        // A former member may still ask for votes, or lead an older term. No other member can lead a later one.
+        return !(view.leads() && !view.isReplaying() && context.applied().hasAlwaysHadOneVoter())
+                && (message.type() == MessageType.PRE_VOTE || message.term() < view.term());
+    }
+
+    private boolean fitsMembers(Message message) {
+        AppliedState applied = context.applied();
+        if (hasReplacedItsDirectory(applied, message)) {
+            return false;
+        }
+        long known = applied.incarnationOf(message.from());
+        long last = context.storage().lastIndex();
+        // The first leader has term 2, so a log of term 1 has no history yet.
+        return message.incarnation() == 0
+                || (applied.hasMember(message.from()) && (known == 0 || known == message.incarnation()))
+                || !context.host().greetings().isUnproven(message.from())
+                || context.storage().term(last) <= 1
+                || knowsThisDirectory(message.from(), message.incarnation());
+    }
+
+    /* The member may have been added while this one was away. Then it has this member, with this directory. */
+    private boolean knowsThisDirectory(long member, long incarnation) {
+        Doubt doubt = doubts.get(member);
+        if (doubt == null || doubt.incarnation != incarnation) {
+            doubt = new Doubt(incarnation, context.host().clock().nanos(), Knowledge.HAS_DATA);
+            doubts = new HashMap<>(doubts);
+            doubts.put(member, doubt);
+        }
+        if (doubt.answer == Knowledge.AWAITS_YOU
+                || (doubt.answer == Knowledge.HAS_DATA && havePassed(ASKING_TIMEOUTS, doubt.sinceNanos))) {
+            return true;
+        }
+        ask(member, incarnation);
+        return false;
+    }
+
+    private void ask(long member, long number) {
+        context.transport()
+                .send(
+                        context.group(),
+                        new BootstrapQuestion(context.member(), member, number, context.incarnation()).encode());
     }
 
     /*
@@ -77,7 +151,7 @@ final class OtherHistories {
     }
 
     /* A member that follows a leader may be alone only at an old place of the log. */
-    private static boolean isAlone(GroupContext context, GroupView view, boolean isSoleFounder) {
+    private boolean isAlone() {
         if (!view.leads() && !(isSoleFounder && view.leader() == NodeId.NONE)) {
             return false;
         }
@@ -89,15 +163,16 @@ final class OtherHistories {
     /**
      * Takes an answer that has come while the group runs.
      *
-     * @throws MemberDataLostException if another member knows an older directory of this one
+     * @throws MemberDataLostException if this member {@link #listens}, and the other one knows its earlier directory
      */
-    static void heard(GroupContext context, BootstrapAnswer answer) {
+    void heard(BootstrapAnswer answer) {
+        Doubt doubt = doubts.get(answer.from());
+        if (doubt != null && doubt.incarnation == answer.number() && answer.knowledge() != Knowledge.HAS_DATA) {
+            doubts.put(answer.from(), new Doubt(doubt.incarnation, doubt.sinceNanos, answer.knowledge()));
+        }
         KnownGroups known = context.host().known();
         long group = context.group();
-        // A member that was away may know the incarnation from before the return.
-        if (answer.knowledge() == Knowledge.KNOWS_YOU
-                && answer.number() == known.incarnationOf(group)
-                && !known.hasReturned(group)) {
+        if (answer.knowledge() == Knowledge.KNOWS_YOU && answer.number() == known.incarnationOf(group) && listens()) {
             known.noteLoss(group, answer.from(), Long.MAX_VALUE);
             throw new MemberDataLostException(context.member(), group, answer.from());
         }
@@ -107,7 +182,7 @@ final class OtherHistories {
      * Notes what the kernel has thrown for a message. Only the leader that has counted the lost entries can tell that a
      * log is an old copy. After a restart, the next leader would take this member back, and count its vote.
      */
-    static void failed(GroupContext context, Message message, RaftFailedException thrown) {
+    void failed(Message message, RaftFailedException thrown) {
         if (thrown.failure() == FailureCause.LOG_LOSS
                 && message.body() instanceof Body.Heartbeat heartbeat
                 && context.storage().lastIndex() > 0) {

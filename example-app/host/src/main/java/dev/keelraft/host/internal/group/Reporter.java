@@ -21,7 +21,11 @@ final class Reporter {
 
     /** Answers a request, even if the group has ended. */
     void answer(ReportRequest request, boolean hasEnded) {
-        context.host().lost().learn(request.lost(), context.member());
+        // Of the processes that show no identity, only the leader is known to have the history of this group.
+        if (!context.host().greetings().isUnproven(request.from())
+                || (!hasEnded && context.node().status().softState().lead() == request.from())) {
+            context.host().lost().learn(request.lost(), context.member());
+        }
         open = request.index() > context.applied().index() ? request : null;
         send(request.from(), hasEnded);
     }

@@ -234,6 +234,7 @@ public final class Groups {
             driver.bootstrapper().startedAlone();
         }
         host.moved().given(members);
+        host.greetings().started(members);
         groups.put(id, group);
         thread.addLater(group);
         return handleOf(group);

@@ -11,8 +11,10 @@ import dev.keelraft.host.internal.disk.ReceivedSnapshot.Arrived;
 import dev.keelraft.host.internal.disk.SnapshotFiles;
 import dev.keelraft.host.internal.disk.SnapshotFiles.Preparation;
 import dev.keelraft.host.internal.guard.RequestValidator;
+import dev.keelraft.host.internal.member.Greetings;
 import dev.keelraft.host.internal.protocol.BootstrapAnswer;
 import dev.keelraft.host.internal.protocol.BootstrapQuestion;
+import dev.keelraft.host.internal.protocol.Greeting;
 import dev.keelraft.host.internal.protocol.HostMessage;
 import dev.keelraft.host.internal.protocol.MembershipQuestion;
 import dev.keelraft.host.internal.protocol.PeerHeartbeat;
@@ -79,6 +81,7 @@ public final class InboundHandler implements TransportHandler {
     private final Clock clock;
     private final Absent absent;
     private final LostMembers lost;
+    private final Greetings greetings;
     private final HostThreads threads;
     private final Map<Long, ScheduledGroup> groups;
 
@@ -109,7 +112,9 @@ public final class InboundHandler implements TransportHandler {
             Clock clock,
             HostThreads threads,
             Absent absent,
-            LostMembers lost) {
+            LostMembers lost,
+            Greetings greetings) {
+        this.greetings = greetings;
         this.lost = lost;
         this.groups = groups;
         this.loops = loops;
@@ -340,10 +345,28 @@ public final class InboundHandler implements TransportHandler {
     }
 
     @Override
+    public byte[] greeting() {
+        return greetings.own().encode();
+    }
+
+    @Override
+    public void checkGreeting(long member, byte[] greeting, boolean isIncoming) throws IOException {
+        greetings.check(member, Greeting.decode(greeting), isIncoming);
+    }
+
+    @Override
+    public void greeted(long member, byte[] greeting) {
+        try {
+            greetings.heard(member, Greeting.decode(greeting));
+        } catch (IOException e) {
+            throw new IllegalArgumentException("call checkGreeting first", e);
+        }
+    }
+
+    @Override
     public void unreachable(long member) {
         // Not a task for each group, as there may be more groups than the inbox has room for. Those that are quiescent
-        // send
-        // nothing.
+        // send nothing.
         loops.forEach(host -> host.inbox().offer(() -> host.reportUnreachable(member), 0));
     }
 

@@ -272,7 +272,7 @@ public final class LoopThread {
         return bootstraps;
     }
 
-    HostParts host() {
+    public HostParts host() {
         return host;
     }
 
@@ -305,7 +305,8 @@ public final class LoopThread {
         if (isFirst) {
             disk.tick();
             host.addresses().tick();
-            host.moved().tick();
+            host.moved().tick(host.addresses().members());
+            host.greetings().tick();
             host.log().tick();
         }
         oldSegments.tick();

@@ -23,6 +23,7 @@ import java.util.random.RandomGenerator;
  * @param moved the members that are no longer at their stored addresses
  * @param lost the members that a rescue has given up
  * @param known the groups whose data this member lacks
+ * @param greetings the identity of the cluster, and what other processes have said of theirs
  * @param newGroups stores the groups that are split off
  * @param snapshotLogBytes how far the log of a group grows between two snapshots
  * @param snapshotWriter writes the files of snapshots
@@ -45,6 +46,7 @@ public record HostParts(
         MovedMembers moved,
         LostMembers lost,
         KnownGroups known,
+        Greetings greetings,
         LogThread log,
         SnapshotFiles files,
         NewGroups newGroups,

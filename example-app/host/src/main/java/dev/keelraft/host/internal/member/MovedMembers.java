@@ -1,6 +1,7 @@
 package dev.keelraft.host.internal.member;
 
 import dev.keelraft.host.Transport;
+import dev.keelraft.host.internal.protocol.Greeting;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.HashMap;
@@ -11,10 +12,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
  * Finds members that are no longer at the address that their groups have stored, but at the one that this member was
- * started with. If all members have moved, no leader could change the stored addresses.
+ * started with, or that they have told it. If all members have moved, no leader could change the stored addresses.
  *
  * <p>Either address may be the old one: a list of founders often stays in a configuration long after a member has
  * moved. So neither wins by rule. The transport tries both, and the given address counts only if the member answers
@@ -45,6 +47,9 @@ public final class MovedMembers {
     /** The members that were found at their given address. */
     private final Map<Long, String> moved = new ConcurrentHashMap<>();
 
+    /** What members have said since the last tick, or before a group had them. */
+    private final Map<Long, String> told = new ConcurrentSkipListMap<>();
+
     private Map<Long, String> stored = Map.of();
     private int ticks;
 
@@ -61,6 +66,30 @@ public final class MovedMembers {
                 attempts.remove(member);
             }
         });
+    }
+
+    /** Notes the address that a member was started with. Takes no lock, because a transport may hold its own. */
+    public void told(long member, Greeting greeting) {
+        if (!greeting.address().isEmpty() && !greeting.hasLostData()) {
+            told.put(member, greeting.address());
+        }
+    }
+
+    private void take(long member, String address) {
+        told.remove(member, address);
+        attempts.remove(member);
+        if (!address.equals(given.put(member, address))) {
+            changed.remove(member);
+            doubted.remove(member);
+            if (moved.remove(member) != null) {
+                tellTransport();
+            }
+        }
+        // A founder that has never sent a command has no stored address.
+        String known = stored.getOrDefault(member, "");
+        if (!known.equals(address)) {
+            doubted.put(member, known);
+        }
     }
 
     /** Takes the addresses that the groups have, and tells the transport where the members are. */
@@ -99,6 +128,11 @@ public final class MovedMembers {
         transport.members(addresses);
     }
 
+    /** Returns the addresses that the groups have. */
+    synchronized Map<Long, String> addresses() {
+        return new TreeMap<>(stored);
+    }
+
     /** Returns whether any member has moved. */
     public boolean isEmpty() {
         return moved.isEmpty();
@@ -109,8 +143,13 @@ public final class MovedMembers {
         return changed.contains(member) ? Optional.empty() : Optional.ofNullable(moved.get(member));
     }
 
-    /** Lets a tick pass. */
-    public synchronized void tick() {
+    /** Lets a tick pass, with the ids of the members of all groups. */
+    public synchronized void tick(Set<Long> members) {
+        told.forEach((member, address) -> {
+            if (members.contains(member)) {
+                take(member, address);
+            }
+        });
         if (ticks++ % pauseTicks == 0) {
             given.forEach((member, address) -> {
                 String known = doubted.getOrDefault(member, address);

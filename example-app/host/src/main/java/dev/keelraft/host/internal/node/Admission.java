@@ -1,5 +1,7 @@
 package dev.keelraft.host.internal.node;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.keelraft.host.GroupMember;
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.Transport;
@@ -9,8 +11,10 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
@@ -33,7 +37,7 @@ final class Admission {
     private final Set<Long> admitted = ConcurrentHashMap.newKeySet();
 
     /** The processes that have asked, and were members then. */
-    private final Set<Long> added = ConcurrentHashMap.newKeySet();
+    private final Set<List<Long>> added = ConcurrentHashMap.newKeySet();
 
     Admission(RaftGroup<?> group, Transport transport, int mostVoters) {
         this.mostVoters = mostVoters;
@@ -42,32 +46,35 @@ final class Admission {
     }
 
     /** Begins or continues to add a process. Returns the reason for a refusal, or an empty text. */
-    CompletableFuture<String> admit(long member, String address) {
+    CompletableFuture<String> admit(Query query) {
+        long member = query.member();
+        String address = query.address();
+        List<Long> process = List.of(member, query.sender().greeting().process());
         Optional<GroupMember> present = group.status().members().stream()
                 .filter(other -> other.id() == member)
                 .findFirst();
         if (present.isPresent()) {
-            added.add(member);
-        } else if (added.contains(member)) {
+            added.add(process);
+        } else if (added.contains(process)) {
             return CompletableFuture.completedFuture("it was removed while it joined. Its next start joins again");
+        }
+        if (InitialMembers.isWildcard(address)) {
+            return CompletableFuture.completedFuture("no other machine can reach it at " + address);
         }
         // A change for a voter could only take back a removal that the operator is making just now.
         if (admitted.contains(member) || present.filter(GroupMember::isVoter).isPresent()) {
             return CompletableFuture.completedFuture("");
         }
-        return transport.probe(member, address).thenApply(answers -> {
+        return transport.probe(member, address).thenCombine(takenOver(member, address), (answers, taken) -> {
             if (!answers) {
                 return "the leader does not reach this process at " + address
                         + "; another process may have that address";
             }
             // A learner at this address is what an earlier process has left, and goes first.
             Optional<GroupMember> old = group.status().members().stream()
-                    .filter(other -> other.id() != member
-                            && InitialMembers.normal(other.address()).equals(address))
+                    .filter(taken::contains)
                     .min(Comparator.comparing(GroupMember::isVoter));
-            if (old.isPresent()
-                    && (transport.isReachable(old.get().id())
-                            || old.get().id() == group.status().leader())) {
+            if (old.isPresent() && isConnected(old.get())) {
                 return "member " + old.get().id() + " has the address " + address + " too, and is still connected";
             }
             if (old.isEmpty() && present.isEmpty() && isFull()) {
@@ -93,6 +100,30 @@ final class Admission {
             }
             return "";
         });
+    }
+
+    /** Returns the members whose address leads to a new process. It may spell the address in another way. */
+    private CompletableFuture<List<GroupMember>> takenOver(long member, String address) {
+        List<GroupMember> others = group.status().members().stream()
+                .filter(other -> other.id() != member)
+                .toList();
+        Map<Long, CompletableFuture<Boolean>> probes = new TreeMap<>();
+        for (GroupMember other : others) {
+            boolean isSame = InitialMembers.normal(other.address()).equals(address);
+            probes.put(
+                    other.id(),
+                    isSame || isConnected(other)
+                            ? CompletableFuture.completedFuture(isSame)
+                            : transport.probe(member, other.address()));
+        }
+        return CompletableFuture.allOf(probes.values().toArray(CompletableFuture<?>[]::new))
+                .thenApply(all -> others.stream()
+                        .filter(other -> requireNonNull(probes.get(other.id())).join())
+                        .toList());
+    }
+
+    private boolean isConnected(GroupMember other) {
+        return transport.isReachable(other.id()) || other.id() == group.status().leader();
     }
 
     /* The leader would refuse the vote anyway. But a learner is ready, and would hide the problem from the operator. */

@@ -1,20 +1,18 @@
 package dev.keelraft.host.internal.node;
 
 import dev.keelraft.host.GroupMember;
-import dev.keelraft.host.MemberRemovedException;
+import dev.keelraft.host.GroupStatus;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.util.Collection;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
 
 /**
- * Keeps the initial members from bootstrapping while this member runs. It calls each address of the list at which no
- * member is connected, so that an empty process there learns of the cluster, and joins it. Belongs to the thread of the
- * {@link Node}.
+ * Calls each known address at which no member is connected, while this member runs. An empty process there does not
+ * bootstrap then. A member there has moved: both learn each other's address, and the group stores it. Belongs to the
+ * thread of the {@link Node}.
  */
 final class Beacon {
     /** Half of the time for which empty processes listen before they bootstrap. */
@@ -23,58 +21,90 @@ final class Beacon {
     private static final Logger LOG = System.getLogger(Beacon.class.getName());
 
     private final Node.Surroundings surroundings;
-    private final Node.Started member;
-    private final Query query;
-    private final Collection<String> listed;
-    private final int mostVoters;
-    private final CompletableFuture<Optional<Throwable>> ended;
+    private final CommandLine line;
+    private final RunningMember own;
+
+    /** The addresses that other members have named since the last calls. */
+    private final Set<String> named = new TreeSet<>();
+
+    private CompletableFuture<?> storing = CompletableFuture.completedFuture(true);
+    private volatile boolean hasStoredOwnAddress;
     private boolean hadTooManyVoters;
 
-    Beacon(
-            Node.Surroundings surroundings,
-            Node.Started member,
-            CompletableFuture<Optional<Throwable>> ended,
-            Query query,
-            Collection<String> listed,
-            int mostVoters) {
+    Beacon(Node.Surroundings surroundings, CommandLine line, RunningMember own) {
         this.surroundings = surroundings;
-        this.member = member;
-        this.query = query;
-        this.listed = listed;
-        this.mostVoters = mostVoters;
-        this.ended = ended;
+        this.line = line;
+        this.own = own;
     }
 
     /** Calls once, and again after each pause. */
     void call() {
-        if (ended.getNow(Optional.empty())
-                .filter(MemberRemovedException.class::isInstance)
-                .isPresent()) {
+        if (own.isRemoved()) {
             return;
         }
-        List<GroupMember> members = member.group().status().members();
-        Set<String> connected = members.stream()
-                .filter(each ->
-                        each.id() == query.member() || member.transport().isReachable(each.id()))
-                .map(each -> InitialMembers.normal(each.address()))
-                .collect(Collectors.toSet());
-        for (String address : listed) {
-            if (!members.isEmpty() && !connected.contains(address)) {
-                var unused = surroundings.ask(address, query);
+        GroupStatus status = own.group.status();
+        Query query = own.query(false);
+        for (String address : addressesToCall(status)) {
+            var unused = surroundings
+                    .ask(address, query)
+                    .thenAccept(reply -> surroundings.later(0, () -> {
+                        if (query.accepts(reply)) {
+                            own.heard(reply.sender());
+                            reply.members().forEach(member -> named.add(member.address()));
+                        }
+                    }));
+        }
+        if (storing.isDone()) {
+            storeAddresses(status);
+        }
+        warnOf(status.members().stream().filter(GroupMember::isVoter).count());
+        surroundings.later(PAUSE_MILLIS, this::call);
+    }
+
+    /* Without a leader, even a connected member may know where the others are. */
+    private Set<String> addressesToCall(GroupStatus status) {
+        Set<String> addresses = new TreeSet<>(line.initial().values());
+        if (status.leader() == 0) {
+            addresses.addAll(named);
+            status.members().forEach(member -> addresses.add(member.address()));
+        } else {
+            status.members().stream()
+                    .filter(member -> own.parts.transport().isReachable(member.id()))
+                    .forEach(member -> addresses.remove(InitialMembers.normal(member.address())));
+        }
+        named.clear();
+        addresses.remove(own.address);
+        addresses.remove("");
+        return addresses;
+    }
+
+    /* A quiescent group stores no address by itself, and a replacement is found by the stored one. */
+    private void storeAddresses(GroupStatus status) {
+        for (GroupMember member : status.members()) {
+            Optional<String> moved = own.parts.moved().addressOf(member.id());
+            if (moved.isPresent() && !moved.get().equals(member.address())) {
+                storing = own.group.move(member.id(), moved.get());
+            }
+            // The bootstrap stores no address. A new one is for the other members to check, if there are any.
+            if (member.id() == own.id()
+                    && !hasStoredOwnAddress
+                    && status.leader() != 0
+                    && (member.address().equals(own.address) || status.members().size() == 1)
+                    && !own.address.isEmpty()) {
+                storing = own.group.move(own.id(), own.address).thenRun(() -> hasStoredOwnAddress = true);
             }
         }
-        warnOf(members.stream().filter(GroupMember::isVoter).count());
-        surroundings.later(PAUSE_MILLIS, this::call);
     }
 
     /* No leader can refuse a start with a list that is too short. */
     private void warnOf(long voters) {
-        if (voters > mostVoters && !hadTooManyVoters) {
+        if (voters > line.maxVoters() && !hadTooManyVoters) {
             LOG.log(
                     Level.WARNING,
-                    "the cluster has " + voters + " voters, but only the initial members " + listed
-                            + ". If these lose their disks, they can bootstrap a second cluster: restart all processes with a longer list");
+                    "the cluster has " + voters + " voters, but only the initial members " + line.list()
+                            + ". If these lose their disks, they can bootstrap a second cluster: restart all processes"
+                            + " with clusterExists, or with a longer list");
         }
-        hadTooManyVoters = voters > mostVoters;
+        hadTooManyVoters = voters > line.maxVoters();
     }
 }

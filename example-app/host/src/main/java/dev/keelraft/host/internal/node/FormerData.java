@@ -1,52 +1,46 @@
 package dev.keelraft.host.internal.node;
 
-import dev.keelraft.Storage;
+import dev.keelraft.host.internal.disk.IdentityFile;
 import dev.keelraft.host.internal.disk.KnownGroups;
 import dev.keelraft.host.internal.disk.LostMembers;
 import dev.keelraft.host.internal.disk.StoreDirectories;
-import dev.keelraft.wal.Wal;
-import dev.keelraft.wal.WalOptions;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Moves the data of a former member into the folder {@code former} of its directory, in place of earlier such data. */
+/** Moves the data of a former member into a folder of its directory. Only the operator deletes such a folder. */
 public final class FormerData {
-    /** The log is last: after a crash before that, the next start finds the same member, and continues. */
-    private static final List<String> NAMES = List.of(StoreDirectories.ALL, KnownGroups.NAME, LostMembers.NAME, "raft");
+    private static final String LOG = "raft";
+
+    /** After a crash before the log has moved, the next start finds the same member with its identity, and continues. */
+    private static final List<String> NAMES =
+            List.of(StoreDirectories.ALL, KnownGroups.NAME, LostMembers.NAME, LOG, IdentityFile.NAME);
 
     private FormerData() {}
 
-    /**
-     * Moves the data, unless it is ahead of the cluster.
-     *
-     * @param cluster the reply that says that the member is none any more
-     */
-    public static void setAside(Path directory, long group, Standing cluster) throws IOException {
-        boolean hasEntries;
-        // The lock of the log shows that no other process uses the directory.
-        try (Wal wal = Wal.open(directory, Wal.identityIn(directory).orElseThrow(), WalOptions.defaults())) {
-            Storage log = wal.storage(group);
-            long term = log.term(log.lastIndex());
-            hasEntries = log.lastIndex() > 0;
-            if (term > cluster.term()
-                    || (term == cluster.term() && log.hardState().commit() > cluster.commit())) {
-                throw new IOException(
-                        directory + " has a later history than the running members, which do not know this member."
-                                + " They may have lost their disks, and bootstrapped a second cluster: stop them, and rescue the members that have the data");
-            }
-        }
+    /** Moves the data to {@code former}, or to the first of {@code former-2} and so on in which it replaces nothing. */
+    public static void setAside(Path directory) throws IOException {
+        List<String> names =
+                NAMES.stream().filter(name -> isIn(directory, name)).toList();
         Path former = directory.resolve("former");
-        for (String name : NAMES) {
-            if (!hasEntries) {
-                // The process has never been added. Its empty files must not replace real ones.
-                StoreDirectories.delete(directory.resolve(name));
-            } else if (Files.exists(directory.resolve(name))) {
-                StoreDirectories.delete(Files.createDirectories(former).resolve(name));
-                Files.move(directory.resolve(name), former.resolve(name));
-            }
+        for (int number = 2; !takes(former, names); number++) {
+            former = directory.resolve("former-" + number);
+        }
+        Files.createDirectories(former);
+        for (String name : names) {
+            Files.move(directory.resolve(name), former.resolve(name));
+            StoreDirectories.sync(former);
             StoreDirectories.sync(directory);
         }
+    }
+
+    private static boolean takes(Path former, List<String> names) {
+        return !Files.isRegularFile(former) && names.stream().noneMatch(name -> isIn(former, name));
+    }
+
+    private static boolean isIn(Path directory, String name) {
+        return Files.exists(directory.resolve(name), LinkOption.NOFOLLOW_LINKS);
     }
 }

@@ -16,6 +16,11 @@ public final class InitialMembers {
         return address.strip().toLowerCase(Locale.ROOT);
     }
 
+    /** Returns whether an address stands for all interfaces of a machine, as {@code 0.0.0.0:7000} does. */
+    public static boolean isWildcard(String address) {
+        return address.matches("([0.]+|\\[[0:]+\\]):\\d+");
+    }
+
     /** Returns the addresses by id. An element may have several addresses, with commas or spaces between them. */
     public static SortedMap<Long, String> of(List<String> addresses) {
         List<String> sorted = addresses.stream()

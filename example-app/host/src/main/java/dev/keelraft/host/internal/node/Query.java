@@ -10,15 +10,25 @@ import java.io.IOException;
  * @param member 0 if the process has no id yet
  * @param joins whether the process runs, and wants to become a voter at this address
  */
-public record Query(long cluster, long member, String address, boolean joins) {
+public record Query(long cluster, long member, String address, boolean joins, Sender sender) {
+    /** Returns whether a reply may be from the cluster of the member that asks. */
+    boolean accepts(Standing reply) {
+        return reply.cluster() == cluster
+                && sender.greeting()
+                        .objection(
+                                member, reply.sender().member(), reply.sender().greeting())
+                        .isEmpty();
+    }
+
     public void write(DataOutputStream out) throws IOException {
         out.writeLong(cluster);
         out.writeLong(member);
         out.writeUTF(address);
         out.writeBoolean(joins);
+        sender.write(out);
     }
 
     public static Query read(DataInputStream in) throws IOException {
-        return new Query(in.readLong(), in.readLong(), in.readUTF(), in.readBoolean());
+        return new Query(in.readLong(), in.readLong(), in.readUTF(), in.readBoolean(), Sender.read(in));
     }
 }

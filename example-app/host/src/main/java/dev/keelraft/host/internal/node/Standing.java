@@ -1,6 +1,7 @@
 package dev.keelraft.host.internal.node;
 
 import dev.keelraft.host.GroupMember;
+import dev.keelraft.host.internal.state.RestoredId;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -27,7 +28,25 @@ public record Standing(
         long term,
         long commit,
         List<GroupMember> members,
-        String refusal) {
+        String refusal,
+        Sender sender) {
+    /** Returns whether an empty process with a command line may join this cluster, if its list leads here. */
+    boolean isFor(CommandLine line) {
+        // A restored cluster has another id than its command line, and release 0.4.0 tells only its list.
+        return cluster == line.cluster()
+                || (sender.equals(Sender.UNKNOWN)
+                        ? RestoredId.hasForm(cluster) && initialMembers.equals(line.list())
+                        : sender.startedFor() == line.cluster());
+    }
+
+    boolean mayShareCluster(Standing other) {
+        return cluster == other.cluster && !sender.identity().excludes(other.sender.identity());
+    }
+
+    String clusterName() {
+        return "cluster " + cluster + " with the identity " + sender.identity();
+    }
+
     Optional<GroupMember> member(long id) {
         return members.stream().filter(member -> member.id() == id).findFirst();
     }
@@ -47,6 +66,7 @@ public record Standing(
             out.writeUTF(member.address());
             out.writeBoolean(member.isVoter());
         }
+        sender.write(out);
     }
 
     public static Standing read(DataInputStream in) throws IOException {
@@ -62,6 +82,7 @@ public record Standing(
         for (int left = in.readInt(); left > 0; left--) {
             members.add(new GroupMember(in.readLong(), in.readUTF(), in.readBoolean()));
         }
-        return new Standing(process, cluster, initialMembers, exists, isCurrent, term, commit, members, refusal);
+        return new Standing(
+                process, cluster, initialMembers, exists, isCurrent, term, commit, members, refusal, Sender.read(in));
     }
 }

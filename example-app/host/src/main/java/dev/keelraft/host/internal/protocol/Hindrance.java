@@ -24,7 +24,7 @@ public record Hindrance(Reason reason, long member) {
         TOO_MANY_VOTERS(
                 10,
                 "would be one voter too many: a cluster may have twice as many voters as initial members. Restart all"
-                        + " processes with a longer list of initial members");
+                        + " processes with clusterExists, or with a longer list");
 
         private final int number;
         private final String text;

@@ -22,6 +22,8 @@
  * Envelope           heartbeat response of term 0          "KH", u8 kind, u8 n, n fields of u64, a list of u64
  * </pre>
  *
+ * <p>A {@code Greeting}, with the {@code ClusterIdentity}, is no message: the transport carries it before all others.
+ *
  * <p>Each new message goes into an {@code Envelope}:
  *
  * <pre>

@@ -84,6 +84,7 @@ final class GroupParts implements Scheduler, NoTransport {
                 shared.moved(),
                 shared.lost(),
                 shared.known(),
+                shared.greetings(),
                 shared.log(),
                 shared.files(),
                 shared.newGroups(),

@@ -6,6 +6,7 @@ import dev.keelraft.host.fixtures.NoTransport;
 import dev.keelraft.host.fixtures.QuietHosts;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,7 +35,7 @@ class MovedMembersTest {
         members.given(Map.of(2L, "given"));
         members.stored(Map.of(2L, "stored"));
 
-        members.tick();
+        members.tick(Set.of());
 
         assertThat(told).containsEntry(2L, used);
     }

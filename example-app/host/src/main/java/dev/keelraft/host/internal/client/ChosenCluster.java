@@ -1,0 +1,69 @@
+package dev.keelraft.host.internal.client;
+
+import dev.keelraft.host.internal.protocol.ClusterIdentity;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Decides <b>which cluster a client uses</b>: the one that most of its addresses lead to at its start. The client keeps
+ * that cluster, because its sessions and all that it has read are valid only there. Any thread.
+ */
+public final class ChosenCluster {
+    private final int addresses;
+
+    /** By the position of each address that was tried; without marks if it has no connection. */
+    private final Map<Integer, ClusterIdentity> shown = new HashMap<>();
+
+    private ClusterIdentity chosen = ClusterIdentity.NONE;
+    private boolean hasWaited;
+
+    public ChosenCluster(int addresses) {
+        this.addresses = addresses;
+    }
+
+    /** Notes the result of an attempt to connect, or a later greeting. */
+    public synchronized void shows(int position, ClusterIdentity identity) {
+        shown.put(position, identity);
+        choose();
+    }
+
+    /** Stops waiting for the addresses that have not answered yet. */
+    public synchronized void stopWaiting() {
+        hasWaited = true;
+        choose();
+    }
+
+    private void choose() {
+        if (chosen.isNone()) {
+            shown.values().stream()
+                    .filter(identity -> !identity.settled().isNone())
+                    .max(Comparator.comparingLong(this::votesFor))
+                    .filter(best -> 2 * votesFor(best) > addresses || hasWaited || shown.size() == addresses)
+                    .filter(best -> votesFor(best)
+                            > shown.values().stream().filter(best::excludes).count())
+                    .ifPresent(best -> chosen = best);
+        }
+        chosen = shown.values().stream().filter(chosen::matches).reduce(chosen, ClusterIdentity::with);
+    }
+
+    private long votesFor(ClusterIdentity identity) {
+        return shown.values().stream().filter(identity::matches).count();
+    }
+
+    /** Returns whether the connection at a position must wait for the choice. */
+    public synchronized boolean waits(int position) {
+        return chosen.isNone()
+                && !shown.getOrDefault(position, ClusterIdentity.NONE).settled().isNone();
+    }
+
+    /** Returns why the connection at a position must end; empty if it need not. */
+    public synchronized Optional<String> objection(int position) {
+        ClusterIdentity other = shown.getOrDefault(position, ClusterIdentity.NONE);
+        return chosen.differsFrom(other)
+                ? Optional.of("the clusters differ: this client uses the identity " + chosen + ", and the member has "
+                        + other + ". If the cluster was replaced on purpose, create a new client")
+                : Optional.empty();
+    }
+}

@@ -1,0 +1,83 @@
+package dev.keelraft.host.internal.disk;
+
+import dev.keelraft.host.internal.protocol.ClusterIdentity;
+import dev.keelraft.host.internal.protocol.ClusterIdentity.Mark;
+import dev.keelraft.host.internal.protocol.PeerHeartbeat;
+import dev.keelraft.wal.Wal;
+import dev.keelraft.wal.WalIdentity;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.function.Predicate;
+
+/** Keeps the {@link ClusterIdentity} of a member in the file {@code cluster-identity} next to the log. */
+/*
+ * member 3 of cluster 7 with log INCARNATION      the file does not count for a later log in this directory
+ * NUMBER GROUP SOLE_VOTER settled|proposed        one line for each mark
+ */
+public final class IdentityFile {
+    public static final String NAME = "cluster-identity";
+
+    private IdentityFile() {}
+
+    /** Returns the number that tells this log from each other one, except for its copies. */
+    public static long directoryOf(Wal wal) {
+        // No group has the id of the heartbeats, so that id never gets an incarnation of its own.
+        return wal.recovered(PeerHeartbeat.GROUP).incarnation().getMostSignificantBits();
+    }
+
+    public static ClusterIdentity read(Wal wal) throws IOException {
+        return readIf(StoreDirectories.dataOf(wal), (headOf(wal.identity()) + directoryOf(wal))::equals);
+    }
+
+    /** Reads the file of a node without opening the log. A node never uses an id for a second log. */
+    public static ClusterIdentity read(Path directory, WalIdentity owner) throws IOException {
+        return readIf(directory, head -> head.startsWith(headOf(owner)));
+    }
+
+    private static ClusterIdentity readIf(Path directory, Predicate<String> isOwn) throws IOException {
+        Path file = directory.resolve(NAME);
+        List<String> lines = TextFile.read(file);
+        List<Mark> marks = new ArrayList<>();
+        try {
+            if (!lines.isEmpty() && !lines.get(0).matches("member \\d+ of cluster -?\\d+ with log -?\\d+")) {
+                throw new IllegalArgumentException(lines.get(0));
+            }
+            lines.stream().skip(1).forEach(line -> marks.add(markOf(line)));
+        } catch (IllegalArgumentException e) {
+            throw new IOException(
+                    file + " is invalid: " + e.getMessage()
+                            + ". Move the file away: the member then gets the identity from the other members",
+                    e);
+        }
+        return !lines.isEmpty() && isOwn.test(lines.get(0)) ? new ClusterIdentity(marks) : ClusterIdentity.NONE;
+    }
+
+    private static Mark markOf(String line) {
+        if (!line.matches("\\p{XDigit}{16} -?\\d+ -?\\d+ (settled|proposed)")) {
+            throw new IllegalArgumentException(line);
+        }
+        String[] words = line.split(" ", -1);
+        return new Mark(
+                Long.parseLong(words[1]),
+                Long.parseLong(words[2]),
+                HexFormat.fromHexDigitsToLong(words[0]),
+                words[3].equals("settled"));
+    }
+
+    /** Replaces the file, durably. */
+    public static void write(Wal wal, ClusterIdentity identity) throws IOException {
+        StringBuilder text = new StringBuilder(headOf(wal.identity()) + directoryOf(wal) + "\n");
+        for (Mark mark : identity.marks()) {
+            text.append(HexFormat.of().toHexDigits(mark.number()) + " " + mark.group() + " " + mark.soleVoter()
+                    + (mark.isSettled() ? " settled\n" : " proposed\n"));
+        }
+        TextFile.write(StoreDirectories.dataOf(wal), NAME, text.toString());
+    }
+
+    private static String headOf(WalIdentity owner) {
+        return "member " + Long.toUnsignedString(owner.memberId()) + " of cluster " + owner.clusterId() + " with log ";
+    }
+}

@@ -1,0 +1,99 @@
+package dev.keelraft.host.internal.member;
+
+import dev.keelraft.host.internal.protocol.Greeting;
+import dev.keelraft.host.internal.threads.Ids;
+import dev.keelraft.wal.Wal;
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Keeps <b>a copy of a directory</b> out of the cluster. Beside its original it would vote twice, and after it, it would
+ * lack what the original has acknowledged. Any thread.
+ *
+ * <p>A host refuses the second process of a connected member. That may be a restart whose old connection has not timed
+ * out yet. But if the first process still answers afterwards, the host names the second one in its greeting. The
+ * second one then records that its directory is outdated.
+ */
+final class Copies {
+    private final Wal wal;
+    private final Greetings.Parts parts;
+
+    /** The second processes that have called, by member. */
+    private final Map<Long, Long> suspects = new ConcurrentHashMap<>();
+
+    private volatile long found;
+
+    /** The member that has named this process, or 0. */
+    private volatile long witness;
+
+    private boolean isRecorded;
+
+    Copies(Wal wal, Greetings.Parts parts) {
+        this.wal = wal;
+        this.parts = parts;
+    }
+
+    /** Returns the last process that this host has found to be a copy, or 0. */
+    long found() {
+        return found;
+    }
+
+    /** Refuses all processes if this one is a copy. */
+    void checkSelf(Greeting own, long member, Greeting other) throws IOException {
+        if (other.copy() == own.process() && own.identity().matches(other.identity())) {
+            witness = member;
+        }
+        if (witness != 0) {
+            throw new IOException(
+                    "two processes run as member " + Ids.text(wal.identity().memberId())
+                            + ". The later one has a copy of the directory, and takes no part: stop it");
+        }
+    }
+
+    /** Checks a process of a member, while the one with the first greeting is connected. */
+    void checkOther(long member, Greeting first, Greeting other, boolean isIncoming) throws IOException {
+        if (first.process() == other.process()) {
+            return;
+        }
+        if (!isIncoming || first.hasLostData()) {
+            suspects.remove(member);
+            return;
+        }
+        if (first.directory() == other.directory() && first.givenUp().equals(other.givenUp())) {
+            suspects.put(member, other.process());
+        }
+        throw new IOException("member " + Ids.text(wal.identity().memberId())
+                + " is still connected to another process of member " + Ids.text(member)
+                + ". If this lasts, two processes have that id: stop the later one");
+    }
+
+    /** Drops the suspicion, because the first process of a member may have ended. */
+    void clear(long member) {
+        suspects.remove(member);
+    }
+
+    /**
+     * Calls the first process of each suspect. Only on the first loop thread.
+     *
+     * @param isAlone whether no member has accepted this process. It then gets their greetings only with probes
+     */
+    void probe(boolean isAlone) {
+        if (witness != 0 && !isRecorded) {
+            isRecorded = true;
+            wal.groups().stream()
+                    .filter(group -> wal.recovered(group).lastIndex() > 0)
+                    .forEach(group -> parts.known().noteLoss(group, witness, Long.MAX_VALUE));
+        }
+        parts.moved().addresses().forEach((member, address) -> {
+            Long suspect = suspects.get(member);
+            if (suspect != null || (isAlone && !isRecorded)) {
+                var unused = parts.transport().probe(member, address).thenAccept(answers -> {
+                    if (suspect != null && suspects.remove(member, suspect) && answers) {
+                        found = suspect;
+                    }
+                });
+            }
+        });
+    }
+}

@@ -1,0 +1,153 @@
+package dev.keelraft.host.internal.member;
+
+import dev.keelraft.host.Transport;
+import dev.keelraft.host.internal.disk.IdentityFile;
+import dev.keelraft.host.internal.disk.KnownGroups;
+import dev.keelraft.host.internal.disk.LostMembers;
+import dev.keelraft.host.internal.protocol.ClusterIdentity;
+import dev.keelraft.host.internal.protocol.Greeting;
+import dev.keelraft.host.internal.threads.Ids;
+import dev.keelraft.wal.Wal;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** Decides <b>which processes this host talks to</b>, from their {@link Greeting}s. Any thread. */
+public final class Greetings {
+
+    /** For so many election timeouts after a call, an empty founder expects the next one. */
+    private static final int CALLING_TIMEOUTS = 10;
+
+    /** Above this number, the greetings of members that are not connected are forgotten. */
+    private static final int MAX_KEPT = 1024;
+
+    /** The other parts of the host that a greeting describes, or informs. */
+    public record Parts(Transport transport, MovedMembers moved, LostMembers lost, KnownGroups known) {}
+
+    private final long self;
+    private final long process;
+    private final long directory;
+    private final int electionTicks;
+    private final OwnIdentity identity;
+    private final Parts parts;
+    private final Copies copies;
+    private final Map<Long, Greeting> heard = new ConcurrentHashMap<>();
+
+    private volatile String address = "";
+    private volatile long ticks;
+
+    // For a host that has started without data.
+    private final boolean wasEmpty;
+    private volatile ClusterIdentity listed = ClusterIdentity.NONE;
+    private volatile boolean hasList;
+    private volatile long calledUntil;
+
+    public Greetings(Wal wal, long process, int electionTicks, OwnIdentity identity, Parts parts) {
+        this.self = wal.identity().memberId();
+        this.process = process;
+        this.directory = IdentityFile.directoryOf(wal);
+        this.electionTicks = electionTicks;
+        this.identity = identity;
+        this.parts = parts;
+        this.copies = new Copies(wal, parts);
+        this.wasEmpty =
+                wal.groups().stream().allMatch(group -> wal.recovered(group).lastIndex() == 0);
+    }
+
+    public OwnIdentity identity() {
+        return identity;
+    }
+
+    /** Notes the addresses that a group was started with. */
+    public synchronized void started(Map<Long, String> members) {
+        address = members.getOrDefault(self, address);
+        hasList |= members.keySet().stream().anyMatch(member -> member != self);
+    }
+
+    public Greeting own() {
+        return new Greeting(
+                identity.durable(),
+                process,
+                directory,
+                parts.known.hasLoss(),
+                address,
+                parts.lost.all(),
+                copies.found());
+    }
+
+    /** See {@code TransportHandler.checkGreeting}. */
+    public void check(long member, Greeting other, boolean isIncoming) throws IOException {
+        Greeting own = own();
+        Optional<String> objection = own.objection(self, member, other);
+        if (objection.isPresent()) {
+            throw new IOException(objection.get());
+        }
+        copies.checkSelf(own, member, other);
+        if (identity.isSharedBy(member) && parts.transport.isReachable(member)) {
+            copies.checkOther(member, heard.getOrDefault(member, other), other, isIncoming);
+        } else {
+            copies.clear(member);
+        }
+        if (wasEmpty
+                && identity.durable().isNone()
+                && !other.identity().settled().isNone()) {
+            refuseUnlisted(member, other.identity(), isIncoming);
+        }
+    }
+
+    /* Any cluster may call an address that was once its own. Only the list says which cluster an empty member is for. */
+    private void refuseUnlisted(long member, ClusterIdentity other, boolean isIncoming) throws IOException {
+        if (!isIncoming) {
+            listed = other;
+        } else if (hasList && !listed.matches(other)) {
+            calledUntil = ticks + (long) CALLING_TIMEOUTS * electionTicks;
+            throw new IOException("member " + Ids.text(member) + " has the identity " + other + ". Member "
+                    + Ids.text(self) + " is empty, and its own addresses lead to " + listed + " so far");
+        }
+    }
+
+    /** Returns whether a cluster calls this empty member, which may have lost its disk. */
+    public boolean isCalled() {
+        return ticks < calledUntil && listed.isNone() && identity.durable().isNone();
+    }
+
+    /** See {@code TransportHandler.greeted}. */
+    public void heard(long member, Greeting other) {
+        copies.clear(member);
+        heard.put(member, other);
+        if (other.equals(Greeting.NONE)) {
+            identity.forget(member);
+        } else {
+            identity.heard(member, other.identity());
+        }
+        if (identity.isSharedBy(member)) {
+            parts.moved.told(member, other);
+        }
+    }
+
+    /** Returns whether the transport has passed a greeting of a member, which does not show the own identity. */
+    public boolean isUnproven(long member) {
+        return heard.containsKey(member) && !identity.isSharedBy(member);
+    }
+
+    /** Lets a tick pass. */
+    public void tick() {
+        synchronized (this) {
+            ticks++;
+        }
+        identity.writeIfChanged();
+        if (ticks % electionTicks == 0 && !identity.durable().isNone()) {
+            copies.probe(heard.isEmpty() && !wasEmpty);
+        }
+        if (heard.size() > MAX_KEPT) {
+            for (long member : List.copyOf(heard.keySet())) {
+                if (!parts.transport.isReachable(member)) {
+                    heard.remove(member);
+                    identity.forget(member);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,36 @@
+package dev.keelraft.host.internal.node;
+
+import dev.keelraft.host.internal.protocol.ClusterIdentity;
+import dev.keelraft.host.internal.protocol.Greeting;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+
+/**
+ * The last fields of a {@link Query} and of a {@link Standing}.
+ *
+ * @param startedFor the id of the cluster in the command line. A restored cluster has another one
+ * @param member 0 if the process runs no member
+ */
+public record Sender(long startedFor, long member, Greeting greeting) {
+    /** A process of release 0.4.0, which sends none of the fields. */
+    public static final Sender UNKNOWN = new Sender(0, 0, Greeting.NONE);
+
+    ClusterIdentity identity() {
+        return greeting.identity();
+    }
+
+    void write(DataOutputStream out) throws IOException {
+        byte[] bytes = greeting.encode();
+        out.writeLong(startedFor);
+        out.writeLong(member);
+        out.writeShort(bytes.length);
+        out.write(bytes);
+    }
+
+    static Sender read(DataInputStream in) throws IOException {
+        return in.available() == 0
+                ? UNKNOWN
+                : new Sender(in.readLong(), in.readLong(), Greeting.decode(in.readNBytes(in.readUnsignedShort())));
+    }
+}

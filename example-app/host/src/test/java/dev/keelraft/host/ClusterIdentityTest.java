@@ -1,0 +1,212 @@
+package dev.keelraft.host;
+
+import static dev.keelraft.host.fixtures.VirtualHosts.ELECTION_MILLIS;
+import static dev.keelraft.host.fixtures.VirtualHosts.GROUP;
+import static dev.keelraft.host.fixtures.VirtualHosts.address;
+import static dev.keelraft.host.fixtures.VirtualHosts.upTo;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.keelraft.host.fixtures.Diary;
+import dev.keelraft.host.fixtures.QuietHosts;
+import dev.keelraft.host.fixtures.VirtualHosts;
+import dev.keelraft.host.internal.disk.IdentityFile;
+import dev.keelraft.host.internal.disk.StoreDirectories;
+import dev.keelraft.host.internal.member.HostAccess;
+import dev.keelraft.host.internal.protocol.BootstrapAnswer;
+import dev.keelraft.host.internal.protocol.BootstrapAnswer.Knowledge;
+import dev.keelraft.host.internal.protocol.ClusterIdentity;
+import dev.keelraft.host.internal.protocol.ClusterIdentity.Mark;
+import dev.keelraft.host.internal.protocol.Greeting;
+import dev.keelraft.model.Body;
+import dev.keelraft.model.Message;
+import dev.keelraft.model.MessageType;
+import dev.keelraft.testkit.Dice;
+import dev.keelraft.testsupport.Sampled;
+import dev.keelraft.testsupport.Seeds;
+import dev.keelraft.wal.Wal;
+import dev.keelraft.wal.WalIdentity;
+import dev.keelraft.wal.WalOptions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/** How hosts get one identity, and never refuse their own cluster. In virtual time. */
+@ExtendWith(QuietHosts.class)
+class ClusterIdentityTest {
+    private VirtualHosts hosts = new VirtualHosts();
+
+    private ClusterIdentity identityOf(long id) {
+        return HostAccess.partsOf(hosts.host(id)).greetings().identity().durable();
+    }
+
+    private void awaitOneIdentity(long last) {
+        hosts.until(() -> !identityOf(1).settled().isNone()
+                && LongStream.rangeClosed(2, last).allMatch(id -> identityOf(id).equals(identityOf(1))));
+    }
+
+    @Test
+    void a_majority_draws_it_and_a_late_founder_adopts_it() {
+        hosts.startDiary(1, 3);
+        hosts.startDiary(2, 3);
+        awaitOneIdentity(2);
+        ClusterIdentity drawn = identityOf(1);
+
+        hosts.losePower(1);
+        hosts.startDiary(1, 3);
+        assertThat(identityOf(1)).isEqualTo(drawn);
+        hosts.startDiary(3, 3);
+        awaitOneIdentity(3);
+        assertThat(identityOf(3)).isEqualTo(drawn);
+    }
+
+    @Test
+    @Sampled
+    void members_that_lose_their_power_while_they_draw_it_never_refuse_each_other() {
+        Seeds.of(5, 100).forEach(seed -> {
+            hosts = new VirtualHosts(seed, options -> options);
+            drawWithFaults(new Dice(seed));
+        });
+    }
+
+    private void drawWithFaults(Dice dice) {
+        LongStream.rangeClosed(1, 3).forEach(id -> hosts.startDiary(id, 3));
+        for (int fault = 0; fault < 4; fault++) {
+            List<ClusterIdentity> before =
+                    LongStream.rangeClosed(1, 3).mapToObj(this::identityOf).toList();
+            hosts.network.runUntil(5 * ELECTION_MILLIS, () -> changedFrom(before) != 0);
+            long struck = Math.max(1, changedFrom(before));
+            hosts.network.run(dice.nextBoolean() ? 0 : dice.between(0, 200));
+            hosts.losePower(struck);
+            hosts.network.heal();
+            hosts.network.isolate(struck);
+            hosts.startDiary(struck, 3);
+        }
+        hosts.network.heal();
+        awaitOneIdentity(3);
+    }
+
+    private long changedFrom(List<ClusterIdentity> before) {
+        return LongStream.rangeClosed(1, 3)
+                .filter(id -> !identityOf(id).equals(before.get((int) id - 1)))
+                .findFirst()
+                .orElse(0);
+    }
+
+    @Test
+    void groups_that_begin_on_different_hosts_can_share_members_later() throws IOException {
+        RaftGroup<Diary> first = hosts.startDiary(1, 2);
+        hosts.startDiary(2, 2);
+        for (long id = 3; id <= 4; id++) {
+            hosts.start(id).group(GROUP + 1, Diary::new, Map.of(3L, address(3), 4L, address(4)));
+        }
+        hosts.network.run(5 * ELECTION_MILLIS);
+        assertThat(identityOf(1).matches(identityOf(3))).isFalse();
+
+        hosts.host(3).join(GROUP, Diary::new, upTo(3));
+        hosts.answer(first.add(3, address(3)));
+
+        awaitOneIdentity(4);
+    }
+
+    @Test
+    void hosts_that_each_have_a_local_group_under_one_id_can_share_another_group() throws IOException {
+        for (long id = 1; id <= 2; id++) {
+            hosts.start(id).group(0, Diary::new, Map.of(id, address(id)));
+        }
+        hosts.until(() ->
+                !identityOf(1).settled().isNone() && !identityOf(2).settled().isNone());
+
+        hosts.host(1).group(GROUP, Diary::new, upTo(2));
+        hosts.host(2).group(GROUP, Diary::new, upTo(2));
+
+        awaitOneIdentity(2);
+    }
+
+    @Test
+    void a_member_that_restarts_at_another_address_tells_the_group() throws IOException {
+        RaftGroup<Diary> group = hosts.startDiary(1, 3);
+        LongStream.of(2, 3).forEach(id -> hosts.startDiary(id, 3));
+        awaitOneIdentity(3);
+        hosts.kill(3);
+        Map<Long, String> list = new HashMap<>(upTo(3));
+        list.put(3L, "elsewhere:1");
+
+        hosts.start(3, "elsewhere:1", HostOptions.builder(), () -> {}).group(GROUP, Diary::new, list);
+
+        hosts.until(() -> group.status().members().contains(new GroupMember(3, "elsewhere:1", true)));
+    }
+
+    @Test
+    void an_unknown_leader_without_an_identity_is_followed_only_if_it_knows_this_directory() throws IOException {
+        RaftGroup<Diary> group = hosts.startDiary(1, 2);
+        hosts.startDiary(2, 2);
+        awaitOneIdentity(2);
+        hosts.withoutGreetings.add(address(9));
+        hosts.start(9).group(GROUP + 1, Diary::new, Map.of(1L, address(1), 9L, address(9)));
+        hosts.network.run(2 * ELECTION_MILLIS);
+        hosts.network.drop(message -> message.to() == 9);
+
+        for (Knowledge answer : List.of(Knowledge.KNOWS_YOU, Knowledge.AWAITS_YOU)) {
+            for (int beat = 0; beat < 50; beat++) {
+                hosts.send(new Message(MessageType.HEARTBEAT, 9, 1, 100, new Body.Heartbeat(0, new byte[0]), 77));
+                hosts.send(new BootstrapAnswer(9, 1, answer, 77, 0).encode());
+                hosts.network.run(100);
+            }
+            assertThat(group.status().term() >= 100).isEqualTo(answer == Knowledge.AWAITS_YOU);
+        }
+    }
+
+    @Test
+    void the_file_counts_only_for_its_own_log_also_after_an_editor_has_saved_it(@TempDir Path directory)
+            throws IOException {
+        WalIdentity owner = new WalIdentity(-7, 3);
+        ClusterIdentity identity = new ClusterIdentity(List.of(new Mark(-1, 3, -2, true), new Mark(4, 0, 5, false)));
+        Path file = directory.resolve(IdentityFile.NAME);
+        try (Wal wal = Wal.create(directory, owner, WalOptions.defaults())) {
+            IdentityFile.write(wal, identity);
+            assertThat(Files.readString(file))
+                    .endsWith("\nfffffffffffffffe -1 3 settled\n0000000000000005 4 0 proposed\n");
+            Files.writeString(file, "\uFEFF" + Files.readString(file).replace("\n", " \r\n\r\n"));
+            assertThat(IdentityFile.read(wal)).isEqualTo(identity);
+        }
+        assertThat(IdentityFile.read(directory, owner)).isEqualTo(identity);
+        assertThat(IdentityFile.read(directory, new WalIdentity(-7, 4)).isNone())
+                .isTrue();
+
+        StoreDirectories.delete(directory.resolve("raft"));
+        try (Wal wal = Wal.create(directory, owner, WalOptions.defaults())) {
+            assertThat(IdentityFile.read(wal).isNone()).isTrue();
+            Files.writeString(file, "my notes");
+            assertThatThrownBy(() -> IdentityFile.read(wal)).hasMessageContaining(file + " is invalid: my notes");
+        }
+    }
+
+    @Test
+    void a_greeting_keeps_its_limit_and_may_get_more_fields() throws IOException {
+        ClusterIdentity identity = new ClusterIdentity(LongStream.range(0, 100)
+                .mapToObj(group -> new Mark(group, 0, 1, true))
+                .toList());
+        Greeting largest = new Greeting(
+                identity,
+                1,
+                2,
+                true,
+                "€".repeat(400),
+                LongStream.range(0, 64).boxed().toList(),
+                3);
+        byte[] bytes = largest.encode();
+
+        assertThat(bytes.length).isLessThanOrEqualTo(2048);
+        assertThat(Greeting.decode(Arrays.copyOf(bytes, 2048))).isEqualTo(largest);
+        assertThatThrownBy(() -> Greeting.decode(Arrays.copyOf(bytes, 100))).hasMessageContaining("invalid greeting");
+    }
+}

@@ -1,0 +1,50 @@
+package dev.keelraft.host.internal.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.keelraft.host.internal.protocol.ClusterIdentity;
+import dev.keelraft.host.internal.protocol.ClusterIdentity.Mark;
+import org.junit.jupiter.api.Test;
+
+class ChosenClusterTest {
+    private static final ClusterIdentity OWN = ClusterIdentity.of(new Mark(1, 0, 0xa, true));
+    private static final ClusterIdentity OTHER = ClusterIdentity.of(new Mark(1, 0, 0xb, true));
+
+    private final ChosenCluster cluster = new ChosenCluster(3);
+
+    @Test
+    void a_stranger_that_answers_first_is_not_chosen() {
+        cluster.shows(0, OTHER);
+        assertThat(cluster.waits(0)).isTrue();
+
+        cluster.shows(1, OWN);
+        cluster.stopWaiting();
+        assertThat(cluster.waits(1)).isTrue();
+
+        cluster.shows(2, OWN);
+        assertThat(cluster.waits(1)).isFalse();
+        assertThat(cluster.objection(1)).isEmpty();
+        assertThat(cluster.objection(0).orElseThrow()).contains(OWN.toString(), OTHER.toString());
+    }
+
+    @Test
+    void one_member_is_enough_when_the_other_addresses_have_failed() {
+        cluster.shows(0, OWN);
+        cluster.shows(1, ClusterIdentity.NONE);
+        cluster.shows(2, ClusterIdentity.NONE);
+
+        assertThat(cluster.waits(0)).isFalse();
+    }
+
+    @Test
+    void the_choice_stays_when_most_addresses_lead_elsewhere_later() {
+        cluster.shows(0, OWN);
+        cluster.stopWaiting();
+        cluster.shows(0, OTHER);
+        cluster.shows(1, OTHER);
+        cluster.shows(2, ClusterIdentity.NONE);
+
+        assertThat(cluster.objection(0)).isPresent();
+        assertThat(cluster.objection(2)).as("a member of an earlier release").isEmpty();
+    }
+}
