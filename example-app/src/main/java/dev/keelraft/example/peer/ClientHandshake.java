@@ -27,7 +27,7 @@ final class ClientHandshake implements ClientInterceptor {
         return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
             @Override
             public void start(Listener<R> listener, Metadata headers) {
-                headers.put(Handshake.HELLO, handshake.hello(peer.id()));
+                handshake.greet(peer.id(), headers);
                 super.start(new Checking<>(listener, this), headers);
             }
         };

@@ -2,12 +2,15 @@ package dev.keelraft.example.peer;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.keelraft.example.peer.wire.Hello;
+import dev.keelraft.host.TransportHandler;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import java.io.IOException;
 import java.net.URI;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -18,6 +21,9 @@ import java.util.TreeMap;
 final class Handshake {
     static final Metadata.Key<byte[]> HELLO = Metadata.Key.of("keel-hello-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
+    private static final Metadata.Key<byte[]> GREETING =
+            Metadata.Key.of("keel-greeting-bin", Metadata.BINARY_BYTE_MARSHALLER);
+
     /** The versions of the protocol that this code speaks. */
     static final int MIN_VERSION = 1;
 
@@ -25,10 +31,12 @@ final class Handshake {
 
     private final long clusterId;
     private final Peer self;
+    private final TransportHandler host;
     private volatile Map<Long, Peer> others = Map.of();
     private volatile Set<Long> removed = Set.of();
 
-    Handshake(long clusterId, Peer self, Collection<Peer> others) {
+    Handshake(long clusterId, Peer self, Collection<Peer> others, TransportHandler host) {
+        this.host = host;
         this.clusterId = clusterId;
         this.self = self;
         others(others, Set.of());
@@ -57,8 +65,28 @@ final class Handshake {
         return self;
     }
 
-    /** Returns this member's hello to another member. */
-    byte[] hello(long to) {
+    /** Adds this member's hello, and the greeting of its host, to the headers for another member. */
+    void greet(long to, Metadata headers) {
+        headers.put(HELLO, hello(to));
+        headers.put(GREETING, host.greeting());
+    }
+
+    /** Returns the greeting of the peer's host; empty for a release before 0.5.0. */
+    static byte[] greetingIn(Metadata headers) {
+        return Objects.requireNonNullElse(headers.get(GREETING), PeerMethods.NOTHING);
+    }
+
+    /** Lets the host refuse a peer whose ids fit: two deployments with the same flags have the same ids. */
+    static void checkGreeting(TransportHandler host, long peer, byte[] greeting, boolean isIncoming)
+            throws StatusException {
+        try {
+            host.checkGreeting(peer, greeting, isIncoming);
+        } catch (IOException e) {
+            throw mismatch(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private byte[] hello(long to) {
         return Hello.newBuilder()
                 .setClusterId(clusterId)
                 .setFrom(self.id())
@@ -94,6 +122,7 @@ final class Handshake {
                     + ", but " + sender.described() + " answered; compare the peer URLs in the configuration of "
                     + self.described() + " with the addresses where the members listen");
         }
+        checkGreeting(host, called.id(), greetingIn(headers), false);
     }
 
     private Peer check(Metadata headers) throws StatusException {

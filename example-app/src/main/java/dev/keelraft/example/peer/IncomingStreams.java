@@ -4,8 +4,10 @@ import dev.keelraft.proto.MalformedMessageException;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import io.grpc.StatusException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,8 +51,8 @@ final class IncomingStreams {
     }
 
     /** Accepts a new stream. */
-    synchronized ServerCall.Listener<byte[]> open(ServerCall<byte[], byte[]> call) {
-        Stream stream = new Stream(call);
+    synchronized ServerCall.Listener<byte[]> open(ServerCall<byte[], byte[]> call, GreetingExchange greetings) {
+        Stream stream = new Stream(call, greetings);
         open.addLast(stream);
         call.sendHeaders(new Metadata());
         call.request(MESSAGES_AHEAD);
@@ -64,16 +66,31 @@ final class IncomingStreams {
         }
     }
 
+    /** See {@link GreetingExchange#review}. */
+    synchronized void reviewGreetings() {
+        for (Stream stream : List.copyOf(open)) {
+            try {
+                stream.greetings.review();
+            } catch (StatusException e) {
+                end(stream, e.getStatus());
+            }
+        }
+    }
+
     private synchronized void received(Stream stream, byte[] message) {
         if (!open.contains(stream)) {
             return;
         }
-        while (open.getFirst() != stream) {
-            end(open.getFirst(), REPLACED);
-        }
         try {
-            receiver.receive(message);
+            if (!stream.greetings.takes(message)) {
+                while (open.getFirst() != stream) {
+                    end(open.getFirst(), REPLACED);
+                }
+                receiver.receive(message);
+            }
             stream.call.request(1);
+        } catch (StatusException e) {
+            end(stream, e.getStatus());
         } catch (MalformedMessageException e) {
             log.warn("Closed the stream of {}: {}", caller.described(), e.getMessage());
             end(stream, Status.INVALID_ARGUMENT.withDescription("keel: " + e.getMessage()));
@@ -99,8 +116,10 @@ final class IncomingStreams {
 
     private final class Stream extends ServerCall.Listener<byte[]> {
         private final ServerCall<byte[], byte[]> call;
+        private final GreetingExchange greetings;
 
-        Stream(ServerCall<byte[], byte[]> call) {
+        Stream(ServerCall<byte[], byte[]> call, GreetingExchange greetings) {
+            this.greetings = greetings;
             this.call = call;
         }
 

@@ -41,6 +41,28 @@ final class LateHandler implements TransportHandler {
     }
 
     @Override
+    public byte[] greeting() {
+        TransportHandler handler = host;
+        return handler == null ? PeerMethods.NOTHING : handler.greeting();
+    }
+
+    @Override
+    public void checkGreeting(long member, byte[] greeting, boolean isIncoming) throws IOException {
+        TransportHandler handler = host;
+        if (handler != null) {
+            handler.checkGreeting(member, greeting, isIncoming);
+        }
+    }
+
+    @Override
+    public void greeted(long member, byte[] greeting) {
+        TransportHandler handler = host;
+        if (handler != null) {
+            handler.greeted(member, greeting);
+        }
+    }
+
+    @Override
     public void unreachable(long member) {
         TransportHandler handler = host;
         if (handler != null) {

@@ -19,6 +19,7 @@ import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.grpc.StatusException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -88,6 +89,10 @@ final class PeerLink {
     private boolean noMoreSnapshots;
 
     private @Nullable ClientCall<byte[], byte[]> call;
+
+    /** Null unless the peer has accepted {@link #call}, and the host has not refused the peer. */
+    private @Nullable GreetingExchange greetings;
+
     private boolean closed;
     private long attempt;
     private long attemptSinceNanos;
@@ -286,8 +291,21 @@ final class PeerLink {
 
         @Override
         public void onHeaders(Metadata headers) {
-            if (number == attempt) {
+            if (number == attempt && call != null) {
+                greetings = new GreetingExchange(
+                        handler, peer.id(), Handshake.greetingIn(headers), false, call::sendMessage);
                 up();
+            }
+        }
+
+        @Override
+        public void onMessage(byte[] frame) {
+            try {
+                if (number == attempt && call != null && greetings != null && greetings.takes(frame)) {
+                    call.request(1);
+                }
+            } catch (StatusException e) {
+                cancel(Reasons.of(e.getStatus()));
             }
         }
 
@@ -308,7 +326,28 @@ final class PeerLink {
         if (number != attempt || state == State.UP || call == null) {
             return;
         }
-        call.cancel("no hello within " + options.connectTimeout(), null);
+        cancel("no hello within " + options.connectTimeout());
+    }
+
+    /** See {@link GreetingExchange#review}. */
+    void reviewGreetings() {
+        try {
+            if (greetings != null && !closed) {
+                greetings.review();
+            }
+        } catch (StatusException e) {
+            cancel(Reasons.of(e.getStatus()));
+        }
+    }
+
+    /* gRPC reports the end of the call later, and throws if the call is used meanwhile. */
+    private void cancel(String why) {
+        ClientCall<byte[], byte[]> cancelled = call;
+        call = null;
+        greetings = null;
+        if (cancelled != null) {
+            cancelled.cancel(why, null);
+        }
     }
 
     private void up() {
@@ -343,6 +382,7 @@ final class PeerLink {
         }
         boolean newReason = !why.equals(reason);
         call = null;
+        greetings = null;
         reason = why;
         state = State.DOWN;
         traffic.drop(Drop.UNREACHABLE, queue.close().size());

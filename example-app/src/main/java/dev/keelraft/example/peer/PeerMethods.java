@@ -31,8 +31,6 @@ final class PeerMethods {
 
     private static final Marshaller<byte[]> BYTES = new BytesMarshaller();
 
-    // BIDI_STREAMING, although there is at most one answer: for a method with a single response, gRPC delays the
-    // headers, which contain the hello, until that response is sent.
     static final MethodDescriptor<byte[], byte[]> MESSAGES =
             method("Messages", MethodType.BIDI_STREAMING, BYTES, BYTES);
     static final MethodDescriptor<Proposal, ProposeResponse> PROPOSALS = method(

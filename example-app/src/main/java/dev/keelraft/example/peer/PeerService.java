@@ -86,12 +86,12 @@ final class PeerService {
 
     ServerServiceDefinition definition() {
         ServerServiceDefinition service = ServerServiceDefinition.builder(PeerMethods.SERVICE)
-                .addMethod(PeerMethods.MESSAGES, (call, headers) -> messages(call))
+                .addMethod(PeerMethods.MESSAGES, this::messages)
                 .addMethod(PeerMethods.PROPOSALS, this::proposals)
                 .addMethod(PeerMethods.PROPOSE, ServerCalls.asyncUnaryCall(this::propose))
                 .addMethod(PeerMethods.SNAPSHOT, (call, headers) -> snapshot(call))
                 .build();
-        return ServerInterceptors.intercept(service, new ServerHandshake(handshake));
+        return ServerInterceptors.intercept(service, new ServerHandshake(handshake, handler));
     }
 
     /** Refuses new snapshots, and gives up those that are being received; the future completes when their sinks know. */
@@ -121,6 +121,11 @@ final class PeerService {
         }
     }
 
+    /** See {@link GreetingExchange#review}. */
+    void reviewGreetings() {
+        streams.values().forEach(IncomingStreams::reviewGreetings);
+    }
+
     /** Returns whether a peer has an open stream of messages to this member. */
     boolean hasStreamOf(long peer) {
         IncomingStreams messages = streams.get(peer);
@@ -135,12 +140,14 @@ final class PeerService {
         }
     }
 
-    private ServerCall.Listener<byte[]> messages(ServerCall<byte[], byte[]> call) {
+    private ServerCall.Listener<byte[]> messages(ServerCall<byte[], byte[]> call, Metadata headers) {
         Peer caller = ServerHandshake.CALLER.get();
         IncomingStreams ofCaller = streams.computeIfAbsent(
                 caller.id(),
                 id -> new IncomingStreams(caller, bytes -> received(caller, bytes), () -> hasHungUp.accept(id)));
-        ServerCall.Listener<byte[]> stream = ofCaller.open(call);
+        ServerCall.Listener<byte[]> stream = ofCaller.open(
+                call,
+                new GreetingExchange(handler, caller.id(), Handshake.greetingIn(headers), true, call::sendMessage));
         endCallsIfRemoved(caller.id());
         hasCalled.accept(caller);
         return stream;

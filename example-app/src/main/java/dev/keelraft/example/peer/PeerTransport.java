@@ -60,7 +60,7 @@ public final class PeerTransport implements Transport {
     /** The time without data from a peer after which this member sends a ping. gRPC allows no shorter time. */
     static final Duration KEEPALIVE = Duration.ofSeconds(10);
 
-    /** Hellos are the only metadata of notable size, and are shorter than 1 KiB. */
+    /** The only metadata of notable size are a hello, below 1 KiB, and a greeting of up to 2 KiB. */
     private static final int METADATA_BYTES_MAX = 8 << 10;
 
     /** The maximum number of unanswered proposals to one peer. Further proposals fail at once. */
@@ -87,6 +87,8 @@ public final class PeerTransport implements Transport {
 
     /** The maximum time that each step of closing waits for work that does not end by itself. */
     private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(2);
+
+    private static final Duration REVIEW_PAUSE = Duration.ofMillis(100);
 
     private final Handshake handshake;
     private final PeerOptions options;
@@ -158,7 +160,7 @@ public final class PeerTransport implements Transport {
         this.listen = List.copyOf(listen);
         this.lookup = lookup;
         this.tls = tls;
-        handshake = new Handshake(clusterId, self, others);
+        handshake = new Handshake(clusterId, self, others, handler);
         int names = others.stream().mapToInt(peer -> peer.urls().size()).sum();
         connections = new ConnectionLimit("peers", CONNECTIONS_PER_PEER_MAX * (1 + others.size()));
         workers = new Workers(
@@ -267,6 +269,14 @@ public final class PeerTransport implements Transport {
         handler.set(host);
         server = server().start();
         links.values().forEach(PeerLink::start);
+        workers.every(REVIEW_PAUSE, this::reviewGreetings);
+    }
+
+    private void reviewGreetings() {
+        workers.calls().execute(() -> {
+            service.reviewGreetings();
+            links.values().forEach(PeerLink::reviewGreetings);
+        });
     }
 
     /**
@@ -327,6 +337,9 @@ public final class PeerTransport implements Transport {
         Set<Long> removed = roster.removed();
         strangers.removeAll(roster.named());
         handshake.others(others, removed);
+        if (started) {
+            reviewGreetings();
+        }
         removed.forEach(id -> workers.calls().execute(() -> service.endCallsIfRemoved(id)));
         connections.max(CONNECTIONS_PER_PEER_MAX * (1 + others.size()));
         links.forEach((id, link) -> {

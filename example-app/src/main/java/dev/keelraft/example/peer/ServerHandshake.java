@@ -2,6 +2,7 @@ package dev.keelraft.example.peer;
 
 import dev.keelraft.example.net.CertificateNames;
 import dev.keelraft.example.net.Endpoint;
+import dev.keelraft.host.TransportHandler;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -29,6 +30,7 @@ final class ServerHandshake implements ServerInterceptor {
     private static final Logger log = LoggerFactory.getLogger(PeerTransport.class);
 
     private final Handshake handshake;
+    private final TransportHandler host;
 
     private static final int REFUSALS_KEPT = 64;
 
@@ -38,7 +40,8 @@ final class ServerHandshake implements ServerInterceptor {
      */
     private final Set<String> refusals = new LinkedHashSet<>();
 
-    ServerHandshake(Handshake handshake) {
+    ServerHandshake(Handshake handshake, TransportHandler host) {
+        this.host = host;
         this.handshake = handshake;
     }
 
@@ -49,6 +52,7 @@ final class ServerHandshake implements ServerInterceptor {
         try {
             caller = handshake.checkCaller(headers);
             checkCertificate(caller, call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+            Handshake.checkGreeting(host, caller.id(), Handshake.greetingIn(headers), true);
         } catch (StatusException e) {
             String text = String.valueOf(e.getStatus().getDescription());
             if (isNews(text)) {
@@ -60,7 +64,7 @@ final class ServerHandshake implements ServerInterceptor {
         ServerCall<Q, R> answering = new SimpleForwardingServerCall<>(call) {
             @Override
             public void sendHeaders(Metadata answer) {
-                answer.put(Handshake.HELLO, handshake.hello(caller.id()));
+                handshake.greet(caller.id(), answer);
                 super.sendHeaders(answer);
             }
         };

@@ -86,6 +86,11 @@ final class Workers {
         return timer.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
     }
 
+    /** Repeats a short task until the close. */
+    void every(Duration pause, Runnable task) {
+        var unused = timer.scheduleWithFixedDelay(task, pause.toNanos(), pause.toNanos(), TimeUnit.NANOSECONDS);
+    }
+
     /**
      * Lets the submitted tasks end, interrupts tasks that take longer, and returns when the threads have ended or the time is
      * up.

@@ -18,8 +18,8 @@
  *   <li>No peer delays another peer. Each peer has its own queue, call and state; the shared threads never wait for a peer or a
  *       disk.
  *   <li>Messages may be lost, as raft allows, but each lost message is counted.
- *   <li>Each call between members begins with a handshake: cluster, sender, receiver and versions must fit, or the call is
- *       refused. A caller that is no member cannot propose, and is heard only while the members have no leader.
+ *   <li>Each call between members begins with a handshake: cluster, sender, receiver and versions must fit, and the host must
+ *       accept the greeting. A caller that is no member cannot propose, and is heard only while the members have no leader.
  *   <li>Each attempt to reach a peer looks up the peer's name again, and uses the next of its URLs if the last one did not
  *       answer. When a peer calls, this member calls back at once, because the peer may have moved.
  *   <li>Messages of a peer arrive in the order in which the peer has sent them, also after the peer has connected again.

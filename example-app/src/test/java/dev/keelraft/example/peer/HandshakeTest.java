@@ -13,6 +13,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -84,6 +85,37 @@ class HandshakeTest {
             byte[] hello = good(TestNet.B, TestNet.A).setVersion(9).build().toByteArray();
             assertThat(call(net.dial(port), hello).getCode()).isEqualTo(Status.Code.OK);
             assertThat(host.received).hasSize(1);
+        }
+    }
+
+    @Test
+    void a_changed_greeting_reaches_new_releases_only_and_a_later_refusal_ends_both_streams() throws Exception {
+        try (TestNet net = new TestNet()) {
+            Peer a = TestNet.peer(TestNet.A, TestNet.freePort());
+            Peer b = TestNet.peer(TestNet.B, TestNet.freePort());
+            Peer c = TestNet.peer(TestNet.C, TestNet.freePort());
+            Recorder other = new Recorder();
+            Recorder old = new Recorder();
+            host.greeting = "first";
+            other.greeting = "other";
+            PeerTransport ofA = net.start(a, List.of(b, c), host);
+            PeerTransport ofB = net.start(b, List.of(a), other);
+            PeerTransport ofC = net.start(c, List.of(a), old);
+            Await.that(
+                    "all streams",
+                    () -> ofA.isReachable(TestNet.B)
+                            && ofA.isReachable(TestNet.C)
+                            && ofB.isReachable(TestNet.A)
+                            && ofC.isReachable(TestNet.A));
+
+            host.greeting = "second";
+            Await.that("the greeting on both streams", () -> Collections.frequency(other.greetings, "second") >= 2);
+            ofA.send(PeerTransport.GROUP, TestNet.heartbeat(TestNet.A, TestNet.C, 1));
+            Await.that("the message", () -> !old.received.isEmpty());
+            assertThat(old.greetings).doesNotContain("second");
+
+            other.refusedGreeting = "second";
+            Await.that("the end of both streams", () -> !ofA.isReachable(TestNet.B) && !ofB.isReachable(TestNet.A));
         }
     }
 

@@ -1,5 +1,7 @@
 package dev.keelraft.example.peer;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.keelraft.ProposalResult;
 import dev.keelraft.host.SnapshotSink;
 import dev.keelraft.host.TransportHandler;
@@ -21,6 +23,9 @@ final class Recorder implements TransportHandler {
     final List<Message> received = new CopyOnWriteArrayList<>();
     final List<Long> unreachable = new CopyOnWriteArrayList<>();
     final List<Boolean> snapshotsSent = new CopyOnWriteArrayList<>();
+    final List<String> greetings = new CopyOnWriteArrayList<>();
+    volatile String greeting = "";
+    volatile String refusedGreeting = "refused";
     volatile boolean room = true;
     volatile BiFunction<byte[], Duration, CompletableFuture<ProposalResult>> proposing =
             (data, timeout) -> CompletableFuture.failedFuture(new IllegalStateException("this test does not propose"));
@@ -41,6 +46,23 @@ final class Recorder implements TransportHandler {
     @Override
     public SnapshotSink receiveSnapshot(long group, Message message, long bytes) throws IOException {
         return receiving.begin(message, bytes);
+    }
+
+    @Override
+    public byte[] greeting() {
+        return greeting.getBytes(UTF_8);
+    }
+
+    @Override
+    public void checkGreeting(long member, byte[] other, boolean isIncoming) throws IOException {
+        if (new String(other, UTF_8).equals(refusedGreeting)) {
+            throw new IOException("the host refuses " + refusedGreeting);
+        }
+    }
+
+    @Override
+    public void greeted(long member, byte[] other) {
+        greetings.add(new String(other, UTF_8));
     }
 
     @Override
