@@ -24,6 +24,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 
 /** Asks groups, through any of the nodes that run them. Any thread may call any method; all return at once. */
 final class Asker implements AutoCloseable {
@@ -43,7 +44,15 @@ final class Asker implements AutoCloseable {
     /** The node that has answered last, for each group. */
     private final Map<Long, Long> lastGood = new ConcurrentHashMap<>();
 
+    private final UnaryOperator<Request> greeting;
+
     Asker(Map<Long, Node> nodes) {
+        this(nodes, UnaryOperator.identity());
+    }
+
+    /** Asks for a node, which adds its greeting to each request. */
+    Asker(Map<Long, Node> nodes, UnaryOperator<Request> greeting) {
+        this.greeting = greeting;
         nodes.values()
                 .forEach(node -> channels.put(
                         node.id(),
@@ -64,7 +73,7 @@ final class Asker implements AutoCloseable {
                 .toList();
         attempt(
                 order.iterator(),
-                request,
+                greeting.apply(request),
                 answer,
                 new IllegalStateException("group " + request.getGroup() + " has no nodes"));
         return answer;

@@ -54,6 +54,7 @@ public final class ShardNode implements AutoCloseable {
     private final RaftHost host;
     private final Server server;
     private final Asker asker;
+    private final NodeGreetings greetings;
     private final ScheduledExecutorService rounds = Executors.newSingleThreadScheduledExecutor();
     private final @Nullable RaftGroup<Controller> controller;
     private final Map<Long, RaftGroup<ShardStore>> stores = new ConcurrentHashMap<>();
@@ -79,14 +80,15 @@ public final class ShardNode implements AutoCloseable {
         }
         this.id = id;
         this.nodes = nodes;
+        greetings = new NodeGreetings(id);
         host = RaftHost.open(
                 directory,
                 CLUSTER,
                 id,
-                new TcpTransport(CLUSTER, id, self.peers(), TcpOptions.defaults()),
+                greetings.attachedTo(new TcpTransport(CLUSTER, id, self.peers(), TcpOptions.defaults())),
                 options.toBuilder().onNewGroup(begun::add).build());
         begun.addAll(host.groups());
-        asker = new Asker(nodes);
+        asker = new Asker(nodes, greetings::addTo);
         List<Long> founders = nodes.keySet().stream().limit(Node.CONTROLLERS).toList();
         controller = founders.contains(id) ? host.group(Shards.CONTROLLER, Controller::new, addresses(founders)) : null;
         server = NettyServerBuilder.forAddress(new InetSocketAddress(self.clientHost(), self.clientPort()))
@@ -111,6 +113,10 @@ public final class ShardNode implements AutoCloseable {
     private void answer(Request request, StreamObserver<Response> client) {
         CompletableFuture<ByteString> answer;
         try {
+            // An empty host has nothing to give away, and would wait for the caller as for a member of its groups.
+            if (request.getNode() != 0 && !host.groups().isEmpty()) {
+                greetings.check(request);
+            }
             answer = request.getGroup() == Shards.CONTROLLER ? ofController(request) : ofStore(request);
         } catch (RuntimeException e) {
             answer = CompletableFuture.failedFuture(e);
@@ -172,7 +178,7 @@ public final class ShardNode implements AutoCloseable {
     /** Starts new groups, deletes those that have ended, and takes the next steps of those that it leads. */
     private void round() {
         try {
-            var unused = asker.newest().thenAccept(this::learn);
+            var unused = askForConfiguration();
             for (Group group : configuration.getGroupsList()) {
                 if (group.getNodesList().contains(id) && !stores.containsKey(group.getId()) && mayStart(group)) {
                     stores.put(group.getId(), start(group));
@@ -207,6 +213,10 @@ public final class ShardNode implements AutoCloseable {
         return group.getSplitFrom() == 0
                 ? host.group(group.getId(), () -> new ShardStore(group), members)
                 : host.join(group.getId(), () -> new ShardStore(group), members);
+    }
+
+    CompletableFuture<Void> askForConfiguration() {
+        return asker.newest().thenAccept(this::learn);
     }
 
     /** Keeps the newest configuration. The answers may come in another order. */

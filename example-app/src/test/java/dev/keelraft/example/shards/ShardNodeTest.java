@@ -3,6 +3,7 @@ package dev.keelraft.example.shards;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.keelraft.example.Identities;
 import dev.keelraft.example.shards.wire.Configuration;
 import dev.keelraft.example.shards.wire.ControllerAnswer;
 import dev.keelraft.example.shards.wire.ControllerCommand;
@@ -12,6 +13,7 @@ import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.tcp.FreePorts;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
+import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -71,6 +73,36 @@ class ShardNodeTest {
     private void stop(ShardNode node) {
         running.remove(node);
         node.close();
+    }
+
+    @Test
+    void the_controller_of_another_deployment_does_not_make_a_node_delete_its_group() throws Exception {
+        Map<Long, Node> nodes = threeNodes();
+        try (ShardClient client = new ShardClient(nodes, Await.PATIENCE)) {
+            deploy("node", nodes);
+            client.change(join(2, List.of(1L, 2L, 3L)));
+            client.put("key", "own");
+            List.copyOf(running).forEach(this::stop);
+
+            deploy("other", nodes);
+            client.change(join(2, List.of(1L, 2L, 3L)));
+            client.change(join(3, List.of(1L, 2L, 3L)));
+            client.change(LEAVE_2);
+            awaitGroups(running.get(2), 1, 3);
+            stop(running.get(2));
+            ShardNode old = start(3, nodes);
+
+            // Its own controller has no majority, and the two others must refuse it.
+            assertThatThrownBy(old.askForConfiguration()::join).hasCauseInstanceOf(StatusRuntimeException.class);
+            assertThat(old.groups()).containsExactly(1L, 2L);
+        }
+    }
+
+    private void deploy(String name, Map<Long, Node> nodes) throws IOException {
+        for (long id : nodes.keySet()) {
+            running.add(new ShardNode(id, directory.resolve(name + id), nodes, OPTIONS));
+        }
+        nodes.keySet().forEach(id -> Identities.await(directory.resolve(name + id)));
     }
 
     @Test
