@@ -366,7 +366,7 @@ class SnapshotsTest {
         Path snapshots = parts.wal.snapshotDirectory();
         Snapshot point = new Snapshot(3, 1, MEMBERS, new byte[0]);
         Stored unreferenced = parts.files.write(GROUP, point, SnapshotFilesTest.writer(point, 0));
-        Files.createFile(snapshots.resolve("0-0-1-9.snap.tmp"));
+        Files.createFile(snapshots.resolve(unreferenced.file().name() + ".tmp"));
         assertThat(names(snapshots)).hasSize(3).contains(unreferenced.file().name());
         String referenced = parts.wal.referencedSnapshots().get(0).name();
         parts.wal.close();
