@@ -165,7 +165,7 @@ class StoppedGroupBackupTest {
     }
 
     @Test
-    void each_stopped_member_has_all_commands_and_one_that_lags_does_not_replace_their_backup() throws IOException {
+    void a_leader_that_stops_tells_its_commit_index_so_that_each_member_has_all_commands() throws IOException {
         Map<Long, RaftGroup<StateMachine>> groups = new TreeMap<>();
         for (long id = 1; id <= 3; id++) {
             groups.put(id, hosts.start(id).group(1, this::onHeap, upTo(3)));
@@ -178,13 +178,8 @@ class StoppedGroupBackupTest {
         assertThat(whole.index()).isEqualTo(failedIndex - 1);
         assertThat(groups.values())
                 .filteredOn(group -> group.ended().isDone())
-                .hasSize(2)
+                .hasSize(3)
                 .allSatisfy(
                         group -> assertThat(hosts.answer(group.backup(file))).isEqualTo(whole));
-        // No leader is left to tell the last member what is committed.
-        assertThat(groups.values())
-                .filteredOn(group -> !group.ended().isDone())
-                .allSatisfy(
-                        group -> assertThat(hosts.thrown(group.backup(file))).hasMessageContaining("has only"));
     }
 }

@@ -615,6 +615,9 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
         if (end != null) {
             return;
         }
+        if (failure.isPresent() && view.leads()) {
+            announceLastCommit();
+        }
         snapshots.stop();
         if (snapshotTransfers != null) {
             snapshotTransfers.end();
@@ -639,6 +642,20 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
         members.changes().stop(why);
         checks.forEach(HealthCheck::isAnswered);
         ended.complete(failure);
+    }
+
+    /* If a command stops each leader in turn, the last followers never learn what was acknowledged. */
+    private void announceLastCommit() {
+        try {
+            node().announceCommit(view.commit());
+            if (node().hasReady()) {
+                node().ready().messages().stream()
+                        .filter(message -> message.type() != MessageType.INSTALL_SNAPSHOT)
+                        .forEach(this::send);
+            }
+        } catch (RuntimeException e) {
+            // The kernel or the transport is what has failed.
+        }
     }
 
     @Override
