@@ -16,6 +16,9 @@ import java.util.List;
 public final class BankServer {
     public static final long CLUSTER = 78;
 
+    /** The environment variable that forbids a bootstrap, unless it is missing or false. */
+    private static final String CLUSTER_EXISTS = "CLUSTER_EXISTS";
+
     private BankServer() {}
 
     public static void main(String[] arguments) throws IOException {
@@ -27,7 +30,7 @@ public final class BankServer {
         RaftNode<Bank> node = RaftNode.builder(CLUSTER, Path.of(arguments[0]), arguments[1], List.of(arguments[2]))
                 .options(HostOptions.builder().raiseVersionOnRequest(true).build())
                 .clusterExists(!System.getenv()
-                        .getOrDefault("CLUSTER_EXISTS", "false")
+                        .getOrDefault(CLUSTER_EXISTS, "false")
                         .strip()
                         .equalsIgnoreCase("false"))
                 .startOnDisk(banks);

@@ -180,7 +180,7 @@ public final class RawNode {
      *   <li>Acknowledged writes that are not in this member's log are gone. Choose the member with the longest log
      *       (highest last term, then highest last index).
      *   <li>Writes that were never acknowledged take effect if they are in this member's log.
-     *   <li>A lost member that comes back splits the group in two (split brain). Destroy its disk, and never use its id
+     *   <li>A lost member that comes back splits the group in two (split brain). Keep it stopped, and never use its id
      *       again.
      *   <li>The other remaining members follow this member by themselves, if their logs are no longer than its log.
      *       Make the call on one member only.

@@ -234,7 +234,7 @@ public final class Bootstrap {
         if (known.exists(group) || known.hasLoss()) {
             return "this member has no data, and waits for the others: " + known.file() + " says that "
                     + (known.exists(group) ? "the group exists" : "this member has lost the data of another group")
-                    + ". For a new cluster, give all founders empty directories";
+                    + ". For a new cluster, give all founders new directories";
         }
         if (greetings.isCalled()) {
             return "a cluster calls this empty member, and no address of the founders leads to that cluster. If this"
@@ -242,7 +242,7 @@ public final class Bootstrap {
         }
         return lacksRestore
                 ? "the id of the cluster is from Restore.newCluster, but no restore has written this directory. This"
-                        + " member waits for a leader. If none comes, stop it, empty the directory, and call Restore.into"
+                        + " member waits for a leader. If none comes, stop it, and call Restore.into for a new directory"
                 : "it is not bootstrapped yet: " + agreeing + " of the founders " + founders
                         + " have started it, and it needs " + (needsAll ? "all" : "a majority");
     }
