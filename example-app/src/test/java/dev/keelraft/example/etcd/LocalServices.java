@@ -49,6 +49,7 @@ final class LocalServices {
 
     /** Lets the thread that sends events wait for a latch. */
     void holdSender(CountDownLatch latch) {
+        awaitSender();
         executor.execute(() -> {
             try {
                 latch.await();
