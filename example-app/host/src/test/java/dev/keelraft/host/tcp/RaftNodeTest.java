@@ -8,7 +8,6 @@ import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.RaftHost;
 import dev.keelraft.host.fixtures.Diary;
 import dev.keelraft.host.fixtures.QuietHosts;
-import dev.keelraft.host.internal.node.InitialMembers;
 import dev.keelraft.host.internal.node.Query;
 import dev.keelraft.host.internal.node.Sender;
 import dev.keelraft.host.internal.node.Standing;
@@ -53,7 +52,6 @@ class RaftNodeTest {
         assertThatThrownBy(() -> node("a", "db-0:7000", "db-0:7000, DB-0:7000"))
                 .hasMessageContaining("each initial member once");
         assertThatThrownBy(() -> node("a", "db-0:7000", " ")).hasMessageContaining("each initial member once");
-        assertThat(InitialMembers.of(List.of(" B:1 , a:1,", "c:1"))).isEqualTo(Map.of(1L, "a:1", 2L, "b:1", 3L, "c:1"));
     }
 
     @Test

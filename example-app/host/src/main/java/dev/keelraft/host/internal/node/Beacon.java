@@ -88,9 +88,7 @@ final class Beacon {
             // The bootstrap stores no address. A new one is for the other members to check, if there are any.
             if (member.id() == own.id()
                     && !hasStoredOwnAddress
-                    && status.leader() != 0
-                    && (member.address().equals(own.address) || status.members().size() == 1)
-                    && !own.address.isEmpty()) {
+                    && (member.address().equals(own.address) || status.members().size() == 1)) {
                 storing = own.group.move(own.id(), own.address).thenRun(() -> hasStoredOwnAddress = true);
             }
         }

@@ -7,6 +7,7 @@ import static dev.keelraft.host.internal.node.ScriptedNode.OWN;
 import static dev.keelraft.host.internal.node.ScriptedNode.THREE;
 import static dev.keelraft.host.internal.node.ScriptedNode.TWO;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.host.GroupMember;
 import dev.keelraft.host.fixtures.LogLines;
@@ -236,5 +237,13 @@ class EmptyStartTest {
         assertThat(Standing.read(new DataInputStream(new ByteArrayInputStream(bytes.toByteArray(), 0, oldLength)))
                         .sender())
                 .isEqualTo(Sender.UNKNOWN);
+    }
+
+    @Test
+    void a_list_names_each_address_once_in_any_order() {
+        assertThat(InitialMembers.of(List.of(" B:1 , a:1,", "c:1"))).isEqualTo(Map.of(1L, "a:1", 2L, "b:1", 3L, "c:1"));
+        for (String list : List.of(" ", "a:1,A:1")) {
+            assertThatThrownBy(() -> InitialMembers.of(List.of(list))).hasMessageContaining("each initial member once");
+        }
     }
 }

@@ -79,6 +79,7 @@ class RestartTest {
     @ValueSource(strings = {"identity", "cluster", "old release", "unconfirmed", "term", "commit", "rescue"})
     void no_other_reply_takes_its_data_or_ends_it(String flaw) {
         Reply reply = node.at(ONE).serves(1, OWN, 1, 2);
+        node.at(TWO);
         switch (flaw) {
             case "identity" -> reply.identity = OTHER;
             case "cluster" -> reply.cluster = 7;
@@ -151,6 +152,14 @@ class RestartTest {
     }
 
     @Test
+    void without_a_leader_it_replies_at_once() {
+        assertKeepsItsData();
+
+        assertThat(node.node().reply(new Query(CLUSTER, 1, ONE, false, Sender.UNKNOWN)))
+                .isCompleted();
+    }
+
+    @Test
     void one_confirmed_reply_is_enough_to_start() {
         node.at(ONE).serves(1, OWN, 1, 2, 3);
         node.at(TWO).millis = 1_000;
@@ -158,6 +167,7 @@ class RestartTest {
         assertThat(node.start(THREE, 3).opensWithin(100)).isTrue();
         hosts.network.run(2_000);
         assertThat(node.opened).singleElement().extracting(Opened::identity).isEqualTo(OWN);
+        assertThat(node.repliesWhileOpening).singleElement().matches(reply -> reply.isCompletedExceptionally());
     }
 
     @Test

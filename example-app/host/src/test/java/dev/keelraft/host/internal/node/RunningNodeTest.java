@@ -20,6 +20,7 @@ import dev.keelraft.host.internal.disk.IdentityFile;
 import dev.keelraft.host.internal.node.ScriptedNode.Asked;
 import dev.keelraft.host.internal.protocol.ClusterIdentity;
 import dev.keelraft.host.internal.protocol.Greeting;
+import dev.keelraft.model.MessageType;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -168,13 +169,15 @@ class RunningNodeTest {
         assertThat(group.status().members()).containsExactly(new GroupMember(1, stored, true));
     }
 
-    @Test
-    void an_address_that_the_others_have_not_checked_is_not_stored() {
+    @ParameterizedTest
+    @ValueSource(strings = {"localhost:1", "member-2:1"})
+    void an_address_that_the_others_have_not_checked_is_not_stored(String address) {
         hosts.kill(1);
         hosts.startMember(3);
         hosts.deployment.point("localhost:1", "nowhere");
+        node.listensAt = "localhost:1";
 
-        RaftGroup<Diary> group = node.start("localhost:1", 1).awaitOpen().group();
+        RaftGroup<Diary> group = node.start(address, 1).awaitOpen().group();
         hosts.network.run(6_000);
 
         assertThat(group.status().leader()).isNotZero();
@@ -192,6 +195,9 @@ class RunningNodeTest {
         hosts.network.run(3_000);
 
         assertThat(group.status().members()).contains(new GroupMember(1, isOwn ? "moved:1" : ONE, true));
+        hosts.sent.clear();
+        hosts.network.run(3_000);
+        assertThat(hosts.sent).noneMatch(message -> message.type() == MessageType.READ_INDEX);
     }
 
     @ParameterizedTest
@@ -274,8 +280,11 @@ class RunningNodeTest {
         startAt(4, FOUR);
         hosts.answer(group.addLearner(4, FOUR));
 
-        askToJoin(4, FOUR);
-        assertThat(group.status().members()).contains(new GroupMember(4, FOUR, true));
+        try (LogLines log = new LogLines(Admission.class, Level.INFO)) {
+            askToJoin(4, FOUR);
+            assertThat(group.status().members()).contains(new GroupMember(4, FOUR, true));
+            assertThat(log.messages).last().asString().startsWith("the members are now");
+        }
         hosts.answer(group.remove(4));
         assertThat(askToJoin(4, FOUR)).contains("it was removed while it joined");
     }
@@ -316,7 +325,7 @@ class RunningNodeTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void a_learner_that_is_removed_stops_asking_and_stays_idle(boolean hearsLeader) {
-        node.at(ONE).serves(1, identity, 1, 2, DRAWN);
+        node.at(ONE).serves(1, identity, 1, 2, DRAWN).isCurrent = !hearsLeader;
         node.start(FOUR, DRAWN).awaitOpen();
         hosts.network.run(3_000);
         if (hearsLeader) {
@@ -359,5 +368,18 @@ class RunningNodeTest {
         start();
 
         assertThat(ask(0, ONE, false, identity).exists()).isFalse();
+    }
+
+    @Test
+    void a_learner_keeps_asking_after_a_reply_from_before_its_addition_and_after_none() {
+        hosts.network.run(3_000);
+        node.at(ONE).serves(1, identity, 1, 2).millis = 4_000;
+        node.start(FOUR, DRAWN).awaitOpen();
+        hosts.answer(hosts.group(1).addLearner(DRAWN, FOUR));
+        hosts.network.run(1_000);
+        node.replies.clear();
+        hosts.network.run(5_000);
+
+        assertThat(node.nextQueries()).anyMatch(asked -> asked.query().joins());
     }
 }

@@ -92,8 +92,10 @@ final class ScriptedNode implements Node.Surroundings {
     final Set<String> ownAddresses = new HashSet<>();
     final List<Asked> asked = new ArrayList<>();
     final List<Opened> opened = new ArrayList<>();
+    final List<CompletableFuture<Standing>> repliesWhileOpening = new ArrayList<>();
     List<String> list = List.of(ONE, TWO, THREE);
     boolean clusterExists;
+    String listensAt = "";
     boolean hasSetAside;
     CompletableFuture<Boolean> started = new CompletableFuture<>();
 
@@ -176,8 +178,10 @@ final class ScriptedNode implements Node.Surroundings {
 
     @Override
     public Node.Started open(WalIdentity owner, boolean bootstraps, Map<Long, String> members) throws IOException {
+        repliesWhileOpening.add(node().reply(new Query(CLUSTER, 0, ONE, false, Sender.UNKNOWN)));
         ClusterIdentity identity = withLog(owner, IdentityFile::read);
-        RaftHost host = hosts.start(owner.memberId(), address, HostOptions.builder(), () -> {});
+        RaftHost host = hosts.start(
+                owner.memberId(), listensAt.isEmpty() ? address : listensAt, HostOptions.builder(), () -> {});
         RaftGroup<Diary> group =
                 bootstraps ? host.group(Node.GROUP, Diary::new, members) : host.join(Node.GROUP, Diary::new, members);
         opened.add(new Opened(owner, identity, bootstraps, members, group));
