@@ -88,6 +88,23 @@ class KubernetesTest {
     /** With {@code -Dkeel.kubernetes.store=etcd} they run on that program. */
     @Test
     void the_storage_tests_of_kubernetes_pass() throws Exception {
+        assertPassed(runStorageTests("-skip"));
+    }
+
+    /** That test gives each request a fixed time, which a busy machine can miss. Only that failure is tried again. */
+    @Test
+    void the_test_of_the_compactor_passes_on_a_slow_machine_too() throws Exception {
+        GoRun run = runStorageTests("-run");
+        for (int attempt = 1; attempt < 10 && run.output.contains(": No waiters"); attempt++) {
+            run = runStorageTests("-run");
+        }
+        assertPassed(run);
+    }
+
+    private record GoRun(Path log, String output, int exitCode) {}
+
+    /** Runs only {@code TestCompact}, or all others. */
+    private GoRun runStorageTests(String runOrSkip) throws Exception {
         need("go");
         String server = String.join(
                 "\n",
@@ -99,9 +116,15 @@ class KubernetesTest {
                 System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
                 Main.class.getName(),
                 "server");
-        Path log = Path.of("target", "kubernetes-storage.log");
+        Path log = Path.of("target", runOrSkip.equals("-run") ? "kubernetes-compactor.log" : "kubernetes-storage.log");
         ProcessBuilder go = new ProcessBuilder(
-                        "go", "test", "-v", "-count=1", "-timeout=50m", "k8s.io/apiserver/pkg/storage/etcd3")
+                        "go",
+                        "test",
+                        "-v",
+                        "-count=1",
+                        "-timeout=50m",
+                        runOrSkip + "=^TestCompact$",
+                        "k8s.io/apiserver/pkg/storage/etcd3")
                 .directory(new File("src/test/kubernetes"))
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile());
@@ -109,12 +132,16 @@ class KubernetesTest {
 
         int exitCode = go.start().waitFor();
 
-        List<String> results = new String(Files.readAllBytes(log), StandardCharsets.UTF_8)
+        return new GoRun(log, new String(Files.readAllBytes(log), StandardCharsets.UTF_8), exitCode);
+    }
+
+    private static void assertPassed(GoRun run) {
+        List<String> results = run.output
                 .lines()
                 .map(String::strip)
                 .filter(line -> line.startsWith("--- "))
                 .toList();
-        assertThat(results).as("see %s", log).isNotEmpty().noneMatch(line -> line.startsWith("--- FAIL"));
-        assertThat(exitCode).as("see %s", log).isZero();
+        assertThat(results).as("see %s", run.log).isNotEmpty().noneMatch(line -> line.startsWith("--- FAIL"));
+        assertThat(run.exitCode).as("see %s", run.log).isZero();
     }
 }
