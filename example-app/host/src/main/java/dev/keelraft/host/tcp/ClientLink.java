@@ -80,6 +80,9 @@ final class ClientLink implements FrameChannel.Receiver {
     /** Returns false if the request does not leave. */
     boolean send(Request request) {
         Up now = up;
+        if (isChosen) {
+            cluster.use();
+        }
         return now != null
                 && isChosen
                 && now.outbox.bytes() <= context.options.queueBytes
@@ -128,7 +131,7 @@ final class ClientLink implements FrameChannel.Receiver {
             Optional<String> objection = cluster.objection(place);
             objection.ifPresent(why -> now.connection.fail(new RefusedException(why)));
             boolean wasChosen = isChosen;
-            isChosen = objection.isEmpty() && (wasChosen || !cluster.waits(place));
+            isChosen = objection.isEmpty() && !cluster.waits(place);
             isNew = isChosen && !wasChosen;
             trouble = objection.orElse("the addresses of this client do not agree on one cluster yet");
         }
@@ -151,7 +154,9 @@ final class ClientLink implements FrameChannel.Receiver {
         if (context.isClosed()) {
             return;
         }
-        cluster.shows(place, ClusterIdentity.NONE);
+        if (!isRefused || cluster.objection(place).isEmpty()) {
+            cluster.shows(place, ClusterIdentity.NONE);
+        }
         reviewAll.run();
         if (isRefused) {
             context.log.warn("The client cannot use " + address + ": " + trouble);

@@ -31,7 +31,7 @@ import java.util.stream.IntStream;
  * leader is at one of the addresses, and otherwise to any member. All clients of a process that have the same
  * {@linkplain TcpOptions.Builder#threads thread factory} share two threads.
  *
- * <p>The client stays with the cluster that most of its addresses lead to at its start. It refuses a member of any
+ * <p>The client stays with the cluster that most answering addresses lead to at its first request. It refuses any
  * other cluster, even one with the same id, such as a second deployment or a cluster that was bootstrapped again.
  *
  * @since 0.3.0

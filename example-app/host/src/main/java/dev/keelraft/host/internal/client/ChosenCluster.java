@@ -7,17 +7,18 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Decides <b>which cluster a client uses</b>: the one that most of its addresses lead to at its start. The client keeps
- * that cluster, because its sessions and all that it has read are valid only there. Any thread.
+ * Decides <b>which cluster a client uses</b>: the one that most answers show when its first request leaves. The
+ * client keeps that cluster, because its sessions and all that it has read are valid only there. Any thread.
  */
 public final class ChosenCluster {
     private final int addresses;
 
-    /** By the position of each address that was tried; without marks if it has no connection. */
+    /** By the position of each address that was tried; without marks if it has not answered. */
     private final Map<Integer, ClusterIdentity> shown = new HashMap<>();
 
     private ClusterIdentity chosen = ClusterIdentity.NONE;
     private boolean hasWaited;
+    private volatile boolean isUsed;
 
     public ChosenCluster(int addresses) {
         this.addresses = addresses;
@@ -35,15 +36,20 @@ public final class ChosenCluster {
         choose();
     }
 
+    /** Notes that a request leaves, which makes the choice permanent. */
+    public void use() {
+        isUsed = true;
+    }
+
     private void choose() {
-        if (chosen.isNone()) {
-            shown.values().stream()
+        if (chosen.isNone() || !isUsed) {
+            chosen = shown.values().stream()
                     .filter(identity -> !identity.settled().isNone())
                     .max(Comparator.comparingLong(this::votesFor))
                     .filter(best -> 2 * votesFor(best) > addresses || hasWaited || shown.size() == addresses)
                     .filter(best -> votesFor(best)
                             > shown.values().stream().filter(best::excludes).count())
-                    .ifPresent(best -> chosen = best);
+                    .orElse(ClusterIdentity.NONE);
         }
         chosen = shown.values().stream().filter(chosen::matches).reduce(chosen, ClusterIdentity::with);
     }

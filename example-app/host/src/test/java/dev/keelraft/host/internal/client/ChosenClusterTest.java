@@ -40,11 +40,23 @@ class ChosenClusterTest {
     void the_choice_stays_when_most_addresses_lead_elsewhere_later() {
         cluster.shows(0, OWN);
         cluster.stopWaiting();
+        cluster.use();
         cluster.shows(0, OTHER);
         cluster.shows(1, OTHER);
         cluster.shows(2, ClusterIdentity.NONE);
 
         assertThat(cluster.objection(0)).isPresent();
         assertThat(cluster.objection(2)).as("a member of an earlier release").isEmpty();
+    }
+
+    @Test
+    void the_choice_changes_until_the_first_request() {
+        cluster.shows(0, OTHER);
+        cluster.stopWaiting();
+        cluster.shows(1, OWN);
+        cluster.shows(2, OWN);
+
+        assertThat(cluster.objection(0)).isPresent();
+        assertThat(cluster.objection(1)).isEmpty();
     }
 }
