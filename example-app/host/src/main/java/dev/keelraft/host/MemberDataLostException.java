@@ -21,7 +21,8 @@ public final class MemberDataLostException extends RuntimeException {
      * @param witness the member that knows of the lost data
      */
     public MemberDataLostException(long member, long group, long witness) {
-        super("member " + Long.toUnsignedString(member) + " has no data of group " + group + ", or not all, but member "
+        super("member " + Long.toUnsignedString(member) + " has no data of group " + group
+                + ", or an outdated copy, but member "
                 + Long.toUnsignedString(witness)
                 + " knows that it has taken part. If its disk is not mounted, mount it. If the"
                 + " data are lost, remove this member from the group, and let it join under a new id. The file"

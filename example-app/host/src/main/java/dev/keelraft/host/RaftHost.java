@@ -465,7 +465,8 @@ public final class RaftHost implements AutoCloseable {
      *
      * @param id the id of the group
      * @param machines see {@link #group(long, Supplier, Map)}
-     * @param members the addresses of the existing members and of this member, by member id
+     * @param members the addresses of the existing members and of this member, by member id. An empty member trusts
+     *     only a cluster that it reaches at one of these addresses
      * @throws IOException if the newest snapshot cannot be read
      */
     public <M extends StateMachine> RaftGroup<M> join(long id, Supplier<M> machines, Map<Long, String> members)

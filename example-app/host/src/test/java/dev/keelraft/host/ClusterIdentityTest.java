@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.keelraft.host.fixtures.Diary;
 import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.fixtures.VirtualHosts;
+import dev.keelraft.host.fixtures.VirtualMembers;
 import dev.keelraft.host.internal.disk.IdentityFile;
 import dev.keelraft.host.internal.disk.StoreDirectories;
 import dev.keelraft.host.internal.member.HostAccess;
@@ -18,10 +19,12 @@ import dev.keelraft.host.internal.protocol.BootstrapAnswer.Knowledge;
 import dev.keelraft.host.internal.protocol.ClusterIdentity;
 import dev.keelraft.host.internal.protocol.ClusterIdentity.Mark;
 import dev.keelraft.host.internal.protocol.Greeting;
+import dev.keelraft.host.internal.state.RescuePlan;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.testkit.Dice;
+import dev.keelraft.testkit.SimulatedDisk;
 import dev.keelraft.testsupport.Sampled;
 import dev.keelraft.testsupport.Seeds;
 import dev.keelraft.wal.Wal;
@@ -30,10 +33,12 @@ import dev.keelraft.wal.WalOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -208,5 +213,33 @@ class ClusterIdentityTest {
         assertThat(bytes.length).isLessThanOrEqualTo(2048);
         assertThat(Greeting.decode(Arrays.copyOf(bytes, 2048))).isEqualTo(largest);
         assertThatThrownBy(() -> Greeting.decode(Arrays.copyOf(bytes, 100))).hasMessageContaining("invalid greeting");
+    }
+
+    @Test
+    void a_rescue_drill_on_an_old_copy_does_not_disturb_the_members_that_were_added_since() {
+        VirtualMembers real = new VirtualMembers();
+        real.write(1, "copied");
+        real.network.run(ELECTION_MILLIS);
+        SimulatedDisk copy = real.disk(1).copy();
+        real.startMember(4);
+        real.answer(real.group(1).add(4, address(4)));
+        real.write(4, "later");
+        long term = real.group(4).status().term();
+        List.of(1L, 2L, 3L).forEach(real::close);
+
+        real.swapDisk(1, copy);
+        real.withLog(1, wal -> {
+            new RescuePlan(wal, Set.of(2L, 3L), List.of(), Instant.EPOCH).apply(wal);
+            return true;
+        });
+        real.startMember(1);
+        real.network.run(3 * ELECTION_MILLIS);
+        for (int line = 0; line < 20; line++) {
+            real.write(1, "drill");
+        }
+        real.network.run(10 * ELECTION_MILLIS);
+
+        assertThat(real.group(4).ended()).isNotDone();
+        assertThat(real.group(4).status().term()).isEqualTo(term);
     }
 }

@@ -100,11 +100,12 @@ class LostDataTest {
         restart(1);
         restart(2);
 
+        hosts.start(3);
         assertBootstrapsNothing(List.of(
                 hosts.host(1).group(2, Diary::new, upTo(3)), hosts.host(2).group(2, Diary::new, upTo(3))));
 
         Map<Long, String> pair = Map.of(1L, address(1), 3L, address(3));
-        hosts.start(3).group(3, Diary::new, pair);
+        hosts.host(3).group(3, Diary::new, pair);
         RaftGroup<Diary> added = hosts.host(1).group(3, Diary::new, pair);
         hosts.until(() -> added.status().leader() != 0);
     }

@@ -79,6 +79,12 @@ final class OtherHistories {
         if (isRequest && (!fitsSoleVoter(message) || !(isKnown || fitsMembers(message)))) {
             return false;
         }
+        // A leader also sends appends to a process that is no member. A granted pre-vote has the next term.
+        if ((!isRequest || message.type() == MessageType.APPEND)
+                && message.term() - 1 > view.term()
+                && context.host().greetings().hasUnknownRescue(message.from())) {
+            return false;
+        }
         if (isKnown || message.type() == MessageType.APPEND || message.type() == MessageType.HEARTBEAT) {
             context.host().greetings().identity().sharesHistoryWith(message.from());
         }

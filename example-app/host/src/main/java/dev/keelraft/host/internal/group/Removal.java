@@ -91,7 +91,8 @@ final class Removal {
     /** Takes an answer, and returns whether this member is removed. */
     boolean isConfirmedBy(NotAMember answer) {
         if (view.silentTicks() < context.timing().electionTicks()
-                || answer.lastIndex() != context.storage().lastIndex()) {
+                || answer.lastIndex() != context.storage().lastIndex()
+                || context.host().greetings().hasUnknownRescue(answer.from())) {
             return false;
         }
         witnesses = Stream.concat(witnesses.stream(), Stream.of(answer.from()))

@@ -16,11 +16,23 @@ import java.util.concurrent.ConcurrentHashMap;
  * second one then records that its directory is outdated.
  */
 final class Copies {
+    /** Compared by reference: a probe counts only for a suspicion that has lasted since before it began. */
+    private static final class Suspect {
+        final long process;
+
+        Suspect(long process) {
+            this.process = process;
+        }
+    }
+
     private final Wal wal;
     private final Greetings.Parts parts;
 
     /** The second processes that have called, by member. */
-    private final Map<Long, Long> suspects = new ConcurrentHashMap<>();
+    private final Map<Long, Suspect> suspects = new ConcurrentHashMap<>();
+
+    /** The last process of each member that was found to be a copy. It may never ask for its verdict. */
+    private final Map<Long, Long> copies = new ConcurrentHashMap<>();
 
     private volatile long found;
 
@@ -39,15 +51,15 @@ final class Copies {
         return found;
     }
 
-    /** Refuses all processes if this one is a copy. */
-    void checkSelf(Greeting own, long member, Greeting other) throws IOException {
+    /** Refuses a connection if one of the two processes is known to be a copy. */
+    void refuseKnown(Greeting own, long member, Greeting other) throws IOException {
         if (other.copy() == own.process() && own.identity().matches(other.identity())) {
             witness = member;
         }
-        if (witness != 0) {
-            throw new IOException(
-                    "two processes run as member " + Ids.text(wal.identity().memberId())
-                            + ". The later one has a copy of the directory, and takes no part: stop it");
+        if (witness != 0 || Long.valueOf(other.process()).equals(copies.get(member))) {
+            throw new IOException("two processes run as member "
+                    + Ids.text(witness != 0 ? wal.identity().memberId() : member)
+                    + ". The later one has a copy of the directory, and takes no part: stop it");
         }
     }
 
@@ -56,12 +68,12 @@ final class Copies {
         if (first.process() == other.process()) {
             return;
         }
-        if (!isIncoming || first.hasLostData()) {
+        if (!isIncoming || first.hasLostData() || !parts.lost().containsAll(first.givenUp())) {
             suspects.remove(member);
             return;
         }
         if (first.directory() == other.directory() && first.givenUp().equals(other.givenUp())) {
-            suspects.put(member, other.process());
+            suspects.putIfAbsent(member, new Suspect(other.process()));
         }
         throw new IOException("member " + Ids.text(wal.identity().memberId())
                 + " is still connected to another process of member " + Ids.text(member)
@@ -86,11 +98,12 @@ final class Copies {
                     .forEach(group -> parts.known().noteLoss(group, witness, Long.MAX_VALUE));
         }
         parts.moved().addresses().forEach((member, address) -> {
-            Long suspect = suspects.get(member);
+            Suspect suspect = suspects.get(member);
             if (suspect != null || (isAlone && !isRecorded)) {
                 var unused = parts.transport().probe(member, address).thenAccept(answers -> {
                     if (suspect != null && suspects.remove(member, suspect) && answers) {
-                        found = suspect;
+                        copies.put(member, suspect.process);
+                        found = suspect.process;
                     }
                 });
             }

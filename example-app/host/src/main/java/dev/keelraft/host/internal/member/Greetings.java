@@ -84,7 +84,7 @@ public final class Greetings {
         if (objection.isPresent()) {
             throw new IOException(objection.get());
         }
-        copies.checkSelf(own, member, other);
+        copies.refuseKnown(own, member, other);
         if (identity.isSharedBy(member) && parts.transport.isReachable(member)) {
             copies.checkOther(member, heard.getOrDefault(member, other), other, isIncoming);
         } else {
@@ -104,7 +104,8 @@ public final class Greetings {
         } else if (hasList && !listed.matches(other)) {
             calledUntil = ticks + (long) CALLING_TIMEOUTS * electionTicks;
             throw new IOException("member " + Ids.text(member) + " has the identity " + other + ". Member "
-                    + Ids.text(self) + " is empty, and its own addresses lead to " + listed + " so far");
+                    + Ids.text(self) + " is empty, and its own addresses lead to " + listed
+                    + " so far. If this lasts, give it the address of a running member");
         }
     }
 
@@ -123,8 +124,23 @@ public final class Greetings {
             identity.heard(member, other.identity());
         }
         if (identity.isSharedBy(member)) {
+            told(member, other);
+        }
+    }
+
+    /** Notes where a member of this cluster says that it is. The host tries that address before it uses it. */
+    public void told(long member, Greeting other) {
+        if (parts.lost.containsAll(other.givenUp())) {
             parts.moved.told(member, other);
         }
+    }
+
+    /**
+     * Returns whether a member is from a rescue that this one has had no part in. That may be a drill on an old copy,
+     * which does not know the later members. So it counts only if it leads this member, or asks for its vote.
+     */
+    public boolean hasUnknownRescue(long member) {
+        return !parts.lost.containsAll(heard.getOrDefault(member, Greeting.NONE).givenUp());
     }
 
     /** Returns whether the transport has passed a greeting of a member, which does not show the own identity. */

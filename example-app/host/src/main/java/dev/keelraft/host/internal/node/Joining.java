@@ -92,6 +92,8 @@ final class Joining {
         } else if (current.filter(reply -> reply.term() >= own.group.status().term()
                         && reply.commit() >= own.group.status().commitIndex())
                 .filter(reply ->
+                        own.parts.lost().containsAll(reply.sender().greeting().givenUp()))
+                .filter(reply ->
                         reply.sender().identity().matches(round.query().sender().identity()))
                 .isPresent()) {
             failed.complete(new MemberRemovedException(own.id(), Node.GROUP));

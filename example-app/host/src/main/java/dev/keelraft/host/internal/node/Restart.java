@@ -79,11 +79,12 @@ record Restart(
         }
     }
 
-    /* A rescue keeps the identity, and puts the log ahead of all members that it has given up. */
-    private boolean continues(Standing cluster, Wal wal) {
+    /* A rescue keeps the identity. Its term is ahead of the members that had no part in it, and it may be a drill. */
+    private boolean continues(Standing cluster, Wal wal) throws IOException {
         Storage log = wal.storage(Node.GROUP);
         return cluster.term() >= log.term(log.lastIndex())
                 && cluster.commit() >= log.hardState().commit()
+                && LostMembers.of(wal).containsAll(cluster.sender().greeting().givenUp())
                 && (identity.matches(cluster.sender().identity()) || knowsDirectoryOf(cluster.sender(), wal));
     }
 
@@ -93,9 +94,7 @@ record Restart(
         Snapshot snapshot = wal.recovered(Node.GROUP).snapshot();
         long known = RawNode.membersAt(log.lastIndex(), log, new Applied(snapshot.index(), snapshot.confState()))
                 .incarnation(other.member());
-        return known != 0
-                && known == other.greeting().directory()
-                && !other.greeting().givenUp().contains(own.memberId());
+        return known != 0 && known == other.greeting().directory();
     }
 
     /* The list is needed until the bootstrap is complete. If the list has changed, its order no longer gives the ids. */

@@ -53,9 +53,8 @@ final class RunningMember {
         return new Sender(line.cluster(), id(), parts.greetings().own());
     }
 
-    /** Notes where another member of the cluster says that it is. The host tries that address before it uses it. */
     void heard(Sender other) {
-        parts.moved().told(other.member(), other.greeting());
+        parts.greetings().told(other.member(), other.greeting());
     }
 
     CompletableFuture<Standing> reply(Query query) {

@@ -6,6 +6,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
@@ -37,6 +38,10 @@ public record Standing(
                 || (sender.equals(Sender.UNKNOWN)
                         ? RestoredId.hasForm(cluster) && initialMembers.equals(line.list())
                         : sender.startedFor() == line.cluster());
+    }
+
+    boolean namesAnyOf(Collection<String> addresses) {
+        return members.stream().anyMatch(member -> addresses.contains(InitialMembers.normal(member.address())));
     }
 
     boolean mayShareCluster(Standing other) {

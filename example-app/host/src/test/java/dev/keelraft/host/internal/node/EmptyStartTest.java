@@ -246,4 +246,15 @@ class EmptyStartTest {
             assertThatThrownBy(() -> InitialMembers.of(List.of(list))).hasMessageContaining("each initial member once");
         }
     }
+
+    @Test
+    void a_cluster_with_other_names_must_answer_at_half_of_the_list() {
+        node.at(TWO).serves(8, OTHER, 8, 9);
+        node.start(ONE, 0);
+        assertWaits(OTHER.toString());
+
+        node.at(THREE).serves(9, OTHER, 8, 9);
+
+        assertThat(node.awaitOpen().identity()).isEqualTo(OTHER);
+    }
 }

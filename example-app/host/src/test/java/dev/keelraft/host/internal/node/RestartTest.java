@@ -76,7 +76,7 @@ class RestartTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"identity", "cluster", "old release", "unconfirmed", "term", "commit", "rescue"})
+    @ValueSource(strings = {"identity", "cluster", "old release", "unconfirmed", "term", "commit", "rescue", "drill"})
     void no_other_reply_takes_its_data_or_ends_it(String flaw) {
         Reply reply = node.at(ONE).serves(1, OWN, 1, 2);
         node.at(TWO);
@@ -85,6 +85,7 @@ class RestartTest {
             case "cluster" -> reply.cluster = 7;
             case "old release" -> reply.isOldRelease = true;
             case "unconfirmed" -> reply.isCurrent = false;
+            case "drill" -> reply.givenUp = List.of(8L, 9L);
             case "term" -> reply.term = 1;
             case "commit" -> reply.commit = 1;
             default -> reply.givenUp = List.of(3L);
