@@ -84,6 +84,9 @@ public final class Greetings {
         if (objection.isPresent()) {
             throw new IOException(objection.get());
         }
+        if (!other.identity().isNone() && parts.lost.refuses(member)) {
+            throw new IOException("the histories differ: a rescue has given up member " + Ids.text(member));
+        }
         copies.refuseKnown(own, member, other);
         if (identity.isSharedBy(member) && parts.transport.isReachable(member)) {
             copies.checkOther(member, heard.getOrDefault(member, other), other, isIncoming);
