@@ -7,6 +7,7 @@ import dev.keelraft.host.fixtures.LocalNetwork;
 import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.fixtures.SingleMember;
 import dev.keelraft.host.fixtures.Store;
+import dev.keelraft.host.internal.member.HostAccess;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.testsupport.Needs;
@@ -169,12 +170,21 @@ class LoopThreadsTest {
     @Test
     @LongRun
     void a_host_with_one_group_starts_no_more_threads_than_with_one_for_all() throws IOException {
-        where(open(1, 1).group(100, Where::new, ALONE));
-        int fewest = threads.getAndSet(0);
+        int fewest = threadsForOneGroup(open(1, 1), 100);
         for (long member = 2; member < 10; member++) {
-            where(open(member, THREADS).group(member, Where::new, Map.of(member, "a")));
-            assertThat(threads.getAndSet(0)).isEqualTo(fewest);
+            assertThat(threadsForOneGroup(open(member, THREADS), member)).isEqualTo(fewest);
         }
+    }
+
+    private int threadsForOneGroup(RaftHost host, long group) throws IOException {
+        where(host.group(group, Where::new, Map.of(host.member(), "a")));
+        Await.that(
+                "the identity, which another thread writes",
+                () -> !HostAccess.partsOf(host).greetings().identity().durable().isNone());
+        int started = threads.get();
+        host.close();
+        threads.set(0);
+        return started;
     }
 
     @Test

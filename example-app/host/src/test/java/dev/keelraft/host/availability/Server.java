@@ -118,6 +118,7 @@ final class Server {
         HostOptions.Builder options = HostOptions.builder()
                 .snapshotLogBytes(run.snapshotLogBytes)
                 .raiseVersionOnRequest(run.has(Theme.OLD_CODE) && id % 4 == 0)
+                .holdBackNewFormats(run.has(Theme.OLD_RELEASE))
                 .compareStatesEvery(Duration.ofSeconds(3))
                 .requestTimeout(Duration.ofSeconds(2))
                 .onNewGroup(group -> soon(0, () -> startGroup(group)))
