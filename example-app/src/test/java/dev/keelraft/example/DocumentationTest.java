@@ -207,12 +207,11 @@ class DocumentationTest {
         return names;
     }
 
-    /** Returns the words in capitals of the product's sources and of the build. */
+    /** Returns the words in capitals of the product's sources, of its examples and of the build. */
     private Set<String> constants() throws IOException {
         if (constants.isEmpty()) {
             for (Path file : files) {
-                boolean isMain = file.toUri().getPath().contains("/src/main/java/")
-                        && file.toString().endsWith(".java");
+                boolean isMain = file.toUri().getPath().matches(".*/src/(main|example)/java/.*\\.java");
                 if (isMain || file.endsWith("pom.xml")) {
                     CONSTANT.matcher(Files.readString(file, UTF_8))
                             .results()
