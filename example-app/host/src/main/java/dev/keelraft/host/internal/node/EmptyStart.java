@@ -66,10 +66,9 @@ final class EmptyStart {
                 existing.stream().filter(reply -> reply.isFor(line)).toList();
         for (Standing reply : wanted) {
             List<Standing> same = wanted.stream().filter(reply::mayShareCluster).toList();
-            // One reply may come from a reused IP address. The own cluster has a name of the list, unless that is
-            // spelled otherwise.
+            // One reply may come from a reused IP address. The own cluster usually has a similar list.
             boolean isListed = 2 * same.size() >= line.initial().size()
-                    || reply.namesAnyOf(line.initial().values());
+                    || reply.listsAnyOf(line.initial().values());
             if (isListed && 2 * same.size() > wanted.size()) {
                 long id = FIRST_DRAWN + Math.floorMod(random.nextLong(), 9 * FIRST_DRAWN);
                 notes.log(Level.INFO, "this process joins " + reply.clusterName() + " as member " + id);

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The reply to a {@link Query}. Later releases may add fields at the end.
@@ -40,8 +41,8 @@ public record Standing(
                         : sender.startedFor() == line.cluster());
     }
 
-    boolean namesAnyOf(Collection<String> addresses) {
-        return members.stream().anyMatch(member -> addresses.contains(InitialMembers.normal(member.address())));
+    boolean listsAnyOf(Collection<String> addresses) {
+        return Stream.of(initialMembers.split("^\\[|, |]$", -1)).anyMatch(addresses::contains);
     }
 
     boolean mayShareCluster(Standing other) {

@@ -165,7 +165,7 @@ class EmptyStartTest {
         reply.cluster = cluster;
         reply.startedFor = startedFor;
         reply.isOldRelease = isOldRelease;
-        reply.list = hasSameList ? reply.list : "[other]";
+        reply.list = hasSameList ? reply.list : List.of(ONE).toString();
 
         assertThat(node.start(ONE, 0).opensWithin(1_000)).isEqualTo(joins);
     }
@@ -248,12 +248,12 @@ class EmptyStartTest {
     }
 
     @Test
-    void a_cluster_with_other_names_must_answer_at_half_of_the_list() {
-        node.at(TWO).serves(8, OTHER, 8, 9);
+    void a_cluster_with_another_list_must_answer_at_half_of_the_list() {
+        node.at(TWO).serves(8, OTHER, 8, 9).list = "[other]";
         node.start(ONE, 0);
         assertWaits(OTHER.toString());
 
-        node.at(THREE).serves(9, OTHER, 8, 9);
+        node.at(THREE).serves(9, OTHER, 8, 9).list = "[other]";
 
         assertThat(node.awaitOpen().identity()).isEqualTo(OTHER);
     }
