@@ -327,6 +327,7 @@ class RunningNodeTest {
     void a_learner_that_is_removed_stops_asking_and_stays_idle(boolean hearsLeader) {
         node.at(ONE).serves(1, identity, 1, 2, DRAWN).isCurrent = !hearsLeader;
         node.start(FOUR, DRAWN).awaitOpen();
+        node.ownAddresses.clear();
         hosts.network.run(3_000);
         if (hearsLeader) {
             hosts.answer(hosts.group(1).addLearner(DRAWN, FOUR));
@@ -355,6 +356,7 @@ class RunningNodeTest {
         node.at(ONE).serves(1, OTHER, 1);
 
         node.start(FOUR, DRAWN).awaitOpen();
+        node.ownAddresses.clear();
         hosts.network.run(3_000);
 
         assertThat(node.hasSetAside).isFalse();
@@ -375,11 +377,36 @@ class RunningNodeTest {
         hosts.network.run(3_000);
         node.at(ONE).serves(1, identity, 1, 2).millis = 4_000;
         node.start(FOUR, DRAWN).awaitOpen();
+        node.ownAddresses.clear();
         hosts.answer(hosts.group(1).addLearner(DRAWN, FOUR));
         hosts.network.run(1_000);
         node.replies.clear();
         hosts.network.run(5_000);
 
         assertThat(node.nextQueries()).anyMatch(asked -> asked.query().joins());
+    }
+
+    @Test
+    void a_learner_that_has_not_applied_its_log_does_not_ask_because_its_removal_may_be_there() {
+        node.machines = () -> new Diary() {
+            @Override
+            public byte[] apply(long index, byte[] command) {
+                hosts.spend(DRAWN, 100_000_000);
+                return super.apply(index, command);
+            }
+        };
+        node.at(ONE).serves(1, identity, 1, 2, DRAWN);
+        RaftGroup<Diary> group = node.start(FOUR, DRAWN).awaitOpen().group();
+        hosts.network.run(3_000);
+        hosts.answer(hosts.group(1).addLearner(DRAWN, FOUR));
+        hosts.network.run(2_000);
+        for (int line = 0; line < 200; line++) {
+            hosts.write(1, "slow");
+        }
+
+        assertThat(group.status().appliedIndex()).isLessThan(group.status().commitIndex());
+        assertThat(node.nextQueries())
+                .isNotEmpty()
+                .noneMatch(asked -> asked.query().joins());
     }
 }

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -95,6 +96,7 @@ final class ScriptedNode implements Node.Surroundings {
     final List<CompletableFuture<Standing>> repliesWhileOpening = new ArrayList<>();
     List<String> list = List.of(ONE, TWO, THREE);
     boolean clusterExists;
+    Supplier<Diary> machines = Diary::new;
     String listensAt = "";
     boolean hasSetAside;
     CompletableFuture<Boolean> started = new CompletableFuture<>();
@@ -183,7 +185,7 @@ final class ScriptedNode implements Node.Surroundings {
         RaftHost host = hosts.start(
                 owner.memberId(), listensAt.isEmpty() ? address : listensAt, HostOptions.builder(), () -> {});
         RaftGroup<Diary> group =
-                bootstraps ? host.group(Node.GROUP, Diary::new, members) : host.join(Node.GROUP, Diary::new, members);
+                bootstraps ? host.group(Node.GROUP, machines, members) : host.join(Node.GROUP, machines, members);
         opened.add(new Opened(owner, identity, bootstraps, members, group));
         return new Node.Started(host, group);
     }
