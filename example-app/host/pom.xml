@@ -282,6 +282,8 @@
       -->
       <id>compare</id>
       <properties>
+        <!-- A jar of another library has an annotation processor. -->
+        <maven.compiler.proc>none</maven.compiler.proc>
         <compare.args/>
         <!-- As in the figures of the pages. -->
         <protobuf.oldest.version>${protobuf.version}</protobuf.oldest.version>
