@@ -229,6 +229,8 @@ public final class Reads {
         for (Confirmed batch : confirmed) {
             expire(batch.reads, nowNanos, late);
         }
+        // A member that lags gets answers all the time, and may not reach their indexes for long.
+        confirmed.removeIf(batch -> batch.reads.isEmpty());
     }
 
     private void expire(Collection<Read> reads, long nowNanos, RequestFailure late) {

@@ -83,6 +83,18 @@ class WaitingReadsTest implements Reads.Question {
 
     @ParameterizedTest
     @EnumSource
+    void nothing_is_kept_of_a_read_that_has_timed_out(Stage stage) {
+        CompletableFuture<Object> read = add(stage);
+
+        reads.tick(DEADLINE, RequestFailure.TIMEOUT);
+        reads.tickLocal(DEADLINE, applied);
+
+        assertThat(read).isCompletedExceptionally();
+        assertThat(reads.isIdle()).isTrue();
+    }
+
+    @ParameterizedTest
+    @EnumSource
     void a_stop_fails_a_read_and_forgets_it(Stage stage) {
         CompletableFuture<Object> read = add(stage);
 
