@@ -64,6 +64,7 @@
  * internal.protocol    the messages between hosts, and their bytes
  * internal.placement   which members and leaders should move
  * the other types of this package
+ * internal.net         addresses and certificates, the same for all ports
  * internal.threads     threads, their inboxes, the clock
  *
  * THE PATH OF ONE COMMAND, PROPOSED AT THE LEADER

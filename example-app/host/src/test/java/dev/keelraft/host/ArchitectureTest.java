@@ -42,6 +42,7 @@ class ArchitectureTest {
     /** From the bottom. */
     private static final List<String> LAYERS = List.of(
             "internal.threads",
+            "internal.net",
             "contracts",
             "internal.placement",
             "internal.protocol",
@@ -98,7 +99,8 @@ class ArchitectureTest {
     @Test
     void transports_use_only_the_contracts_and_their_shared_parts() {
         assertThat(uses().filter(use -> List.of("transport", "tcp").contains(layerOf(use.user))))
-                .allMatch(use -> List.of("contracts", "transport", "tcp").contains(layerOf(use.used)));
+                .allMatch(use ->
+                        List.of("internal.net", "contracts", "transport", "tcp").contains(layerOf(use.used)));
     }
 
     /* Otherwise each new kind of state would add its own tests to the loop. */

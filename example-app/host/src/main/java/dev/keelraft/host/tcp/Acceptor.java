@@ -1,5 +1,6 @@
 package dev.keelraft.host.tcp;
 
+import dev.keelraft.host.internal.net.Address;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.LongFunction;

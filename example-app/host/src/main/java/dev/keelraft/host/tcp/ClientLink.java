@@ -6,6 +6,7 @@ import dev.keelraft.host.internal.client.Answer;
 import dev.keelraft.host.internal.client.Calls;
 import dev.keelraft.host.internal.client.ChosenCluster;
 import dev.keelraft.host.internal.client.Request;
+import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.host.internal.protocol.ClusterIdentity;
 import dev.keelraft.host.internal.protocol.Greeting;
 import java.io.IOException;

@@ -8,6 +8,7 @@ import dev.keelraft.host.StateMachine;
 import dev.keelraft.host.internal.client.Service;
 import dev.keelraft.host.internal.member.HostAccess;
 import dev.keelraft.host.internal.member.OwnIdentity;
+import dev.keelraft.host.internal.net.Address;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;

@@ -1,6 +1,7 @@
 package dev.keelraft.host.tcp;
 
 import dev.keelraft.ProposalResult;
+import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.host.transport.ForwardedProposals;
 import dev.keelraft.host.transport.ForwardedProposals.Open;
 import dev.keelraft.host.transport.SendQueue.Offer;

@@ -7,6 +7,7 @@ import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RaftHost;
 import dev.keelraft.host.StateMachine;
 import dev.keelraft.host.internal.disk.IdentityFile;
+import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.host.internal.node.CommandLine;
 import dev.keelraft.host.internal.node.FormerData;
 import dev.keelraft.host.internal.node.Node;

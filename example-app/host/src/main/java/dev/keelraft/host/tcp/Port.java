@@ -1,5 +1,6 @@
 package dev.keelraft.host.tcp;
 
+import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.host.transport.Traffic.Drop;
 import java.io.IOException;
 import java.net.InetAddress;

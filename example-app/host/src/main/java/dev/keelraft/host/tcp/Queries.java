@@ -1,5 +1,6 @@
 package dev.keelraft.host.tcp;
 
+import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.host.internal.node.Node;
 import dev.keelraft.host.internal.node.Query;
 import dev.keelraft.host.internal.node.Standing;

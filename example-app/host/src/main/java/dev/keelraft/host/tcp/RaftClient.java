@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import dev.keelraft.host.internal.client.Calls;
 import dev.keelraft.host.internal.client.ChosenCluster;
 import dev.keelraft.host.internal.client.Request;
+import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.host.internal.threads.Clock;
 import dev.keelraft.host.internal.threads.HostThreads;
 import dev.keelraft.host.internal.threads.Worker;
@@ -76,10 +77,7 @@ public final class RaftClient implements AutoCloseable {
      * @throws IllegalArgumentException if there is no address or more than 256, or if an address is malformed
      */
     public static RaftClient connect(long cluster, List<String> addresses, TcpOptions options) {
-        List<Address> parsed = requireNonNull(addresses, "addresses").stream()
-                .flatMap(text -> Address.ofMember(requireNonNull(text, "an address")).stream())
-                .distinct()
-                .toList();
+        List<Address> parsed = Address.ofList(List.copyOf(requireNonNull(addresses, "addresses")));
         if (parsed.isEmpty() || parsed.size() > ADDRESSES_MAX) {
             throw new IllegalArgumentException(
                     "a client needs 1 to " + ADDRESSES_MAX + " addresses, and has " + parsed.size());

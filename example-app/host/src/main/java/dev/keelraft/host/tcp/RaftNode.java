@@ -8,6 +8,7 @@ import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RaftHost;
 import dev.keelraft.host.StateMachine;
+import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.host.internal.node.CommandLine;
 import dev.keelraft.host.internal.node.InitialMembers;
 import dev.keelraft.host.internal.node.Node;
@@ -88,7 +89,11 @@ public final class RaftNode<M extends StateMachine> implements AutoCloseable {
         if (Address.ofMember(requireNonNull(address, "address")).size() != 1) {
             throw new IllegalArgumentException("a node has one address: " + address);
         }
-        return new Builder(cluster, requireNonNull(directory, "directory"), InitialMembers.normal(address), initial);
+        return new Builder(
+                cluster,
+                requireNonNull(directory, "directory"),
+                InitialMembers.normal(Address.split(List.of(address)).get(0)),
+                initial);
     }
 
     /** Returns the host, for a {@link ClientPort}, a {@link dev.keelraft.host.AdminPort} and metrics. */

@@ -1,5 +1,6 @@
 package dev.keelraft.host.tcp;
 
+import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.host.transport.OutgoingSnapshot;
 import dev.keelraft.host.transport.Progress;
 import dev.keelraft.host.transport.Throttle;

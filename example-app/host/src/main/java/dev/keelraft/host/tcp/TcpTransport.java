@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import dev.keelraft.ProposalResult;
 import dev.keelraft.host.Transport;
 import dev.keelraft.host.TransportHandler;
+import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.host.transport.OutgoingSnapshot;
 import dev.keelraft.host.transport.Roster;
 import dev.keelraft.host.transport.Throttle;

@@ -2,6 +2,8 @@ package dev.keelraft.host.tcp;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.keelraft.host.internal.net.Address;
+import dev.keelraft.host.internal.net.PeerCertificates;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -77,11 +79,10 @@ final class Tls {
         if (!options.hostNameCheck || !hasCertificate || addresses.isEmpty()) {
             return;
         }
-        X509Certificate certificate = certificateOf(channel);
-        if (addresses.stream().noneMatch(address -> CertificateNames.isFor(certificate, address))) {
-            throw new RefusedException("the certificate is for " + CertificateNames.hosts(certificate)
-                    + ", and the member has the addresses " + addresses
-                    + "; add the host to the certificate, or use certificateCheck and turn hostNameCheck off");
+        try {
+            PeerCertificates.checkHost(channel.socket.getSession(), addresses);
+        } catch (SSLPeerUnverifiedException e) {
+            throw new RefusedException(e.getMessage() + ", or use certificateCheck and turn hostNameCheck off");
         }
     }
 

@@ -1,10 +1,12 @@
 package dev.keelraft.host.tcp;
 
+import dev.keelraft.host.internal.net.PeerCertificates;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.ByteChannel;
+import java.time.Instant;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 
@@ -42,6 +44,7 @@ final class TlsChannel implements ByteChannel {
         records.waits = true;
         try {
             socket.startHandshake();
+            PeerCertificates.checkDates(socket.getSession(), Instant.now());
             records.flush();
         } catch (SSLException | RuntimeException e) { // the latter from a key manager or a trust manager
             endOutput();

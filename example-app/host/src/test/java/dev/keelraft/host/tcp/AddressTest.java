@@ -3,6 +3,9 @@ package dev.keelraft.host.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.keelraft.host.internal.net.Address;
+import dev.keelraft.host.internal.node.InitialMembers;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,7 +31,8 @@ class AddressTest {
                 "localhost expected_host:port",
                 ":7000 expected_host:port",
                 "'' expected_host:port",
-                "a:1,, expected_host:port",
+                "a:1;b:2 expected_host:port",
+                ", expected_host:port",
                 "http://a:1 expected_host:port",
                 "a:0 a_number_from_1_to_65535",
                 "a:65536 a_number_from_1_to_65535",
@@ -52,5 +56,16 @@ class AddressTest {
             transport.send(1, TestHost.heartbeat(1, 2, 1));
             assertThat(transport.counters().droppedUnreachable()).isEqualTo(1);
         }
+    }
+
+    @Test
+    void nodes_and_clients_read_a_list_alike() {
+        List<String> typed = List.of(" A:1,, b:2\n\tc:3,", "", "[::1]:4");
+
+        assertThat(Address.ofList(typed))
+                .map(Address::toString)
+                .containsExactly("a:1", "b:2", "c:3", "[::1]:4")
+                .containsExactlyInAnyOrderElementsOf(InitialMembers.of(typed).values());
+        assertThat(Address.toListenAt(" a:0\n")).hasToString("a:0");
     }
 }

@@ -8,6 +8,7 @@ import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.RaftHost;
 import dev.keelraft.host.fixtures.Diary;
 import dev.keelraft.host.fixtures.QuietHosts;
+import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.host.internal.node.Query;
 import dev.keelraft.host.internal.node.Sender;
 import dev.keelraft.host.internal.node.Standing;

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.host.fixtures.LogLines;
+import dev.keelraft.host.internal.net.Address;
+import dev.keelraft.host.internal.net.CertificateNames;
+import dev.keelraft.host.internal.net.PeerCertificates;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
@@ -22,10 +25,12 @@ import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Map;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -370,5 +375,33 @@ class TlsTest {
                         .build())
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("needs tls");
+    }
+
+    @Test
+    void a_resumed_session_ends_with_its_certificate() throws Exception {
+        SSLContext server = context(first, second);
+        SSLContext client = context(second, first);
+        TcpTransport one = new TcpTransport(
+                TestHost.CLUSTER, 1, "127.0.0.1:0", tls(() -> server).build());
+        a = one;
+        one.start(hostA);
+        long created = sessionAt(one.port(), client).getCreationTime();
+        SSLSession resumed = sessionAt(one.port(), client);
+        Instant end = ((X509Certificate) first.getCertificate("member-1"))
+                .getNotAfter()
+                .toInstant();
+
+        assertThat(resumed.getCreationTime()).isEqualTo(created);
+        PeerCertificates.checkDates(resumed, end);
+        assertThatThrownBy(() -> PeerCertificates.checkDates(resumed, end.plusMillis(1)))
+                .hasMessageContaining("\"CN=member-1\" has expired");
+    }
+
+    private static SSLSession sessionAt(int port, SSLContext context) throws IOException {
+        try (SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", port)) {
+            socket.getOutputStream().write("text".getBytes(StandardCharsets.US_ASCII));
+            assertThat(socket.getInputStream().read()).isEqualTo('K');
+            return socket.getSession();
+        }
     }
 }

@@ -5,6 +5,7 @@ import static dev.keelraft.host.tcp.TestHost.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.host.transport.Traffic;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.Message;

@@ -1,11 +1,11 @@
 package dev.keelraft.host.internal.node;
 
+import dev.keelraft.host.internal.net.Address;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /** The addresses of the initial members. Their alphabetical order gives the ids, so the order of the list is free. */
 public final class InitialMembers {
@@ -23,9 +23,7 @@ public final class InitialMembers {
 
     /** Returns the addresses by id. An element may have several addresses, with commas or spaces between them. */
     public static SortedMap<Long, String> of(List<String> addresses) {
-        List<String> sorted = addresses.stream()
-                .flatMap(text -> Stream.of(text.split("[,\\s]+", -1)))
-                .filter(address -> !address.isEmpty())
+        List<String> sorted = Address.split(addresses).stream()
                 .map(InitialMembers::normal)
                 .sorted()
                 .toList();

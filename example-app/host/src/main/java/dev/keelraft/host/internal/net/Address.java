@@ -1,7 +1,7 @@
-package dev.keelraft.host.tcp;
+package dev.keelraft.host.internal.net;
 
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
@@ -10,9 +10,10 @@ import java.util.regex.Pattern;
  * @param host a host name, or an IP address without brackets
  * @param port the port
  */
-record Address(String host, int port) {
+public record Address(String host, int port) {
     private static final String EXPECTED = "expected host:port or [IPv6 address]:port, such as 10.0.0.4:7000";
     private static final int PORT_MAX = 65535;
+    private static final Pattern SEPARATORS = Pattern.compile("[,\\s]+", Pattern.UNICODE_CHARACTER_CLASS);
     private static final Pattern IPV4 = Pattern.compile("[0-9.]+");
 
     /**
@@ -21,22 +22,42 @@ record Address(String host, int port) {
      * @param text {@code host:port} or {@code [v6]:port}; port 0 lets the system choose a free port
      * @throws IllegalArgumentException if the text has another form
      */
-    static Address toListenAt(String text) {
-        return parse(text, text, 0);
+    public static Address toListenAt(String text) {
+        return parse(text.strip(), text, 0);
     }
 
     /**
      * Returns the addresses of another member.
      *
-     * @param text one or more of {@code host:port} and {@code [v6]:port}, with commas between them
+     * @param text one or more of {@code host:port} and {@code [v6]:port}, with commas or white space between them
      * @throws IllegalArgumentException if the text has another form
      */
-    static List<Address> ofMember(String text) {
-        List<Address> addresses = new ArrayList<>();
-        for (String one : text.split(",", -1)) {
-            addresses.add(parse(one.strip(), text, 1));
+    public static List<Address> ofMember(String text) {
+        List<String> parts = split(List.of(text));
+        if (parts.isEmpty()) {
+            throw invalid(text, EXPECTED);
         }
-        return List.copyOf(addresses);
+        return parts.stream().map(one -> parse(one, text, 1)).toList();
+    }
+
+    /**
+     * Returns the different addresses of a list, in their order. An element may have any number of addresses.
+     *
+     * @throws IllegalArgumentException if an address is malformed
+     */
+    public static List<Address> ofList(List<String> list) {
+        return split(list).stream()
+                .map(one -> parse(one.toLowerCase(Locale.ROOT), one, 1))
+                .distinct()
+                .toList();
+    }
+
+    /** Splits each element at commas and white space, and leaves out empty parts. */
+    public static List<String> split(List<String> list) {
+        return list.stream()
+                .flatMap(SEPARATORS::splitAsStream)
+                .filter(part -> !part.isEmpty())
+                .toList();
     }
 
     private static Address parse(String one, String whole, int portMin) {
@@ -45,7 +66,7 @@ record Address(String host, int port) {
             throw invalid(whole, EXPECTED);
         }
         String host = one.substring(0, colon);
-        if (host.chars().anyMatch(c -> c <= ' ' || c == '/')) {
+        if (host.chars().anyMatch(c -> c <= ' ' || "/,;=@\"'".indexOf(c) >= 0)) {
             throw invalid(whole, EXPECTED);
         }
         if (host.startsWith("[") && host.endsWith("]")) {
@@ -75,7 +96,7 @@ record Address(String host, int port) {
     }
 
     /** Returns whether the host is a name, and not an IP address. */
-    boolean hasName() {
+    public boolean hasName() {
         return host.indexOf(':') < 0 && !IPV4.matcher(host).matches();
     }
 

@@ -1,4 +1,4 @@
-package dev.keelraft.host.tcp;
+package dev.keelraft.host.internal.net;
 
 import java.net.IDN;
 import java.net.InetAddress;
@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
  * Compares the names in a certificate with an address, as RFC 6125 describes it. The JDK does this only for the
  * certificate of a server, and refuses names with an underscore, which Docker Compose makes.
  */
-final class CertificateNames {
+public final class CertificateNames {
     private static final int DNS_NAME = 2;
     private static final int IP_ADDRESS = 7;
 
@@ -25,7 +25,7 @@ final class CertificateNames {
     private CertificateNames() {}
 
     /** Returns whether a certificate is for the host of an address. No name is looked up. */
-    static boolean isFor(X509Certificate certificate, Address address) {
+    public static boolean isFor(X509Certificate certificate, Address address) {
         return address.hasName()
                 ? hostNames(certificate).stream().anyMatch(name -> isSameName(address.host(), name))
                 : alternativeNames(certificate, IP_ADDRESS).stream().anyMatch(ip -> isSameAddress(address.host(), ip));
