@@ -174,6 +174,8 @@ class WatchServiceTest {
     void a_client_hears_once_of_a_change_that_comes_while_its_stream_is_busy() throws InterruptedException {
         Client client = new Client(false);
         client.create(watch("a", ""));
+        // The stream confirms a watch before it registers it. Its next response comes after both.
+        client.progress();
         CountDownLatch secondIsPublished = new CountDownLatch(1);
         server.holdSender(secondIsPublished);
         put("a", "1");
