@@ -395,9 +395,10 @@ public final class HostOptions {
         }
 
         /**
-         * Sets whether this member prevents its groups from switching to a data format that release 0.3.0 cannot read.
-         * A busy group switches to such a format automatically once all of its members run this release, and is faster
-         * from then on. After the switch, no member can be downgraded to an earlier release, so hold the formats back
+         * Sets whether this member prevents its groups from switching to a data format that earlier releases cannot
+         * read. A group that is busy or {@linkplain TimedStateMachine needs the time} switches automatically once all of
+         * its members read the format.
+         * After the switch, no member can be downgraded to an earlier release, so hold the formats back
          * until you trust an upgrade. This setting does not undo a switch. Default: false.
          *
          * @since 0.4.0
@@ -450,7 +451,8 @@ public final class HostOptions {
          * processes that draw the same numbers mistake each other's commands for their own. Default:
          * {@link System#nanoTime} and a {@link SecureRandom}.
          *
-         * @param nanoTime the clock that replaces {@link System#nanoTime}
+         * @param nanoTime the clock that replaces {@link System#nanoTime}. A {@link TimedStateMachine} gets it as
+         *     the time since 1970
          * @param numbers the source of random numbers; it must yield different numbers for each member, and for each
          *     start of a member
          * @since 0.3.0

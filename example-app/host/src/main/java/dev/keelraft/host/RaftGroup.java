@@ -246,7 +246,7 @@ public final class RaftGroup<M extends StateMachine> {
      *
      * @param query reads the state machine, and must not change it. The query runs on the loop thread, so it should be
      *     short, and must not return an object that later commands change. If the query throws, the future fails with
-     *     that exception
+     *     that exception. With keel-sqlite, the query runs on another thread, concurrently with commands
      */
     public <T> CompletableFuture<T> read(Function<M, T> query) {
         requireNonNull(query, "query");

@@ -158,6 +158,9 @@ public final class RaftHost implements AutoCloseable {
     /** For how many election timeouts a member that was removed from its last group can still be reached. */
     private static final int LEAVING_TIMEOUTS = 10;
 
+    /** So many slow queries of keel-sqlite can run before other queries wait. */
+    private static final int QUERY_THREADS = 16;
+
     /** The logs that were given to {@link #over}. Two hosts on one log would damage it. */
     private static final Set<Wal> IN_USE = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
@@ -378,6 +381,7 @@ public final class RaftHost implements AutoCloseable {
                 background.sequential(Job.SNAPSHOTS),
                 background.concurrent(Job.SLOW_COMMANDS),
                 stores,
+                background.shared(Job.QUERIES, QUERY_THREADS),
                 RequestValidator.nanosOf(options.comparisonPause()),
                 options.maxEntryBytes(),
                 options.holdsFormatsBack(),

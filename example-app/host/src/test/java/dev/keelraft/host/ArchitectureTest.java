@@ -114,6 +114,7 @@ class ArchitectureTest {
                 "ApplicationState",
                 "OpenStore",
                 "OpenStores",
+                "LaterDigest",
                 "HostRows");
         // These choose the kind, when a group starts or a command is encoded.
         Set<String> choosers = Set.of("Groups", "GroupClient");
@@ -160,7 +161,7 @@ class ArchitectureTest {
                 .that()
                 .resideInAPackage(ROOT + ".internal..")
                 .and()
-                .haveNameNotMatching(".*\\.(Clock|HostThreads)")
+                .haveNameNotMatching(".*\\.(Clock.*|HostThreads)")
                 .should()
                 .callMethod(System.class, "nanoTime")
                 .orShould()

@@ -17,7 +17,6 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
-import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import java.util.zip.CRC32C;
 
@@ -112,7 +111,7 @@ public final class ReceivedSnapshot<S> implements SnapshotSink {
         }
         name = files.newName(group, snapshot);
         try {
-            channel = FileChannel.open(files.unfinished(name), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+            channel = OwnerOnly.createFile(files.unfinished(name));
         } catch (IOException e) {
             files.release(name);
             throw e;

@@ -101,7 +101,7 @@ public final class SnapshotFiles {
         CRC32C crc = new CRC32C();
         try {
             long bytes;
-            FileChannel channel = FileChannel.open(unfinished, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+            FileChannel channel = OwnerOnly.createFile(unfinished);
             writing.add(channel);
             try (channel) {
                 if (isClosed) {

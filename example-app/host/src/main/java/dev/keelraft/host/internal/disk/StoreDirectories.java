@@ -116,7 +116,7 @@ public final class StoreDirectories {
 
     private static Path create(Path directory) throws IOException {
         try {
-            Files.createDirectory(directory);
+            OwnerOnly.createDirectory(directory);
         } catch (FileAlreadyExistsException e) {
             // Another group or an earlier run has made it, and may not have synced it.
         }

@@ -1,10 +1,14 @@
 package dev.keelraft.host.internal.group;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.keelraft.host.internal.member.GroupContext;
 import dev.keelraft.host.internal.member.GroupView;
 import dev.keelraft.host.internal.protocol.DigestProbe;
 import dev.keelraft.host.internal.state.Execution;
+import dev.keelraft.host.internal.state.LaterDigest;
 import dev.keelraft.host.internal.state.ReplicatedState;
+import dev.keelraft.host.internal.state.StoreHooks;
 import dev.keelraft.model.Entry;
 import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
@@ -25,12 +29,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A member differs from when a majority of the voters has another digest, until a majority has its own. Meanwhile it
  * answers without a digest, so that it cannot help to outvote a correct member.
+ *
+ * <p>A store with {@link StoreHooks} hashes one part of its state for each probe, on another thread. Each part names
+ * the next one. An equal part says nothing of the others, so it does not clear a member that differs.
  */
 final class DigestProbes {
     private final GroupContext context;
     private final GroupView view;
     private final Writes.Proposer proposer;
-    private final boolean hasDigest;
+
     private final int highestVersion;
 
     private long nextComparison;
@@ -59,11 +66,21 @@ final class DigestProbes {
     /** Whether this run has found that the state differs. Otherwise a mark may be newer than a replayed comparison. */
     private boolean hasMarked;
 
+    /** Whether another thread computes that digest, and whether it covers the whole state. */
+    private boolean isComputing;
+
+    private boolean isWhole;
+
+    private byte[] nextPart = {};
+
+    /** The engine of another member that the log has named last. */
+    private String otherEngine = "";
+
     private DigestProbes(GroupContext context, GroupView view, Writes.Proposer proposer, ReplicatedState state) {
         this.context = context;
         this.view = view;
         this.proposer = proposer;
-        this.hasDigest = state.hasDigest();
+
         this.highestVersion = state.highestVersion();
         long now = context.host().clock().nanos();
         this.askedNanos = now - context.timing().election().toNanos();
@@ -73,20 +90,21 @@ final class DigestProbes {
     /** Returns null if the group needs no calls. */
     static @Nullable DigestProbes of(GroupContext context, GroupView view, Writes.Proposer proposer) {
         ReplicatedState state = context.applied().state();
-        return state.hasDigest() || state.highestVersion() > 1
+        return state.hasDigest() || state.needsTime() || state.highestVersion() > 1
                 ? new DigestProbes(context, view, proposer, state)
                 : null;
     }
 
     /** Asks for digests, if this member leads and it is time. Only while no command is away. */
     void callIfDue() {
-        if (hasDigest
-                && hasChanged
+        if (context.applied().state().hasDigest()
+                && (hasChanged || nextPart.length > 0)
+                && !isComputing
                 && view.leads()
                 && context.host().clock().nanos() - nextComparison >= 0
                 && proposer.canPropose()) {
             postponeComparison();
-            propose(DigestProbe.call(true).encode());
+            propose(new DigestProbe(0, 0, 0, OptionalLong.of(0), nextPart).encode());
         }
     }
 
@@ -126,10 +144,13 @@ final class DigestProbes {
         Optional<DigestProbe> part = outcome.session() == 0 ? DigestProbe.decode(entry.data()) : Optional.empty();
         if (part.isEmpty()) {
             hasChanged = true;
+        } else if (outcome.result() instanceof LaterDigest later) {
+            compute(entry.index(), part.get(), later);
         } else if (part.get().isCall()) {
             keepDigest(entry.index(), outcome);
             if (!view.isHistory(entry.index())) {
-                answer(entry.index(), part.get());
+                called(entry.index(), part.get());
+                answer(entry.index());
             }
         } else {
             if (part.get().call() == call) {
@@ -142,11 +163,57 @@ final class DigestProbes {
 
     private void keepDigest(long index, Execution outcome) {
         if (outcome.result() instanceof byte[] computed && computed.length == Long.BYTES) {
-            digestCall = index;
-            digests.clear();
-            digestIndex = context.applied().commandIndex();
+            beginComparison(index);
             digest = ByteBuffer.wrap(computed).getLong();
+            isWhole = true;
         }
+    }
+
+    private void beginComparison(long index) {
+        digestCall = index;
+        digests.clear();
+        digestIndex = context.applied().commandIndex();
+    }
+
+    private void compute(long index, DigestProbe asked, LaterDigest later) {
+        if (!view.isHistory(index)) {
+            called(index, asked);
+        }
+        if (isComputing) {
+            later.drop();
+            return;
+        }
+        beginComparison(index);
+        isComputing = true;
+        context.host().queries().execute(() -> {
+            try {
+                StoreHooks.Digest result = later.compute();
+                context.scheduler().runLater(() -> computed(index, asked, result));
+            } catch (Throwable thrown) {
+                context.scheduler().runLater(() -> {
+                    if (digestCall == index) {
+                        context.log(Level.ERROR, "the digest has failed; this member is not compared: " + thrown);
+                    }
+                    isComputing = false;
+                    nextPart = new byte[0];
+                    forgetDigest();
+                });
+            }
+        });
+    }
+
+    private void computed(long index, DigestProbe asked, StoreHooks.Digest result) {
+        isComputing = false;
+        if (digestCall != index) {
+            return;
+        }
+        digest = result.value();
+        nextPart = result.next();
+        isWhole = asked.detail().length == 0 && nextPart.length == 0;
+        if (!view.isHistory(index)) {
+            answer(index);
+        }
+        digests.forEach(this::compare);
     }
 
     /** Leaves the present comparison, because a snapshot has replaced the state. */
@@ -154,15 +221,33 @@ final class DigestProbes {
         digestCall = 0;
     }
 
-    private void answer(long index, DigestProbe asked) {
+    private void called(long index, DigestProbe asked) {
         if (asked.digest().isPresent()) {
             postponeComparison();
-            hasChanged = false;
+            hasChanged &= asked.detail().length > 0;
         }
         call = index;
         versions.clear();
+    }
+
+    private void answer(long index) {
         OptionalLong own = digestCall == index && context.isTrusted() ? OptionalLong.of(digest) : OptionalLong.empty();
-        propose(new DigestProbe(context.member(), index, highestVersion, own).encode());
+        propose(new DigestProbe(context.member(), index, highestVersion, own, engine().getBytes(UTF_8)).encode());
+    }
+
+    private String engine() {
+        return context.applied().state().hooks().map(StoreHooks::engine).orElse("");
+    }
+
+    private void compareEngines(DigestProbe answer) {
+        String other = new String(answer.detail(), UTF_8);
+        if (!other.isEmpty() && !other.equals(engine()) && !other.equals(otherEngine) && !view.isHistory(digestCall)) {
+            otherEngine = other;
+            context.log(
+                    Level.WARNING,
+                    "this member has " + engine() + ", and member " + Long.toUnsignedString(answer.member()) + " has "
+                            + other + ". They can compute different results: give all members the same version");
+        }
     }
 
     private boolean compare(DigestProbe answer) {
@@ -170,20 +255,27 @@ final class DigestProbes {
             return false;
         }
         digests.put(answer.member(), answer.digest().getAsLong());
-        boolean isReplay = view.isHistory(digestCall);
+        compareEngines(answer);
         boolean differed = context.differs();
+        if (!isComputing) {
+            compare(answer.member(), answer.digest().getAsLong());
+        }
+        return context.differs() && !differed;
+    }
+
+    private void compare(long member, long other) {
+        boolean isReplay = view.isHistory(digestCall);
         // Without a majority for one digest, no member knows which state is right, and all of them continue.
         digests.values().stream().filter(this::hasMajority).findAny().ifPresent(right -> follow(right, isReplay));
         // The members that an old probe has compared may be repaired or gone by now.
-        if (answer.digest().getAsLong() != digest && !isReplay) {
+        if (other != digest && !isReplay) {
             context.log(
                     Level.ERROR,
                     "the states differ at index " + digestIndex + ": this member has the digest "
-                            + Long.toHexString(digest) + ", and member " + Long.toUnsignedString(answer.member())
-                            + " has " + Long.toHexString(answer.digest().getAsLong()));
-            context.host().listener().statesDiffer(context.group(), digestIndex, answer.member());
+                            + Long.toHexString(digest) + ", and member " + Long.toUnsignedString(member) + " has "
+                            + Long.toHexString(other));
+            context.host().listener().statesDiffer(context.group(), digestIndex, member);
         }
-        return context.differs() && !differed;
     }
 
     private boolean hasMajority(long candidate) {
@@ -210,6 +302,8 @@ final class DigestProbes {
                     Level.ERROR,
                     "the state of this member differs from that of the majority, so it serves no clients: replace it");
         }
-        context.host().known().noteDiffers(context.group(), differs);
+        if (differs || isWhole) {
+            context.host().known().noteDiffers(context.group(), differs);
+        }
     }
 }

@@ -68,22 +68,22 @@ final class Formats {
         view.members().forEach(member -> reports.want(member.id(), 2));
         if (view.members().stream().allMatch(member -> agrees(member.id())) && proposer.canPropose()) {
             isAsking = false;
-            context.log(
-                    context.loop().hasManyGroups() ? Level.DEBUG : Level.INFO,
-                    "all members read format " + Batch.FORMAT
-                            + ", which begins now: no member can go back to a release before 0.4.0");
-            proposer.propose(
-                    Proposal.encodeFormatRise(
-                            Batch.FORMAT,
-                            view.members(),
-                            context.applied().members().keySet()),
-                    attempt -> {});
+            proposer.propose(announceRise(Batch.FORMAT, context, view), attempt -> {});
         }
+    }
+
+    /** Logs that a format begins, and returns the entry for that. Release 0.N.0 is the first that reads format N. */
+    static byte[] announceRise(int format, GroupContext context, GroupView view) {
+        context.log(
+                context.loop().hasManyGroups() ? Level.DEBUG : Level.INFO,
+                "all members read format " + format + ", which begins now: no member can go back to a release before 0."
+                        + format + ".0");
+        return Proposal.encodeFormatRise(
+                format, view.members(), context.applied().members().keySet());
     }
 
     private boolean agrees(long member) {
         Report report = reports.of(member);
-        return member == context.member()
-                || (report != null && report.highestFormat() >= Batch.FORMAT && !report.holdsFormatsBack());
+        return member == context.member() || (report != null && report.agreesToFormat(Batch.FORMAT));
     }
 }

@@ -10,6 +10,7 @@ import dev.keelraft.host.internal.member.GroupView;
 import dev.keelraft.host.internal.protocol.SpaceQuestion;
 import dev.keelraft.host.internal.state.Batch;
 import dev.keelraft.host.internal.state.SequenceMap;
+import dev.keelraft.host.internal.state.TimedEntry;
 import dev.keelraft.model.NodeId;
 import java.time.Duration;
 import java.util.Optional;
@@ -58,7 +59,9 @@ final class Forwarding implements Writes.Proposer, Reads.Question {
     }
 
     @Override
-    public void propose(byte[] data, Writes.Answer answer) {
+    public void propose(byte[] untimed, Writes.Answer answer) {
+        byte[] data =
+                writesTime() ? TimedEntry.stamp(untimed, context.host().clock().epochMillis()) : untimed;
         if (view.leader() == NodeId.NONE) {
             answer.attempted(Writes.Attempt.NOT_ACCEPTED);
         } else if (view.leads()) {
@@ -66,6 +69,11 @@ final class Forwarding implements Writes.Proposer, Reads.Question {
         } else {
             forward(data, answer);
         }
+    }
+
+    private boolean writesTime() {
+        return context.applied().format() >= TimedEntry.FORMAT
+                && context.applied().state().needsTime();
     }
 
     private void forward(byte[] data, Writes.Answer answer) {
@@ -129,7 +137,9 @@ final class Forwarding implements Writes.Proposer, Reads.Question {
 
     @Override
     public int batchBytes() {
-        return context.applied().format() < Batch.FORMAT ? 0 : context.host().maxEntryBytes();
+        return context.applied().format() < Batch.FORMAT
+                ? 0
+                : context.host().maxEntryBytes() - (writesTime() ? TimedEntry.HEAD_BYTES : 0);
     }
 
     private static Writes.Attempt attemptOf(ProposalResult result) {

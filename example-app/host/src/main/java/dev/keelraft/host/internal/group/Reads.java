@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Reads {
     /** How many reads may wait. */
-    static final int MAX_WAITING = 65_536;
+    public static final int MAX_WAITING = 65_536;
 
     private static final byte[] NO_QUESTION = {};
 

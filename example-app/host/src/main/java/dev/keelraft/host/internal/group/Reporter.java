@@ -4,6 +4,8 @@ import dev.keelraft.host.internal.member.GroupContext;
 import dev.keelraft.host.internal.protocol.Report;
 import dev.keelraft.host.internal.protocol.ReportRequest;
 import dev.keelraft.host.internal.state.AppliedState;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Tells the leader how this member is: see {@link Reports}. Belongs to the loop thread. */
@@ -58,6 +60,13 @@ final class Reporter {
                 Report.HIGHEST_FORMAT,
                 context.host().holdsFormatsBack(),
                 context.host().hasHandedOver().get() ? 0 : context.host().priority(),
-                context.host().raisesVersionOnRequest());
+                context.host().raisesVersionOnRequest(),
+                applied.state()
+                        .hooks()
+                        .map(hooks -> IntStream.rangeClosed(
+                                        applied.version(), applied.state().highestVersion())
+                                .mapToObj(hooks::fingerprint)
+                                .toList())
+                        .orElse(List.of()));
     }
 }

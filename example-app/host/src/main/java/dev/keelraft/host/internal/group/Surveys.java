@@ -6,6 +6,7 @@ import dev.keelraft.host.RequestFailure;
 import dev.keelraft.host.internal.member.GroupContext;
 import dev.keelraft.host.internal.protocol.Report;
 import dev.keelraft.host.internal.protocol.ReportRequest;
+import dev.keelraft.host.internal.state.PlannedRise;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 public final class Surveys {
     private record Open(long endNanos, Map<Long, Report> reports, Consumer<Survey> done) {}
 
-    private record Rise(int version, long deadlineNanos, CompletableFuture<Integer> done) {}
+    /* afterIndex: an earlier failure of a migration is no answer to this request. */
+    private record Rise(int version, long afterIndex, long deadlineNanos, CompletableFuture<Integer> done) {}
 
     private final GroupDriver driver;
     private final GroupContext context;
@@ -86,27 +88,38 @@ public final class Surveys {
 
     /** Raises the version, if all members say that they have its code. */
     public void raise(int version, long deadlineNanos, CompletableFuture<Integer> done) {
-        Rise rise = new Rise(version, deadlineNanos, done);
+        Rise rise = new Rise(
+                version, Math.max(context.applied().index(), driver.view().commit()), deadlineNanos, done);
+        if (versions != null && rises.isEmpty()) {
+            versions.rises().forget();
+        }
         rises.add(rise);
         attempt(rise);
     }
 
     private void attempt(Rise rise) {
         take(survey -> {
+            PlannedRise.Result last = context.applied().state().lastRise();
             List<Long> lacking = survey.lacking(rise.version);
             if (survey.version() >= rise.version) {
                 rise.done.complete(survey.version());
+            } else if (last.index() > rise.afterIndex && !last.failure().isEmpty()) {
+                refuse(rise, last.failure());
             } else if (!lacking.isEmpty() || versions == null) {
-                rise.done.completeExceptionally(new RequestFailedException(
-                        RequestFailure.NOT_READY,
+                refuse(
+                        rise,
                         "the members " + lacking + " do not answer, or do not have the code for version "
-                                + rise.version));
+                                + rise.version);
             } else if (!rise.done.isDone()
                     && !driver.hasEnded()
                     && !context.applied().confState().isJoint()) {
-                versions.propose(rise.version);
+                versions.rises().raise(rise.version, survey.reports()).ifPresent(obstacle -> refuse(rise, obstacle));
             }
         });
+    }
+
+    private static void refuse(Rise rise, String reason) {
+        rise.done.completeExceptionally(new RequestFailedException(RequestFailure.NOT_READY, reason));
     }
 
     /** Lets a tick pass. A question or a proposal may be lost, so both are repeated. */

@@ -5,10 +5,13 @@ import dev.keelraft.host.internal.member.GroupContext;
 import dev.keelraft.host.internal.member.GroupView;
 import dev.keelraft.host.internal.protocol.DigestProbe;
 import dev.keelraft.host.internal.protocol.Report;
-import dev.keelraft.host.internal.state.Proposal;
+import dev.keelraft.host.internal.state.PlannedRise;
 import dev.keelraft.host.internal.state.ReplicatedState;
 import java.lang.System.Logger.Level;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * Decides <b>when the version of a state machine rises</b>: when all members have said that their code knows it. A
@@ -21,11 +24,22 @@ final class Versions {
     /** After how many election timeouts a leader asks again whether all members have newer code. */
     private static final int PAUSE_TIMEOUTS = 5;
 
+    /** A migration that has failed holds up commands each time, so the pause doubles up to so many times. */
+    private static final int MAX_DOUBLINGS = 10;
+
     private final GroupContext context;
     private final GroupView view;
     private final Reports reports;
     private final DigestProbes probes;
     private final Writes.Proposer proposer;
+    private final Rises rises;
+
+    /** Whether this process has seen the group before its first leader. */
+    private final boolean wasNew;
+
+    private int preparationsLeft;
+    private PlannedRise.Result lastRise = PlannedRise.Result.NONE;
+    private int failures;
 
     private long nextRoundNanos;
 
@@ -40,6 +54,7 @@ final class Versions {
     /** Why the version does not rise, as the log has said last. */
     private String logged = "";
 
+    private String loggedObstacle = "";
     private int loggedVersion;
 
     Versions(GroupContext context, GroupView view, Reports reports, DigestProbes probes, Writes.Proposer proposer) {
@@ -48,12 +63,15 @@ final class Versions {
         this.reports = reports;
         this.probes = probes;
         this.proposer = proposer;
+        this.rises = new Rises(context, view, proposer);
+        this.preparationsLeft = rises.preparationsLeft();
         this.nextRoundNanos = context.host().clock().nanos();
         this.endNanos = nextRoundNanos;
         this.loggedVersion = context.applied().version();
         // The first leader has term 2.
         boolean hasHadLeader = context.storage().term(context.storage().lastIndex()) > 1;
         this.firstTicks = !hasHadLeader && isNew() ? context.timing().electionTicks() : 0;
+        this.wasNew = firstTicks > 0;
     }
 
     /*
@@ -61,7 +79,7 @@ final class Versions {
      */
     private boolean isNew() {
         ReplicatedState state = context.applied().state();
-        return state.version() < state.highestVersion()
+        return (state.version() < state.highestVersion() || rises.preparationsLeft() > 0)
                 && state.isPresent()
                 && state.version() == 1
                 && context.storage().snapshot().isNone()
@@ -87,10 +105,11 @@ final class Versions {
             loggedVersion = state.version();
             log("the state machine has version " + loggedVersion);
         }
+        followRises(state);
         if (firstTicks > 0 && !isNew()) {
             firstTicks = 0;
         }
-        if (state.highestVersion() <= state.version()
+        if ((state.highestVersion() <= state.version() && preparationsLeft == 0)
                 || !view.leads()
                 || !state.isPresent()
                 || !proposer.canPropose()) {
@@ -103,9 +122,61 @@ final class Versions {
             endNanos = now + election;
             hasProbed = false;
         }
-        if (now - endNanos < 0) {
+        if (now - endNanos < 0 && !prepares(now) && state.highestVersion() > state.version()) {
             raiseIfKnown(state, now);
         }
+    }
+
+    private void followRises(ReplicatedState state) {
+        if (preparationsLeft > 0 && rises.preparationsLeft() != preparationsLeft) {
+            // The next step gets a whole round.
+            nextRoundNanos = context.host().clock().nanos();
+            firstTicks = firstTicks == 0 ? 0 : context.timing().electionTicks();
+        }
+        preparationsLeft = rises.preparationsLeft();
+        if (!state.lastRise().equals(lastRise)) {
+            lastRise = state.lastRise();
+            if (!lastRise.failure().isEmpty() && !view.isHistory(lastRise.index())) {
+                context.log(
+                        Level.WARNING,
+                        "the state machine stays at version " + state.version() + ": " + lastRise.failure());
+                failures = Math.min(failures + 1, MAX_DOUBLINGS);
+                firstTicks = 0;
+                endNanos = context.host().clock().nanos();
+                nextRoundNanos = endNanos + (PAUSE_TIMEOUTS * context.timing().electionNanos() << failures);
+            }
+        }
+    }
+
+    /** Returns whether an entry is under way that the state machine needs before any next version. */
+    private boolean prepares(long now) {
+        if (preparationsLeft == 0 || context.applied().confState().isJoint()) {
+            return false;
+        }
+        boolean hasWaited = endNanos - now < context.timing().electionNanos() / 2;
+        Optional<String> obstacle = rises.prepare(askAll(), member -> wasNew && hasWaited && hasNeverStarted(member));
+        if (obstacle.isPresent()
+                && endNanos - now <= context.timing().tickNanos()
+                && !obstacle.get().equals(loggedObstacle)) {
+            loggedObstacle = obstacle.get();
+            log("the state machine keeps the rules of release 0.4.0: " + loggedObstacle);
+        }
+        return obstacle.isEmpty();
+    }
+
+    /* A founder that never starts must not keep the time from a new group. */
+    private boolean hasNeverStarted(long member) {
+        return context.applied().incarnationOf(member) == 0
+                && context.node().status().peers().stream().noneMatch(peer -> peer.id() == member && peer.match() > 0);
+    }
+
+    private Map<Long, Report> askAll() {
+        Map<Long, Report> answers = new TreeMap<>();
+        for (GroupMember member : view.members()) {
+            reports.want(member.id(), 2);
+            answers.computeIfAbsent(member.id(), reports::of);
+        }
+        return answers;
     }
 
     private void raiseIfKnown(ReplicatedState state, long now) {
@@ -125,8 +196,12 @@ final class Versions {
             waits("it is raised only on request; all members have the code for version " + common);
         } else {
             endNanos = now;
-            context.log(Level.INFO, "all members have the code for version " + common + " of the state machine");
-            propose(common);
+            rises.raise(common, askAll())
+                    .ifPresentOrElse(
+                            this::waits,
+                            () -> context.log(
+                                    Level.INFO,
+                                    "all members have the code for version " + common + " of the state machine"));
         }
     }
 
@@ -141,12 +216,8 @@ final class Versions {
         context.log(context.loop().hasManyGroups() ? Level.DEBUG : Level.INFO, text);
     }
 
-    /** Proposes a version for the present members. The entry has no effect if a member is added before it. */
-    void propose(int version) {
-        proposer.propose(
-                Proposal.encodeRise(
-                        version, view.members(), context.applied().members().keySet()),
-                attempt -> {});
+    Rises rises() {
+        return rises;
     }
 
     private boolean waitsForRequest(long member) {

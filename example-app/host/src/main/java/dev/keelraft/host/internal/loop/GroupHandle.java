@@ -24,6 +24,7 @@ import dev.keelraft.host.internal.guard.RequestValidator;
 import dev.keelraft.host.internal.protocol.Report;
 import dev.keelraft.host.internal.state.AppliedState;
 import dev.keelraft.host.internal.state.Command;
+import dev.keelraft.host.internal.state.ReplicatedState;
 import dev.keelraft.host.internal.threads.Ids;
 import dev.keelraft.host.internal.threads.Worker;
 import dev.keelraft.model.NodeId;
@@ -35,6 +36,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The requests to one group, under both {@code RaftGroup} and {@code GroupClient}, whose javadoc describes them. It
@@ -52,16 +54,20 @@ public final class GroupHandle {
     private final RequestValidator validator;
     private final int maxEntryBytes;
 
+    /** Null if queries run on the loop thread. */
+    private final @Nullable ConcurrentQueries concurrent;
+
     public GroupHandle(ScheduledGroup group, RequestValidator validator, int maxEntryBytes) {
         this.group = group;
         this.driver = group.driver();
         this.validator = validator;
         this.maxEntryBytes = maxEntryBytes;
+        this.concurrent = group.state().hooks().isPresent() ? new ConcurrentQueries(driver) : null;
     }
 
-    @SuppressWarnings("unchecked") // See the comment of the class.
-    private static <T> CompletableFuture<T> typed(CompletableFuture<Object> future) {
-        return (CompletableFuture<T>) future;
+    @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // See the comment of the class.
+    private static <T> T typed(Object value) {
+        return (T) value;
     }
 
     // Commands and reads
@@ -88,7 +94,10 @@ public final class GroupHandle {
     public <S, T> CompletableFuture<T> read(Function<S, T> query, Duration timeout) {
         requireNonNull(query, "query");
         long deadline = validator.deadline(timeout);
-        return query(query, deadline, state -> driver.reads().add(deadline, state));
+        return query(
+                (state, index) -> query.apply(typed(state)),
+                deadline,
+                state -> driver.reads().add(deadline, state));
     }
 
     public <S, T> CompletableFuture<LocalRead<T>> readLocal(long minIndex, Function<S, T> query, Duration timeout) {
@@ -98,18 +107,17 @@ public final class GroupHandle {
         }
         long deadline = validator.deadline(timeout);
         return query(
-                (S state) -> new LocalRead<>(
-                        query.apply(state), driver.context().applied().commandIndex()),
+                (state, index) -> new LocalRead<>(query.apply(typed(state)), index),
                 deadline,
                 state -> driver.readLocal(minIndex, deadline, state));
     }
 
-    private <S, T> CompletableFuture<T> query(
-            Function<S, T> query, long deadline, Consumer<CompletableFuture<Object>> read) {
+    private <T> CompletableFuture<T> query(
+            ReplicatedState.Query<T> query, long deadline, Consumer<CompletableFuture<Object>> read) {
         CompletableFuture<Object> state = new CompletableFuture<>();
         CompletableFuture<T> answer = validator.future(deadline);
         // Before the request is sent: otherwise the query could run on the caller's thread.
-        var unused = GroupHandle.<S>typed(state).whenComplete((value, failure) -> {
+        var unused = state.whenComplete((value, failure) -> {
             if (failure != null) {
                 answer.completeExceptionally(failure);
                 return;
@@ -120,7 +128,11 @@ public final class GroupHandle {
             }
             Worker.clearInterrupt();
             try {
-                answer.complete(query.apply(value));
+                if (concurrent == null) {
+                    answer.complete(query.run(value, driver.context().applied().commandIndex()));
+                } else {
+                    concurrent.start(query, deadline, answer);
+                }
             } catch (Throwable thrown) {
                 answer.completeExceptionally(thrown);
             }

@@ -29,6 +29,7 @@ import java.util.random.RandomGenerator;
  * @param snapshotWriter writes the files of snapshots
  * @param slowCommands executes slow commands, each group on another thread
  * @param stores writes snapshots on demand, and deletes old stores
+ * @param queries runs the queries and digests of stores that have views
  * @param comparisonNanos the time between two comparisons of digests
  * @param maxEntryBytes how large an entry may be
  * @param holdsFormatsBack see {@link HostOptions.Builder#holdBackNewFormats}
@@ -54,6 +55,7 @@ public record HostParts(
         Executor snapshotWriter,
         Executor slowCommands,
         Executor stores,
+        Executor queries,
         long comparisonNanos,
         int maxEntryBytes,
         boolean holdsFormatsBack,

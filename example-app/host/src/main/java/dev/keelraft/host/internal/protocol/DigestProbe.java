@@ -1,6 +1,7 @@
 package dev.keelraft.host.internal.protocol;
 
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -12,15 +13,21 @@ import java.util.OptionalLong;
  * @param call the index of the probe that this answers; 0 in a probe
  * @param highestVersion 0 in a probe
  * @param digest in a probe any number, if digests are wanted
+ * @param detail only with a digest. In a probe where the part to hash begins, and in an answer the engine of the store
  */
-public record DigestProbe(long member, long call, int highestVersion, OptionalLong digest) {
+public record DigestProbe(long member, long call, int highestVersion, OptionalLong digest, byte[] detail) {
     private static final byte REGISTRATION = 2;
     private static final int NAME_BYTES = 1 + 3 * Long.BYTES;
     private static final int BYTES = NAME_BYTES + 3 * Long.BYTES + Integer.BYTES;
     private static final long TOO_OLD = -1;
+    private static final byte[] NO_DETAIL = {};
 
     /** An answer to no call: an entry without any effect. */
     public static final DigestProbe NOTHING = new DigestProbe(0, -1, 0, OptionalLong.empty());
+
+    public DigestProbe(long member, long call, int highestVersion, OptionalLong digest) {
+        this(member, call, highestVersion, digest, NO_DETAIL);
+    }
 
     /** Returns whether the data of an entry is a call that wants digests. */
     public static boolean wantsDigests(byte[] data) {
@@ -40,7 +47,7 @@ public record DigestProbe(long member, long call, int highestVersion, OptionalLo
     }
 
     public byte[] encode() {
-        byte[] data = new byte[BYTES + (digest.isPresent() ? Long.BYTES : 0)];
+        byte[] data = new byte[BYTES + (digest.isPresent() ? Long.BYTES + detail.length : 0)];
         ByteBuffer out = ByteBuffer.wrap(data)
                 .put(REGISTRATION)
                 .position(NAME_BYTES)
@@ -48,7 +55,7 @@ public record DigestProbe(long member, long call, int highestVersion, OptionalLo
                 .putLong(member)
                 .putLong(call)
                 .putInt(highestVersion);
-        digest.ifPresent(out::putLong);
+        digest.ifPresent(value -> out.putLong(value).put(detail));
         return data;
     }
 
@@ -64,6 +71,7 @@ public record DigestProbe(long member, long call, int highestVersion, OptionalLo
                         in.getLong(),
                         in.getLong(),
                         in.getInt(),
-                        in.remaining() < Long.BYTES ? OptionalLong.empty() : OptionalLong.of(in.getLong())));
+                        in.remaining() < Long.BYTES ? OptionalLong.empty() : OptionalLong.of(in.getLong()),
+                        in.hasRemaining() ? Arrays.copyOfRange(data, in.position(), data.length) : NO_DETAIL));
     }
 }

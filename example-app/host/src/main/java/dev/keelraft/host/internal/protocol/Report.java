@@ -1,6 +1,7 @@
 package dev.keelraft.host.internal.protocol;
 
 import dev.keelraft.model.Message;
+import java.util.List;
 import java.util.stream.Stream;
 
 /**
@@ -10,6 +11,7 @@ import java.util.stream.Stream;
  * @param highestFormat the highest format of the host's entries that its code reads
  * @param holdsFormatsBack whether its operator wants no new format to begin
  * @param raisesVersionOnRequest whether its operator wants the version to rise only on request
+ * @param fingerprints the hashes of its migrations up to its present version, and up to each later one
  */
 public record Report(
         long from,
@@ -20,10 +22,11 @@ public record Report(
         int highestFormat,
         boolean holdsFormatsBack,
         int priority,
-        boolean raisesVersionOnRequest)
+        boolean raisesVersionOnRequest,
+        List<Long> fingerprints)
         implements HostMessage {
     /** The highest format of entries that this release reads: see {@code kernel/docs/release.md}. */
-    public static final int HIGHEST_FORMAT = 4;
+    public static final int HIGHEST_FORMAT = 5;
 
     /** Whether the member can serve the group. */
     public enum Condition {
@@ -44,19 +47,22 @@ public record Report(
         }
     }
 
+    /** Returns whether a format may begin, as far as this member is concerned. */
+    public boolean agreesToFormat(int format) {
+        return highestFormat >= format && !holdsFormatsBack;
+    }
+
     public Message encode() {
-        return new Envelope(
-                        from,
-                        to,
-                        Envelope.REPORT,
-                        condition.number,
-                        appliedIndex,
-                        highestVersion,
-                        highestFormat,
-                        holdsFormatsBack ? 1 : 0,
-                        priority,
-                        raisesVersionOnRequest ? 1 : 0)
-                .encode();
+        long[] fields = {
+            condition.number,
+            appliedIndex,
+            highestVersion,
+            highestFormat,
+            holdsFormatsBack ? 1 : 0,
+            priority,
+            raisesVersionOnRequest ? 1 : 0
+        };
+        return new Envelope(from, to, Envelope.REPORT, fields, fingerprints).encode();
     }
 
     static Report of(Envelope in) {
@@ -73,6 +79,7 @@ public record Report(
                 (int) in.field(3),
                 in.field(4) != 0,
                 (int) in.field(5),
-                in.field(6) != 0);
+                in.field(6) != 0,
+                in.list());
     }
 }

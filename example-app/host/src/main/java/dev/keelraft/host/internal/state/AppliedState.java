@@ -162,7 +162,9 @@ public final class AppliedState {
     public void replay(Entry entry) {
         int commands = entry.data().length == 0 ? 0 : state.commandsIn(entry);
         for (int i = 0; i < commands; i++) {
-            execute(entry, i == 0);
+            if (execute(entry, i == 0).result() instanceof LaterDigest digest) {
+                digest.drop();
+            }
         }
         moveTo(entry);
     }

@@ -59,19 +59,21 @@ public final class Batch {
 
     /** Returns how many commands some data of an entry has. */
     static int countIn(byte[] data) {
-        return data.length >= HEAD_BYTES && data[0] == Proposal.BATCH
-                ? ByteBuffer.wrap(data).getInt(Proposal.NAME_BYTES)
+        int from = TimedEntry.headOf(data);
+        return data.length - from >= HEAD_BYTES && data[from] == Proposal.BATCH
+                ? ByteBuffer.wrap(data).getInt(from + Proposal.NAME_BYTES)
                 : 1;
     }
 
     /** Returns the data of a batch that has only the first commands of another one. */
     public static byte[] first(int count, byte[] data) {
-        Reader commands = new Reader(data, new CommandName(0, 0, 0));
+        int from = TimedEntry.headOf(data);
+        Reader commands = new Reader(TimedEntry.withoutTime(data), new CommandName(0, 0, 0));
         for (int i = 0; i < count; i++) {
             commands.next();
         }
-        return ByteBuffer.wrap(Arrays.copyOf(data, commands.place))
-                .putInt(Proposal.NAME_BYTES, count)
+        return ByteBuffer.wrap(Arrays.copyOf(data, from + commands.place))
+                .putInt(from + Proposal.NAME_BYTES, count)
                 .array();
     }
 

@@ -1,7 +1,10 @@
 package dev.keelraft.host.internal.state;
 
+import dev.keelraft.host.DigestingStateMachine;
 import dev.keelraft.host.DiskStateMachine;
 import dev.keelraft.host.MemberInfo;
+import dev.keelraft.host.RequestFailedException;
+import dev.keelraft.host.RequestFailure;
 import dev.keelraft.host.SnapshotPoint;
 import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.host.internal.disk.SnapshotFiles;
@@ -24,6 +27,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.BooleanSupplier;
 
 /**
  * A {@link DiskStateMachine}. This class decides <b>when its store commits</b>. The log has only {@link Checkpoint}s of
@@ -47,6 +53,14 @@ final class DiskState extends MachineState {
 
     private long term;
     private ConfState confState;
+    /** Keeps a commit and its index together for the queries of other threads. */
+    private final ReadWriteLock committing = new ReentrantReadWriteLock();
+
+    private long committedIndex;
+
+    /** Whether the last entry was a rise. */
+    private boolean hasRisen;
+
     private int commands;
     private long bytes;
 
@@ -66,6 +80,7 @@ final class DiskState extends MachineState {
         this.rows = rows;
         this.number = number;
         this.index = rows.place().index();
+        this.committedIndex = index + extraIndexes();
         this.term = rows.place().term();
         this.confState = rows.place().confState();
     }
@@ -102,6 +117,13 @@ final class DiskState extends MachineState {
 
     @Override
     public void prepare(Entry entry) {
+        // A migration has a transaction of its own.
+        byte kind = entry.data()[TimedEntry.headOf(entry.data())];
+        boolean rises = kind == Proposal.RISE || kind == Proposal.PLANNED_RISE;
+        if (rises || hasRisen) {
+            commit();
+        }
+        hasRisen = rises;
         // A digest sees what a query would see.
         if (commands >= MAX_COMMANDS || bytes >= MAX_BYTES || DigestProbe.wantsDigests(entry.data())) {
             commit();
@@ -156,7 +178,13 @@ final class DiskState extends MachineState {
         isHalfway = true;
         Worker.clearInterrupt();
         Snapshot place = index == 0 ? Snapshot.NONE : new Snapshot(index, term, confState, new byte[0]);
-        store.machine.commit(rows.changes(place, data()));
+        committing.writeLock().lock();
+        try {
+            store.machine.commit(rows.changes(place, data()));
+            committedIndex = index + extraIndexes();
+        } finally {
+            committing.writeLock().unlock();
+        }
         isHalfway = false;
         commands = 0;
         bytes = 0;
@@ -178,6 +206,45 @@ final class DiskState extends MachineState {
     @Override
     public boolean isPresent() {
         return !isGivenUp;
+    }
+
+    // Views
+
+    @Override
+    public <T> T query(Query<T> query, BooleanSupplier isOver) throws RequestFailedException {
+        try {
+            return store.call(() -> {
+                StoreHooks.View view;
+                long seen;
+                committing.readLock().lock();
+                try {
+                    view = hooks().orElseThrow().view();
+                    seen = committedIndex;
+                } finally {
+                    committing.readLock().unlock();
+                }
+                try (view) {
+                    return view.run(() -> query.run(machine, seen), isOver);
+                }
+            });
+        } catch (IOException e) {
+            throw new RequestFailedException(RequestFailure.NOT_READY, e.toString());
+        }
+    }
+
+    @Override
+    Object digest(DigestProbe probe) {
+        byte[] own = ownDigest();
+        StoreHooks hooks = hooks().filter(StoreHooks::hasPassedGate).orElse(null);
+        if (hooks == null || machine instanceof DigestingStateMachine) {
+            return own;
+        }
+        try {
+            return new LaterDigest(store, hooks.view(), probe.detail());
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "the digest has failed; this member is not compared", e);
+            return own;
+        }
     }
 
     // Checkpoints and snapshots

@@ -10,6 +10,7 @@ import dev.keelraft.host.Outcome;
 import dev.keelraft.host.SnapshotPoint;
 import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.host.StateMachine;
+import dev.keelraft.host.TimedStateMachine;
 import dev.keelraft.host.VersionedStateMachine;
 import dev.keelraft.host.internal.protocol.DigestProbe;
 import dev.keelraft.host.internal.protocol.Report;
@@ -36,6 +37,8 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
 
     final StateMachine machine;
     final Self self;
+    private final @Nullable TimedStateMachine timed;
+    private final @Nullable StoreHooks hooks;
     private final SessionTable sessions;
     private final SessionTable clients;
     private final Map<Long, MemberInfo> members;
@@ -43,6 +46,7 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
     private int version;
     private int format;
     private long extraIndexes;
+    private volatile PlannedRise.Result lastRise = PlannedRise.Result.NONE;
 
     /** Null unless some commands of a batch are executed, and others are not. */
     private Batch.@Nullable Reader batch;
@@ -64,6 +68,11 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
         this.version = known(data.version());
         this.format = knownFormat(data.format());
         this.extraIndexes = data.extraIndexes();
+        this.timed = machine instanceof TimedStateMachine asking ? asking : null;
+        this.hooks = StoreHooks.of(machine).orElse(null);
+        if (hooks != null) {
+            hooks.attach(true);
+        }
         if (machine instanceof VersionedStateMachine versioned) {
             versioned.useVersion(version);
         }
@@ -93,7 +102,7 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
 
     @Override
     public final boolean isCommand(byte[] data) {
-        return Proposal.isWellFormed(data);
+        return Proposal.isWellFormed(TimedEntry.withoutTime(data));
     }
 
     @Override
@@ -117,20 +126,30 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
             extraIndexes++;
             return executeNext(batch, entry.index());
         }
-        byte[] data = entry.data();
+        byte[] data = TimedEntry.withoutTime(entry.data());
         long index = entry.index();
-        if (!isCommand(data)) {
+        if (!Proposal.isWellFormed(data)) {
             throw new IllegalStateException("the committed entry " + index + " holds no command");
         }
         ByteBuffer in = ByteBuffer.wrap(data);
         byte kind = in.get();
         CommandName name = new CommandName(in.getLong(), in.getLong(), in.getLong());
+        if (timed != null && kind != Proposal.REGISTRATION) {
+            timed.useTime(TimedEntry.timeOf(entry.data()));
+        }
+        if (kind == Proposal.PLANNED_RISE) {
+            lastRise = new PlannedRise.Result(index, rise(PlannedRise.decode(data)));
+            return new Execution(name, Outcome.Kind.NOT_EXECUTED, NO_RESULT);
+        }
         if (kind == Proposal.RISE) {
             rise(in);
             return new Execution(name, Outcome.Kind.NOT_EXECUTED, NO_RESULT);
         }
         if (name.session() == 0 && DigestProbe.wantsDigests(data)) {
-            return new Execution(name, Outcome.Kind.NOT_EXECUTED, digest());
+            return new Execution(
+                    name,
+                    Outcome.Kind.NOT_EXECUTED,
+                    digest(DigestProbe.decode(data).orElseThrow()));
         }
         if (kind == Proposal.REGISTRATION) {
             return new Execution(name, register(name, index, in), NO_RESULT);
@@ -227,7 +246,13 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
         }
         if (to == Proposal.OF_FORMAT && in.remaining() == Integer.BYTES) {
             format = Math.max(format, knownFormat(in.getInt()));
-        } else if (known(to) > version && machine instanceof VersionedStateMachine versioned) {
+        } else if (hooks == null || !hooks.hasPassedGate()) {
+            migrateTo(to);
+        }
+    }
+
+    private void migrateTo(int to) {
+        if (known(to) > version && machine instanceof VersionedStateMachine versioned) {
             while (version < to) {
                 versioned.migrateTo(++version);
                 versioned.useVersion(version);
@@ -235,8 +260,31 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
         }
     }
 
+    /** Returns why the migration has failed, or an empty text. Code that lacks the version survives such a failure. */
+    private String rise(PlannedRise rise) {
+        if (hooks == null) {
+            throw new IllegalStateException(
+                    "the group uses keel-sqlite, and the state machine of this member does not");
+        }
+        boolean isDue = hooks.hasPassedGate() ? rise.to() > version : rise.to() == version;
+        if (!isDue || rise.from() != version || !rise.asked().containsAll(members.keySet())) {
+            return "";
+        }
+        Optional<String> failure = hooks.follow(rise.to(), rise.plan());
+        if (failure.isEmpty()) {
+            version = known(rise.to());
+            ((VersionedStateMachine) machine).useVersion(version);
+        }
+        return failure.orElse("");
+    }
+
+    /** Returns the bytes of a digest, no bytes, or a {@link LaterDigest}. */
+    Object digest(DigestProbe probe) {
+        return ownDigest();
+    }
+
     /* A failure costs only this comparison: the state has not changed. */
-    private byte[] digest() {
+    final byte[] ownDigest() {
         try {
             if (machine instanceof DigestingStateMachine digesting) {
                 return Proposal.bytesOf(digesting.digest());
@@ -285,7 +333,22 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
 
     @Override
     public final boolean hasDigest() {
-        return machine instanceof DigestingStateMachine;
+        return machine instanceof DigestingStateMachine || (hooks != null && hooks.hasPassedGate());
+    }
+
+    @Override
+    public final boolean needsTime() {
+        return timed != null;
+    }
+
+    @Override
+    public final Optional<StoreHooks> hooks() {
+        return Optional.ofNullable(hooks);
+    }
+
+    @Override
+    public final PlannedRise.Result lastRise() {
+        return lastRise;
     }
 
     @Override

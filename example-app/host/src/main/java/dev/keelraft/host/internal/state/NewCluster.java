@@ -170,7 +170,10 @@ public final class NewCluster {
     private void rewrite(SnapshotPoint old, DataInputStream in, SnapshotPoint point, OutputStream out)
             throws IOException {
         HostData data = SnapshotFormat.readHostData(in, old);
-        HostData next = new HostData(data.sessions(), data.clients(), membersOf(point.group()), data.version());
+        // Batches can begin again when they are needed, but a state that has used the time needs it at once.
+        int format = data.format() >= TimedEntry.FORMAT ? data.format() : ReplicatedState.UNGATED_FORMAT;
+        HostData next =
+                new HostData(data.sessions(), data.clients(), membersOf(point.group()), data.version(), format, 0);
         SnapshotFormat.writerOf(next, in::transferTo, point).writeTo(out);
     }
 

@@ -36,6 +36,11 @@ final class OpenStore {
         void run() throws IOException;
     }
 
+    /** Work on the store that has a result. */
+    interface Call<T> {
+        T run() throws IOException;
+    }
+
     final DiskStateMachine machine;
     final Path directory;
 
@@ -162,11 +167,18 @@ final class OpenStore {
 
     /** Runs something while the store stays open. */
     void use(Use use) throws IOException {
+        call(() -> {
+            use.run();
+            return true;
+        });
+    }
+
+    <T> T call(Call<T> call) throws IOException {
         if (!enter()) {
             throw new IOException("the store in " + directory + " is closed");
         }
         try {
-            use.run();
+            return call.run();
         } finally {
             leave();
         }

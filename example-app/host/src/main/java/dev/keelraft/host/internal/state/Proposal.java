@@ -27,6 +27,8 @@ import java.util.TreeSet;
  *   8 drawn client     u32 most sessions
  *   9 end of client    u64 session
  *  10 batch            see Batch
+ *  11 with the time    see TimedEntry. It has no name of its own
+ *  12 planned rise     see PlannedRise
  */
 public final class Proposal implements Command {
     static final byte COMMAND = 1;
@@ -39,6 +41,8 @@ public final class Proposal implements Command {
     static final byte DRAWN_CLIENT = 8;
     static final byte END_OF_CLIENT = 9;
     static final byte BATCH = 10;
+    static final byte TIMED = 11;
+    static final byte PLANNED_RISE = 12;
 
     /** The version in a rise of the format. */
     static final int OF_FORMAT = Integer.MAX_VALUE;
@@ -166,10 +170,14 @@ public final class Proposal implements Command {
         batch.add(data[0], data, NAME_BYTES);
     }
 
-    /** Returns whether some data is an entry of one of these kinds. */
+    /** Returns whether some data is an entry of one of these kinds, without a time. */
     static boolean isWellFormed(byte[] data) {
         return data.length >= NAME_BYTES
-                && (data[0] == BATCH ? Batch.isWellFormed(data) : fits(data[0], data.length - NAME_BYTES));
+                && switch (data[0]) {
+                    case BATCH -> Batch.isWellFormed(data);
+                    case PLANNED_RISE -> PlannedRise.isWellFormed(data);
+                    default -> fits(data[0], data.length - NAME_BYTES);
+                };
     }
 
     /** Returns whether so many bytes may follow the name of a kind. */

@@ -3,6 +3,7 @@ package dev.keelraft.host.internal.state;
 import dev.keelraft.host.Application;
 import dev.keelraft.host.CommandName;
 import dev.keelraft.host.MemberInfo;
+import dev.keelraft.host.RequestFailedException;
 import dev.keelraft.host.SnapshotPoint;
 import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.host.internal.disk.SnapshotFiles;
@@ -16,6 +17,7 @@ import java.io.InputStream;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 
 /**
  * The replicated state of one group on this member: a {@link HeapState}, a {@link DiskState} or an
@@ -36,6 +38,11 @@ public interface ReplicatedState {
 
         /** Writes a snapshot of the present state, and sends that. */
         void sendOnDemand(long member);
+    }
+
+    /** A query of the user, which gets the {@link #view} and the index of its last command. */
+    interface Query<T> {
+        T run(Object view, long index);
     }
 
     // Commands
@@ -73,6 +80,26 @@ public interface ReplicatedState {
 
     /** Returns what the queries of the user get. Any thread may call this. */
     Object view();
+
+    /** Runs a query on the last commit of a state with {@link #hooks}, concurrently with commands. Any thread. */
+    default <T> T query(Query<T> query, BooleanSupplier isOver) throws RequestFailedException {
+        throw new UnsupportedOperationException();
+    }
+
+    /** Returns whether entries should have the time of their proposer. Any thread. */
+    default boolean needsTime() {
+        return false;
+    }
+
+    /** Any thread. */
+    default Optional<StoreHooks> hooks() {
+        return Optional.empty();
+    }
+
+    /** Returns the result of the last such entry that this object has executed. Any thread. */
+    default PlannedRise.Result lastRise() {
+        return PlannedRise.Result.NONE;
+    }
 
     // What the host replicates in addition to the user's data
 

@@ -2,6 +2,7 @@ package dev.keelraft.host.internal.state;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.keelraft.host.internal.disk.OwnerOnly;
 import dev.keelraft.host.internal.disk.StoreDirectories;
 import dev.keelraft.wal.files.FileNames;
 import java.io.Closeable;
@@ -49,7 +50,7 @@ public final class UnfinishedBackup implements Closeable {
         this.path = path;
         OPEN.add(nameOf(path));
         try {
-            channel = FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+            channel = OwnerOnly.createFile(path);
         } catch (Throwable thrown) {
             OPEN.remove(nameOf(path));
             throw thrown;

@@ -41,6 +41,23 @@ public final class Background {
         return executor(job, 0, Integer.MAX_VALUE, new SynchronousQueue<>());
     }
 
+    /** Returns where tasks with their own timeouts share some threads, which the watchdog leaves alone. */
+    public Executor shared(HostThreads.Job job, int maxThreads) {
+        if (isTurnedByHand) {
+            return waiting::add;
+        }
+        ThreadPoolExecutor pool = new ThreadPoolExecutor(
+                maxThreads,
+                maxThreads,
+                1,
+                TimeUnit.MINUTES,
+                new LinkedBlockingQueue<>(),
+                task -> threads.create(job, task));
+        pool.allowCoreThreadTimeOut(true);
+        executors.add(pool);
+        return pool;
+    }
+
     private Executor executor(HostThreads.Job job, int least, int most, BlockingQueue<Runnable> queue) {
         if (isTurnedByHand) {
             return waiting::add;

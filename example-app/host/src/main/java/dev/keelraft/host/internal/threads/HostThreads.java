@@ -31,6 +31,7 @@ public final class HostThreads {
         SEGMENTS("segments", true),
         SNAPSHOTS("snapshots", true),
         STORES("stores", true),
+        QUERIES("queries", true),
         OLD_ENTRIES("old-entries", true),
         NEW_GROUPS("new-groups", true),
         BACKUPS("backups", true),

@@ -92,6 +92,7 @@ final class GroupParts implements Scheduler, NoTransport {
                 Runnable::run,
                 Runnable::run,
                 Runnable::run,
+                Runnable::run,
                 shared.comparisonNanos(),
                 shared.maxEntryBytes(),
                 holdsFormatsBack,
@@ -133,7 +134,8 @@ final class GroupParts implements Scheduler, NoTransport {
 
     /** Lets a sound member report. */
     void report(long from, long appliedIndex, int format) {
-        reports.heard(new Report(from, SELF, Report.Condition.SOUND, appliedIndex, 1, format, false, 0, false));
+        reports.heard(
+                new Report(from, SELF, Report.Condition.SOUND, appliedIndex, 1, format, false, 0, false, List.of()));
     }
 
     /** Lets too many Readys wait for a full disk. */

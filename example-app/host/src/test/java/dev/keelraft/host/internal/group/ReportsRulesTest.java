@@ -17,6 +17,7 @@ import dev.keelraft.host.internal.state.Batch;
 import dev.keelraft.host.internal.state.Proposal;
 import dev.keelraft.model.ProgressState;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -163,9 +164,11 @@ class ReportsRulesTest {
 
     @Test
     void the_version_and_the_condition_in_a_report_are_hindrances() {
-        reports.heard(new Report(8, SELF, Report.Condition.SOUND, APPLIED, 0, Batch.FORMAT, false, 0, false));
+        reports.heard(
+                new Report(8, SELF, Report.Condition.SOUND, APPLIED, 0, Batch.FORMAT, false, 0, false, List.of()));
         assertThat(reason(Need.RUNS)).contains(Reason.OLD_CODE);
-        reports.heard(new Report(8, SELF, Report.Condition.BAD_DISK, APPLIED, 1, Batch.FORMAT, false, 0, false));
+        reports.heard(
+                new Report(8, SELF, Report.Condition.BAD_DISK, APPLIED, 1, Batch.FORMAT, false, 0, false, List.of()));
         assertThat(reason(Need.RUNS)).contains(Reason.BAD_DISK);
     }
 

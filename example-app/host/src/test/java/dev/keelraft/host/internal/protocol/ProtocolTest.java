@@ -86,7 +86,7 @@ class ProtocolTest {
     @Test
     void an_envelope_has_the_bytes_of_release_0_4_0() {
         ReportRequest request = new ReportRequest(8, 9, 1, List.of(2L, 3L));
-        Report report = new Report(8, 9, Report.Condition.NO_STATE, 2, 1, 3, true, 2, true);
+        Report report = new Report(8, 9, Report.Condition.NO_STATE, 2, 1, 3, true, 2, true, List.of());
         MembershipQuestion question = new MembershipQuestion(8, 9, 1, 2, 3, 1);
         NotAMember answer = new NotAMember(8, 9, 2);
         StillReceiving sign = new StillReceiving(8, 9, 3);

@@ -1,0 +1,158 @@
+package dev.keelraft.host.internal.group;
+
+import dev.keelraft.host.GroupMember;
+import dev.keelraft.host.internal.member.GroupContext;
+import dev.keelraft.host.internal.member.GroupView;
+import dev.keelraft.host.internal.protocol.Report;
+import dev.keelraft.host.internal.state.AppliedState;
+import dev.keelraft.host.internal.state.PlannedRise;
+import dev.keelraft.host.internal.state.Proposal;
+import dev.keelraft.host.internal.state.StoreHooks;
+import dev.keelraft.host.internal.state.TimedEntry;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Proposes <b>the entries that lead to a version</b>, one at a time. A state machine that needs the time first gets the
+ * format for it. A store with {@link StoreHooks} then passes its gate. The rise of the version comes last. Belongs to
+ * the loop thread.
+ */
+final class Rises {
+    /** What changes when such an entry is applied, or may be lost. */
+    private record Stage(long term, int format, int version, PlannedRise.Result last, List<GroupMember> members) {}
+
+    private final GroupContext context;
+    private final GroupView view;
+    private final AppliedState applied;
+    private final Writes.Proposer proposer;
+
+    /** The stage at which this member has proposed last. Each copy of a failing migration would run again. */
+    private @Nullable Stage proposedAt;
+
+    Rises(GroupContext context, GroupView view, Writes.Proposer proposer) {
+        this.context = context;
+        this.view = view;
+        this.applied = context.applied();
+        this.proposer = proposer;
+    }
+
+    /** Returns how many entries the state machine still needs at its present version. */
+    int preparationsLeft() {
+        int gate =
+                applied.state().hooks().filter(hooks -> !hooks.hasPassedGate()).isPresent() ? 1 : 0;
+        if (applied.format() >= TimedEntry.FORMAT) {
+            return gate;
+        }
+        return applied.state().needsTime() && !context.host().holdsFormatsBack() ? 1 + gate : 0;
+    }
+
+    /**
+     * Proposes the next of those entries. Returns why it cannot.
+     *
+     * @param reports of the other members
+     * @param isExcused whether the format may begin without the report of a member
+     */
+    Optional<String> prepare(Map<Long, Report> reports, Predicate<Long> isExcused) {
+        if (applied.format() < TimedEntry.FORMAT) {
+            List<Long> against = others(id ->
+                    reports.containsKey(id) ? !reports.get(id).agreesToFormat(TimedEntry.FORMAT) : !isExcused.test(id));
+            if (!against.isEmpty()) {
+                return Optional.of("the members " + against
+                        + " have an earlier release of Keel, hold new formats back, or do not answer");
+            }
+            if (isFree()) {
+                propose(Formats.announceRise(TimedEntry.FORMAT, context, view));
+            }
+            return Optional.empty();
+        }
+        // The gate stops the members with other migrations, so it needs the word of a majority.
+        List<Long> differing = differingAt(applied.version(), reports);
+        List<Long> voters = applied.confState().voters();
+        return 2 * differing.stream().filter(voters::contains).count() < voters.size()
+                ? proposePlan(applied.version())
+                : Optional.of("the members " + differing + " have other SQL for their schema, or do not answer");
+    }
+
+    /** Proposes the next entry on the way to a version that the code of all members knows. Returns why it cannot. */
+    Optional<String> raise(int version, Map<Long, Report> reports) {
+        Optional<StoreHooks> hooks = applied.state().hooks();
+        if (preparationsLeft() > 0) {
+            Optional<String> obstacle = prepare(reports, id -> false);
+            if (obstacle.isEmpty() || applied.format() >= TimedEntry.FORMAT) {
+                return obstacle;
+            }
+        }
+        if (hooks.isPresent() && applied.format() >= TimedEntry.FORMAT) {
+            List<Long> differing = differingAt(version, reports);
+            return differing.isEmpty()
+                    ? proposePlan(version)
+                    : Optional.of("the members " + differing + " have other SQL up to version " + version
+                            + " than member " + context.member());
+        }
+        if (hooks.isPresent() && hooks.get().needsPlan(version)) {
+            return Optional.of("the SQL of version " + version
+                    + " needs release 0.5.0 on all members, without holdBackNewFormats");
+        }
+        proposer.propose(
+                Proposal.encodeRise(version, view.members(), applied.members().keySet()), attempt -> {});
+        return Optional.empty();
+    }
+
+    private List<Long> differingAt(int version, Map<Long, Report> reports) {
+        long own = applied.state().hooks().orElseThrow().fingerprint(version);
+        return others(id ->
+                !reports.containsKey(id) || !reports.get(id).fingerprints().contains(own));
+    }
+
+    private List<Long> others(Predicate<Long> condition) {
+        return view.members().stream()
+                .map(GroupMember::id)
+                .filter(id -> id != context.member() && condition.test(id))
+                .toList();
+    }
+
+    private Optional<String> proposePlan(int version) {
+        if (!isFree()) {
+            return Optional.empty();
+        }
+        Set<Long> asked = new TreeSet<>(applied.members().keySet());
+        view.members().forEach(member -> asked.add(member.id()));
+        byte[] plan = applied.state().hooks().orElseThrow().plan(version);
+        byte[] data = new PlannedRise(applied.version(), version, asked, plan).encode();
+        if (data.length + TimedEntry.HEAD_BYTES > context.host().maxEntryBytes()) {
+            return Optional.of(
+                    "the SQL up to version " + version + " needs an entry of " + (data.length + TimedEntry.HEAD_BYTES)
+                            + " bytes: raise maxEntryBytes, or load the data with commands");
+        }
+        propose(data);
+        return Optional.empty();
+    }
+
+    private Stage stage() {
+        return new Stage(
+                view.leaderTerm(),
+                applied.format(),
+                applied.version(),
+                applied.state().lastRise(),
+                view.members());
+    }
+
+    private boolean isFree() {
+        return !stage().equals(proposedAt);
+    }
+
+    private void propose(byte[] data) {
+        proposedAt = stage();
+        proposer.propose(data, attempt -> proposedAt = attempt == Writes.Attempt.IN_LOG ? proposedAt : null);
+    }
+
+    /** Allows another proposal, because a snapshot may have covered the last one. */
+    void forget() {
+        proposedAt = null;
+    }
+}

@@ -1,0 +1,81 @@
+package dev.keelraft.host.internal.state;
+
+import dev.keelraft.host.StateMachine;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * What keel-sqlite offers the host beyond the public interfaces: migrations that can fail, and views for queries and
+ * digests on other threads. This is no API, so both modules must be of one release.
+ */
+public abstract class StoreHooks {
+    private static final Map<Class<?>, Function<StateMachine, StoreHooks>> KINDS = new ConcurrentHashMap<>();
+
+    /** The state at one commit. For one thread at a time, concurrently with commands. */
+    public interface View extends AutoCloseable {
+        /** Runs code of the user whose queries see this view, and fail when their time is over. */
+        <T> T run(Supplier<T> reading, BooleanSupplier isOver);
+
+        /** Hashes a part of bounded size. It begins at the {@link Digest#next} of an earlier part, or at no bytes. */
+        Digest digest(byte[] from) throws IOException;
+
+        @Override
+        void close();
+    }
+
+    /**
+     * The hash of a part of the state.
+     *
+     * @param next where the next part begins; no bytes after the last part
+     */
+    public record Digest(long value, byte[] next) {}
+
+    /** Declares that the state machines of a class have hooks. */
+    public static <M extends StateMachine> void register(Class<M> kind, Function<M, StoreHooks> hooks) {
+        KINDS.put(kind, machine -> hooks.apply(kind.cast(machine)));
+    }
+
+    public static Optional<StoreHooks> of(StateMachine machine) {
+        return KINDS.entrySet().stream()
+                .filter(kind -> kind.getKey().isInstance(machine))
+                .findAny()
+                .map(kind -> kind.getValue().apply(machine));
+    }
+
+    /**
+     * Promises that the caller syncs the store when it needs that. Comes before {@code useVersion}.
+     *
+     * @param hasGate whether a new store must behave like one of release 0.4.0 until its gate
+     */
+    public abstract void attach(boolean hasGate);
+
+    /** Returns whether the store has followed its first plan, with which its present rules and its digests begin. */
+    public abstract boolean hasPassedGate();
+
+    /** Returns a hash of the migrations of this code up to a version. Any thread. */
+    public abstract long fingerprint(int version);
+
+    /** Returns whether release 0.4.0 could not migrate to a version. */
+    public abstract boolean needsPlan(int version);
+
+    /** Returns what all members need to migrate to a version, or with the present version to pass the gate. */
+    public abstract byte[] plan(int version);
+
+    /**
+     * Follows the plan of any member, between two commits. Returns why that has failed and has changed nothing.
+     *
+     * @throws IllegalStateException if this code has other migrations than those that have run
+     */
+    public abstract Optional<String> follow(int version, byte[] plan);
+
+    /** Opens a view of the last commit. Any thread, but not during a commit. */
+    public abstract View view() throws IOException;
+
+    /** Returns the name and version of the library that executes the commands. */
+    public abstract String engine();
+}
