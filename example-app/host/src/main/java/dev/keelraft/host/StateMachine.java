@@ -10,7 +10,8 @@ import java.io.InputStream;
  * {@link RaftGroup}.
  *
  * <p><b>Commands must be deterministic:</b> they must not read a clock, draw random numbers, or read anything outside
- * of the state machine. Determine such values before you propose the command, and put them into it. The host calls an
+ * of the state machine. Determine such values before you propose the command, and put them into it, or
+ * see {@link TimedStateMachine}. The host calls an
  * instance from one thread at a time.
  *
  * <p>The host executes each command once, even if it had to propose the command several times. <b>A state machine must

@@ -73,6 +73,14 @@ final class Member<M extends StateMachine> {
         return requireNonNull(running).host.ended().getNow(Optional.empty()).orElse(null);
     }
 
+    private long clockMillis() {
+        return Service.START.plus(Duration.ofHours(id % 2 == 0 ? id : -id)).toEpochMilli() + run.network.millis();
+    }
+
+    private boolean needsTime() {
+        return run.reference.needsTime();
+    }
+
     static String addressOf(long id) {
         return "member-" + id + ":1";
     }
@@ -104,7 +112,7 @@ final class Member<M extends StateMachine> {
                 .snapshotLogBytes(SNAPSHOT_LOG_BYTES)
                 .requestTimeout(Duration.ofSeconds(2))
                 .turnedByHand(turns::wakeUp)
-                .simulated(() -> TimeUnit.MILLISECONDS.toNanos(run.network.millis()), new Dice(run.dice.nextLong()))
+                .simulated(() -> TimeUnit.MILLISECONDS.toNanos(clockMillis()), new Dice(run.dice.nextLong()))
                 .build();
         RaftHost host = RaftHost.over(
                 wal,
@@ -131,13 +139,17 @@ final class Member<M extends StateMachine> {
         if (run.service.isOnDisk()) {
             return joins ? host.joinOnDisk(GROUP, this::open, members) : host.groupOnDisk(GROUP, this::open, members);
         }
-        Supplier<Watched<M>> machines = () -> new Watched<>(run, this, directory);
+        Supplier<Watched<M>> machines =
+                () -> needsTime() ? new Watched.Timed<>(run, this, directory) : new Watched<>(run, this, directory);
         return joins ? host.join(GROUP, machines, members) : host.group(GROUP, machines, members);
     }
 
     private WatchedStore<M> open(Path store) {
         try {
-            stores.add(new WatchedStore<>(run, this, store));
+            stores.add(
+                    needsTime()
+                            ? new WatchedStore.TimedStore<>(run, this, store)
+                            : new WatchedStore<>(run, this, store));
             return stores.get(stores.size() - 1);
         } catch (Problem problem) {
             run.found(problem, id);

@@ -4,9 +4,11 @@ import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.host.StateMachine;
+import dev.keelraft.host.TimedStateMachine;
 import dev.keelraft.host.VersionedStateMachine;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -31,7 +33,8 @@ final class Reference<M extends StateMachine> implements AutoCloseable {
      * @param version after it
      * @param state after it
      */
-    private record Event(long index, Optional<byte[]> command, int version, byte[] answer, Object state) {}
+    private record Event(
+            long index, Optional<byte[]> command, Optional<Instant> time, int version, byte[] answer, Object state) {}
 
     private final Service<M> service;
     private final Path directory;
@@ -58,8 +61,12 @@ final class Reference<M extends StateMachine> implements AutoCloseable {
         closeRestored();
         service.commit(original, 0);
         service.checkInvariants(original, "in the empty state");
-        events.add(new Event(0, Optional.empty(), 1, new byte[0], service.stateOf(original)));
+        events.add(new Event(0, Optional.empty(), Optional.empty(), 1, new byte[0], service.stateOf(original)));
         writer = service.snapshot(original);
+    }
+
+    boolean needsTime() {
+        return original instanceof TimedStateMachine;
     }
 
     /** Returns how many commands and steps of the version the group has executed. */
@@ -72,9 +79,9 @@ final class Reference<M extends StateMachine> implements AutoCloseable {
      *
      * @param count how many the member has executed with this one
      */
-    void execute(int count, long index, Optional<byte[]> command, int version, String who) {
+    void execute(int count, long index, Optional<byte[]> command, Optional<Instant> time, int version, String who) {
         if (count == events.size()) {
-            add(index, command, version);
+            add(index, command, time, version);
         } else if (count > events.size() || events.get(count).index != index) {
             throw new Problem(
                     "a member executes other commands than the rest",
@@ -82,10 +89,10 @@ final class Reference<M extends StateMachine> implements AutoCloseable {
         }
     }
 
-    private void add(long index, Optional<byte[]> command, int version) {
-        byte[] answer = execute(original, index, command, version);
+    private void add(long index, Optional<byte[]> command, Optional<Instant> time, int version) {
+        byte[] answer = execute(original, index, command, time, version);
         service.commit(original, events.size());
-        events.add(new Event(index, command, version, answer, service.stateOf(original)));
+        events.add(new Event(index, command, time, version, answer, service.stateOf(original)));
         service.checkInvariants(original, after(size()));
         if (restored != null) {
             follow(restored, size());
@@ -96,7 +103,8 @@ final class Reference<M extends StateMachine> implements AutoCloseable {
         }
     }
 
-    private byte[] execute(M machine, long index, Optional<byte[]> command, int version) {
+    private byte[] execute(M machine, long index, Optional<byte[]> command, Optional<Instant> time, int version) {
+        Service.useTime(machine, time);
         if (command.isPresent()) {
             return service.apply(machine, index, command.get());
         }
@@ -136,7 +144,7 @@ final class Reference<M extends StateMachine> implements AutoCloseable {
     private void follow(M machine, int count) {
         String who = "a state machine that was restored from a snapshot";
         Event event = events.get(count);
-        checkAnswer(count, execute(machine, event.index, event.command, event.version), who);
+        checkAnswer(count, execute(machine, event.index, event.command, event.time, event.version), who);
         service.commit(machine, count);
         checkState(count, machine, "states differ", who);
     }

@@ -7,11 +7,14 @@ import dev.keelraft.host.DigestingStateMachine;
 import dev.keelraft.host.DiskStateMachine;
 import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.host.StateMachine;
+import dev.keelraft.host.TimedStateMachine;
 import dev.keelraft.host.VersionedStateMachine;
+import dev.keelraft.host.internal.state.StoreHooks;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -33,6 +36,9 @@ record Service<M extends StateMachine>(
         Map<String, Predicate<M>> invariants,
         Optional<Function<M, ?>> view,
         Optional<Service<StateMachine>> old) {
+    /** The time before the first command. The clocks of the members are hours away from it, and from each other. */
+    static final Instant START = Instant.parse("2030-01-01T00:00:00Z");
+
     /** Makes a state machine. One on the heap ignores the directory. */
     interface Maker<M> {
         M make(Path directory) throws IOException;
@@ -66,7 +72,15 @@ record Service<M extends StateMachine>(
             close(machine);
             throw new Problem("the state machine is on the disk", "use GroupSimulation.onDisk");
         }
+        StoreHooks.of(machine).ifPresent(hooks -> hooks.attach(false));
+        useTime(machine, Optional.of(START));
         return machine;
+    }
+
+    static void useTime(StateMachine machine, Optional<Instant> time) {
+        if (machine instanceof TimedStateMachine timed) {
+            run("useTime", () -> timed.useTime(time));
+        }
     }
 
     /** Opens a state machine that no host runs, and tells it a version. */
@@ -129,12 +143,29 @@ record Service<M extends StateMachine>(
         if (machine instanceof DigestingStateMachine digesting) {
             return "digest " + Long.toHexString(Problem.unless("digest", digesting::digest));
         }
+        Optional<StoreHooks> hooks = StoreHooks.of(machine);
+        if (hooks.isPresent()) {
+            return Problem.unless("digest", () -> digestOf(hooks.get()));
+        }
         // A hash table may write equal contents in another order.
         byte[] bytes = bytesOf(snapshot(machine));
         Arrays.sort(bytes);
         CRC32C crc = new CRC32C();
         crc.update(bytes);
         return "a snapshot of " + bytes.length + " bytes, with the checksum " + Long.toHexString(crc.getValue());
+    }
+
+    private static String digestOf(StoreHooks hooks) throws IOException {
+        try (StoreHooks.View state = hooks.view()) {
+            long sum = 0;
+            byte[] next = {};
+            do {
+                StoreHooks.Digest part = state.digest(next);
+                sum += part.value();
+                next = part.next();
+            } while (next.length > 0);
+            return "digest " + Long.toHexString(sum);
+        }
     }
 
     void checkInvariants(M machine, String where) {

@@ -2,6 +2,7 @@ package dev.keelraft.simulator;
 
 import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.host.StateMachine;
+import dev.keelraft.host.TimedStateMachine;
 import dev.keelraft.host.VersionedStateMachine;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -11,6 +12,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Optional;
 
 /**
@@ -25,6 +27,13 @@ class Watched<M extends StateMachine> implements VersionedStateMachine {
         private static final long serialVersionUID = 1L;
     }
 
+    /** The host writes the time into entries only for a state machine that asks. */
+    static final class Timed<M extends StateMachine> extends Watched<M> implements TimedStateMachine {
+        Timed(Run<M> run, Member<M> member, Path directory) {
+            super(run, member, directory);
+        }
+    }
+
     final Run<M> run;
     final Member<M> member;
     final StateMachine machine;
@@ -34,6 +43,7 @@ class Watched<M extends StateMachine> implements VersionedStateMachine {
 
     int count;
     private int version;
+    private Optional<Instant> time = Optional.empty();
 
     Watched(Run<M> run, Member<M> member, Path directory) {
         this.run = run;
@@ -68,7 +78,7 @@ class Watched<M extends StateMachine> implements VersionedStateMachine {
     public byte[] apply(long index, byte[] numbered) {
         byte[] answer = watch("apply", () -> {
             byte[] command = Clients.commandOf(numbered);
-            run.reference.execute(++count, index, Optional.of(command), version, member.toString());
+            run.reference.execute(++count, index, Optional.of(command), time, version, member.toString());
             byte[] own = run.service.apply(machine, index, command);
             run.reference.checkAnswer(count, own, member.toString());
             run.clients.executed(numbered, count, own);
@@ -79,6 +89,12 @@ class Watched<M extends StateMachine> implements VersionedStateMachine {
             throw new PlannedFailure();
         }
         return answer;
+    }
+
+    /** See {@link TimedStateMachine#useTime}. */
+    public final void useTime(Optional<Instant> next) {
+        time = next;
+        watchAction("useTime", () -> Service.useTime(machine, next));
     }
 
     /** The state has changed. */
@@ -135,7 +151,7 @@ class Watched<M extends StateMachine> implements VersionedStateMachine {
     @Override
     public void migrateTo(int next) {
         watchAction("migrateTo", () -> {
-            run.reference.execute(++count, 0, Optional.empty(), next, member.toString());
+            run.reference.execute(++count, 0, Optional.empty(), time, next, member.toString());
             ((VersionedStateMachine) machine).migrateTo(next);
         });
     }

@@ -2,6 +2,7 @@ package dev.keelraft.simulator;
 
 import dev.keelraft.host.DiskStateMachine;
 import dev.keelraft.host.StateMachine;
+import dev.keelraft.host.TimedStateMachine;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Map;
@@ -13,9 +14,16 @@ import java.util.TreeMap;
  *
  * @param <M> the state machine, which is a {@link DiskStateMachine}
  */
-final class WatchedStore<M extends StateMachine> extends Watched<M> implements DiskStateMachine {
+class WatchedStore<M extends StateMachine> extends Watched<M> implements DiskStateMachine {
     /** What a crash leaves in a directory, and how many commands it must have at least. */
     record Remains(Path directory, Image files, int synced) {}
+
+    /** See {@link Watched.Timed}. */
+    static final class TimedStore<M extends StateMachine> extends WatchedStore<M> implements TimedStateMachine {
+        TimedStore(Run<M> run, Member<M> member, Path directory) {
+            super(run, member, directory);
+        }
+    }
 
     private final DiskStateMachine store;
     private final Path directory;

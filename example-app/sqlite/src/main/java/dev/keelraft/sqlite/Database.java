@@ -1,265 +1,345 @@
 package dev.keelraft.sqlite;
 
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+
 import dev.keelraft.host.SnapshotWriter;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.sqlite.SQLiteConfig;
-import org.sqlite.SQLiteConnection;
 
-/** The file of a {@link SqliteStateMachine}, and its one open transaction. For one thread at a time. */
-/*
- * Each command has a savepoint. If SQLite has rolled the transaction back, that savepoint is gone, and its release
- * fails.
- *
- * While a transaction is open, keel_open has a row that violates a deferred foreign key. So SQLite refuses each commit
- * but ours, and the data never gets into the file without the rows of the host.
+/**
+ * The store of a {@link SqliteStateMachine}: its one open transaction, and which rules that follows. Each new rule
+ * changes the result of some command. So a group keeps the rules of release 0.4.0 until one entry, its <i>gate</i>. For
+ * one thread at a time, except where noted.
  */
 final class Database {
-    private static final Logger LOG = System.getLogger(Database.class.getName());
-
-    private static final String FILE = "state.db";
-
-    private static final String TABLES = """
-            CREATE TABLE IF NOT EXISTS keel_host (number INTEGER PRIMARY KEY, row BLOB);
-            CREATE TABLE IF NOT EXISTS keel_rowid (number INTEGER PRIMARY KEY);
-            CREATE TABLE IF NOT EXISTS keel_open (
-                number INTEGER PRIMARY KEY REFERENCES keel_host DEFERRABLE INITIALLY DEFERRED) WITHOUT ROWID""";
-
-    private final Path file;
-    private Connection connection;
-
-    /** The present command or query; null between them. */
-    private @Nullable Guard guard;
-
-    private boolean isNew;
-    private boolean isWriting;
-    private boolean isQueryOnly;
-    private boolean hasUsedLastRowid;
-
-    /** Whether a failure may have cost the open transaction. */
-    private boolean hasFailed;
-
-    Database(Path directory) throws IOException {
-        file = directory.resolve(FILE);
-        refuseForeignDatabase();
-        warnOfOtherFiles(directory);
-        connection = open(true);
-        try (Statement statement = connection.createStatement()) {
-            statement.executeUpdate(TABLES);
-            connection.commit();
-            try (ResultSet any = statement.executeQuery("SELECT 1 FROM keel_host LIMIT 1")) {
-                isNew = !any.next();
-            }
-        } catch (SQLException e) {
-            close();
-            throw failure("open", e);
-        }
-    }
-
-    /* This connection has no options, because setting the journal mode would change the file. */
-    private void refuseForeignDatabase() throws IOException {
-        if (!Files.exists(file)) {
-            return;
-        }
-        try (Connection plain = new SQLiteConfig().createConnection("jdbc:sqlite:" + file.toUri());
-                Statement statement = plain.createStatement();
-                ResultSet isForeign = statement.executeQuery("SELECT min(name <> 'keel_host') FROM sqlite_master")) {
-            if (isForeign.next() && isForeign.getBoolean(1)) {
-                throw new IOException("the database " + file + " was not made by keel-sqlite, and was not changed."
-                        + " Move it away. To import its rows, propose them as commands");
-            }
-        } catch (SQLException e) {
-            throw failure("open", e);
-        }
-    }
-
-    private static void warnOfOtherFiles(Path directory) throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
-            files.filter(path -> !String.valueOf(path.getFileName()).matches(FILE + "(-wal|-shm|-journal)?|keel-.*"))
-                    .forEach(path -> LOG.log(
-                            Level.WARNING,
-                            "move " + path + " away: the host deletes that directory when it replaces the store"));
-        }
-    }
-
-    private Connection open(boolean enforcesKeys) throws IOException {
-        SQLiteConfig config = new SQLiteConfig();
-        config.setJournalMode(SQLiteConfig.JournalMode.WAL);
-        config.setSynchronous(SQLiteConfig.SynchronousMode.FULL);
-        // On macOS, only this reaches the disk.
-        config.enableFullSync(true);
-        config.enforceForeignKeys(enforcesKeys);
-        try {
-            // As a URI, because the driver would take a question mark in a path for the beginning of options.
-            Connection opened = config.createConnection("jdbc:sqlite:" + file.toUri());
-            opened.setAutoCommit(false);
-            if (enforcesKeys) {
-                opened.unwrap(SQLiteConnection.class)
-                        .addUpdateListener((type, schema, table, rowid) -> hasUsedLastRowid |= rowid == Long.MAX_VALUE);
-            }
-            return opened;
-        } catch (SQLException e) {
-            throw failure("open", e);
-        }
-    }
-
-    /**
-     * Runs all versions of a schema in memory, so that a mistake shows at the start, and not when the version rises.
+    /*
+     * A snapshot of release 0.4.0 has reordered sqlite_schema, which commands can read. It has kept the order among the
+     * user's tables, among indexes, and among views and triggers. It has also left out an empty sqlite_sequence.
      */
-    static void check(List<String> schema) {
-        if (schema.isEmpty()) {
-            throw new IllegalArgumentException("the schema needs the SQL of version 1");
-        }
-        int version = 0;
-        try (Connection memory = new SQLiteConfig().createConnection("jdbc:sqlite::memory:");
-                Statement statement = memory.createStatement()) {
-            for (String sql : schema) {
-                version++;
-                Rules.check(sql, true);
-                Rules.checkDrops(sql, statement);
-                statement.executeUpdate(sql);
-            }
-        } catch (SQLException e) {
-            throw new IllegalArgumentException(
-                    "invalid SQL for version " + version + " of the schema: " + e.getMessage(), e);
-        }
+    private static final String SORT_SCHEMA = """
+            CREATE TABLE keel_counter (id INTEGER PRIMARY KEY AUTOINCREMENT);
+            DROP TABLE keel_counter;
+            PRAGMA writable_schema = ON;
+            CREATE TEMP TABLE keel_order AS SELECT rowid AS old FROM sqlite_schema ORDER BY
+                type <> 'table', type <> 'index', sql IS NOT NULL,
+                CASE WHEN name GLOB 'sqlite_*' OR name GLOB 'keel_*' OR name IN (
+                    SELECT name FROM pragma_table_list WHERE type = 'shadow') THEN name END,
+                rowid;
+            UPDATE sqlite_schema SET rowid = -rowid;
+            UPDATE sqlite_schema SET rowid = (SELECT rowid FROM keel_order WHERE old = -sqlite_schema.rowid);
+            DROP TABLE keel_order;
+            PRAGMA writable_schema = RESET""";
+
+    private interface Step {
+        void run() throws SQLException;
     }
 
-    /** Returns whether the database has no schema of the user yet. */
-    boolean isNew() {
-        return isNew;
+    private interface Change<T> {
+        T run() throws SQLException;
     }
 
-    void migrate(String sql) {
-        isNew = false;
+    private final Path directory;
+    private final Schema schema;
+    private final Budget.Limits limits;
+    private volatile StoreFile file;
+
+    /** Null under the present rules. The next two are null under the old ones. */
+    private @Nullable OldCommands old;
+
+    private @Nullable Writer writer;
+    private @Nullable Commands commands;
+
+    private boolean hasGate;
+    private boolean syncsEachCommit = true;
+    private volatile Optional<Instant> gateTime = Optional.empty();
+    private Optional<Instant> time = Optional.empty();
+
+    /** The thread that has changed the open transaction; null if that is empty. */
+    private volatile @Nullable Thread changing;
+
+    /** The SQL of the versions in the open transaction. */
+    private final List<String> migrated = new ArrayList<>();
+
+    /** Whether a change has begun and not ended, so that the transaction must not be committed. */
+    private boolean isHalfway;
+
+    Database(Path directory, Schema schema, Budget.Limits limits) throws IOException {
+        this.directory = directory;
+        this.schema = schema;
+        this.limits = limits;
         try {
-            begin();
-            hasFailed = true;
-            run(sql);
-            hasFailed = false;
+            file = new StoreFile(directory);
+            load();
         } catch (SQLException e) {
-            throw new UncheckedIOException(failure("migrate", e));
+            throw failure("open", e);
         }
     }
+
+    private void load() throws IOException, SQLException {
+        try {
+            boolean hasFacts = Facts.areIn(link());
+            gateTime = hasFacts ? Facts.gateOf(link()) : Optional.empty();
+            if (hasFacts) {
+                Facts.check(schema, link());
+            }
+            useRules(hasFacts);
+        } catch (SQLException | RuntimeException e) {
+            file.close();
+            throw e;
+        }
+    }
+
+    private void useRules(boolean arePresent) throws SQLException {
+        link().run("PRAGMA synchronous = " + (syncsEachCommit ? "FULL" : "NORMAL"));
+        old = arePresent ? null : new OldCommands(link());
+        writer = arePresent ? new Writer(link(), limits, file::logBytes) : null;
+        commands = writer == null ? null : new Commands(writer);
+    }
+
+    private void leaveOldRules() throws SQLException {
+        if (old != null) {
+            file.reconnect();
+            useRules(true);
+        }
+    }
+
+    Link link() {
+        return file.link();
+    }
+
+    /** Any thread. */
+    StoreFile file() {
+        return file;
+    }
+
+    /** See {@link StoreHooks#attach}. */
+    void attach(boolean withGate) {
+        hasGate = withGate;
+        syncsEachCommit = false;
+        try {
+            link().run("COMMIT; PRAGMA synchronous = NORMAL; BEGIN IMMEDIATE");
+        } catch (SQLException e) {
+            throw new UncheckedIOException(failure("open", e));
+        }
+    }
+
+    boolean hasOldRules() {
+        return old != null;
+    }
+
+    /** Any thread. */
+    boolean hasPassedGate() {
+        return gateTime.isPresent();
+    }
+
+    void useTime(Optional<Instant> next) {
+        time = next;
+    }
+
+    /* An entry after the gate that has no time was proposed just before it. */
+    private Optional<Instant> time() {
+        return time.isPresent() ? time : gateTime;
+    }
+
+    private void run(String what, Step step) {
+        var unused = change(what, () -> {
+            step.run();
+            return true;
+        });
+    }
+
+    private <T> T change(String what, Change<T> change) {
+        try {
+            if (isHalfway) {
+                throw new SQLException("an earlier failure may have rolled the transaction back");
+            }
+            isHalfway = true;
+            if (changing != Thread.currentThread()) {
+                changing = Thread.currentThread();
+            }
+            T result = change.run();
+            isHalfway = false;
+            return result;
+        } catch (SQLException e) {
+            throw new UncheckedIOException(failure(what, e));
+        }
+    }
+
+    // The schema
+
+    /** Gives a new database its schema. A host begins at a later version only to restore a snapshot. */
+    void createIfNew(int version) {
+        run("create the schema", () -> {
+            if (old != null
+                    && link().number("SELECT EXISTS (SELECT 1 FROM keel_host)") == 0
+                    && !(hasGate && version > 1)) {
+                if (hasGate && schema.isOld(1)) {
+                    // No further table, because members of release 0.4.0 must have the same sqlite_schema.
+                    old.migrate(schema.between(0, 1).get(0));
+                    link().run("PRAGMA application_id = " + markOfFirstVersion());
+                    return;
+                }
+                leaveOldRules();
+                orThrow(migrate(0, schema.between(0, version), hasGate ? Optional.of(Instant.EPOCH) : time));
+            }
+            commit();
+        });
+    }
+
+    private int markOfFirstVersion() {
+        return (int) (schema.fingerprint(1) >>> 33) | 1;
+    }
+
+    /** Migrates with the SQL of this code. A failure stops the member. */
+    void migrateTo(int version) {
+        run("migrate", () -> {
+            if (old != null) {
+                old.migrate(schema.between(version - 1, version).get(0));
+                return;
+            }
+            // The versions of one transaction run together, because they share the switch for foreign keys.
+            int from = version - 1 - migrated.size();
+            if (migrated.isEmpty()) {
+                commit();
+                changing = Thread.currentThread();
+            }
+            orThrow(migrate(from, schema.between(from, version), time()));
+        });
+    }
+
+    private static void orThrow(Optional<String> failure) throws SQLException {
+        if (failure.isPresent()) {
+            throw new SQLException(failure.get());
+        }
+    }
+
+    private Optional<String> migrate(int from, List<String> texts, Optional<Instant> now) throws SQLException {
+        Writer present = requireNonNull(writer);
+        present.functions.useTime(now);
+        requireNonNull(commands).committed();
+        migrated.clear();
+        Optional<String> failure = Migration.run(present, from + 1, texts);
+        if (failure.isEmpty()) {
+            migrated.addAll(texts);
+            Facts.record(schema, from + texts.size(), link());
+        }
+        return failure;
+    }
+
+    /** See {@link StoreHooks#follow}. */
+    Optional<String> follow(int version, Plan plan) {
+        return change("migrate", () -> {
+            schema.checkRan(version, plan.before());
+            if (plan.texts().isEmpty()) {
+                passGate(version);
+                return Optional.empty();
+            }
+            Optional<String> failure = migrate(version, plan.texts(), time());
+            long fingerprint = plan.before();
+            for (int i = 0; i < plan.texts().size() && failure.isEmpty(); i++) {
+                fingerprint = Schema.fingerprint(fingerprint, plan.texts().get(i));
+                schema.checkRan(version + i + 1, fingerprint);
+            }
+            return failure;
+        });
+    }
+
+    private void passGate(int version) throws SQLException {
+        boolean wasOld = old != null;
+        long mark = wasOld ? link().number("PRAGMA application_id") : markOfFirstVersion();
+        if (mark != 0 && mark != markOfFirstVersion()) {
+            throw new IllegalStateException(
+                    "this store was created with other SQL for version 1 than the group has run: replace this member");
+        }
+        // Under the old rules, each command that has an effect leaves that row. Under the present ones, see execute.
+        boolean isUntouched =
+                version == 1 && mark != 0 && !(wasOld && link().number("SELECT count(*) FROM keel_rowid") > 0);
+        leaveOldRules();
+        if (isUntouched && schema.needsTimeAtFirst()) {
+            // Version 1 has run when the store was created, before any entry could give it the time.
+            orThrow(migrate(
+                    0,
+                    List.of(Migration.dropsOf("main", link())
+                            + schema.between(0, 1).get(0)),
+                    time));
+        }
+        Facts.record(schema, version, link());
+        if (wasOld) {
+            link().run("PRAGMA application_id = 0; " + SORT_SCHEMA);
+        }
+        Instant now = time.orElse(Instant.EPOCH);
+        Facts.recordGate(now, link());
+        gateTime = Optional.of(now);
+        requireNonNull(writer).forgetSchema();
+    }
+
+    // Commands and queries
 
     /** Runs a command. If it throws, takes its changes back, and returns a refusal. */
     byte[] execute(SqliteStateMachine.Query<byte[]> command, Function<Exception, byte[]> refusal) {
-        try {
-            begin();
-            hasFailed = true;
-            // The row makes last_insert_rowid() and changes() the same on all members.
-            run("SAVEPOINT keel_command; REPLACE INTO keel_rowid VALUES (0)");
-            hasUsedLastRowid = false;
-            byte[] answer;
-            try {
-                answer = withoutLastRowid(command);
-            } catch (Guard.StoreFailure e) {
-                throw e;
-            } catch (SQLException | RuntimeException e) {
-                run("ROLLBACK TO keel_command");
-                answer = refusal.apply(e);
+        return change("execute a command", () -> {
+            if (old != null) {
+                return old.execute(command, refusal);
             }
-            run("RELEASE keel_command");
-            hasFailed = false;
-            return answer;
-        } catch (SQLException e) {
-            throw new UncheckedIOException(failure("execute a command", e));
-        }
+            if (hasGate && schema.needsTimeAtFirst() && !hasPassedGate()) {
+                return refusal.apply(new SQLException("version 1 of the schema waits for the time: all members need"
+                        + " release 0.5.0, without holdBackNewFormats"));
+            }
+            // Only without a host, which commits after a migration.
+            if (!migrated.isEmpty()) {
+                commit();
+                changing = Thread.currentThread();
+            }
+            return requireNonNull(commands).execute(new Commands.Command(time(), command), refusal);
+        });
     }
 
-    /* After the highest rowid, SQLite draws random ones, or reports a full disk. */
-    private byte[] withoutLastRowid(SqliteStateMachine.Query<byte[]> command) throws SQLException {
-        try {
-            byte[] answer = guarded(command, true);
-            if (!hasUsedLastRowid) {
-                return answer;
-            }
-        } catch (SQLException | RuntimeException e) {
-            if (!hasUsedLastRowid) {
-                throw e;
-            }
-        }
-        throw new SQLException("an INTEGER PRIMARY KEY must be below " + Long.MAX_VALUE);
-    }
-
+    /** Runs a query outside of a read of the group. It sees what the calling thread has changed. Any thread. */
     <T> T query(SqliteStateMachine.Query<T> query) throws SQLException {
-        if (guard != null) {
-            // A command uses the code of a query, and must see its own changes.
-            return query.run(guard.connection());
+        if (changing != Thread.currentThread()) {
+            try (Readers.Reader reader = file.readers.open()) {
+                return reader.query(query, Link.NEVER);
+            }
         }
-        setQueryOnly(true);
-        try {
-            return guarded(query, false);
-        } catch (Guard.StoreFailure e) {
-            // SQLite may have ended the transaction, and would then commit each statement by itself.
-            hasFailed = true;
-            throw e;
+        Optional<Connection> ofCommand = old != null
+                ? old.connection()
+                : requireNonNull(writer).session().map(Session::connection);
+        if (ofCommand.isPresent()) {
+            return query.run(ofCommand.get());
         }
-    }
-
-    private <T> T guarded(SqliteStateMachine.Query<T> work, boolean isCommand) throws SQLException {
-        Guard own = new Guard(connection, isCommand);
-        guard = own;
-        T result;
+        Statements statements = new Statements(link(), Judge::ofQuery);
+        long before = link().number("PRAGMA query_only");
+        link().run("PRAGMA query_only = ON");
         try {
-            result = work.run(own.connection());
-        } catch (SQLException | RuntimeException e) {
-            own.end();
-            throw e;
+            return QuerySession.run(query, link(), statements, Link.NEVER);
         } finally {
-            guard = null;
-        }
-        own.end();
-        return result;
-    }
-
-    private void begin() throws SQLException {
-        if (hasFailed) {
-            throw new SQLException("an earlier failure may have rolled the transaction back");
-        }
-        setQueryOnly(false);
-        if (!isWriting) {
-            run("INSERT INTO keel_open VALUES (-1)");
-            isWriting = true;
+            statements.clear();
+            link().run("PRAGMA query_only = " + before);
         }
     }
 
-    private void setQueryOnly(boolean only) throws SQLException {
-        if (only != isQueryOnly) {
-            run("PRAGMA query_only = " + only);
-            isQueryOnly = only;
-        }
-    }
-
-    private int run(String sql) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            return statement.executeUpdate(sql);
-        }
-    }
+    // Commits and snapshots
 
     Map<Integer, byte[]> hostRows() throws IOException {
         Map<Integer, byte[]> rows = new TreeMap<>();
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery("SELECT number, row FROM keel_host")) {
+        try (ResultSet row = link().kept("SELECT number, row FROM keel_host").executeQuery()) {
             while (row.next()) {
-                rows.put(row.getInt(1), Objects.requireNonNullElse(row.getBytes(2), new byte[0]));
+                rows.put(row.getInt(1), requireNonNullElse(row.getBytes(2), new byte[0]));
             }
         } catch (SQLException e) {
             throw failure("read", e);
@@ -268,61 +348,91 @@ final class Database {
     }
 
     void commit(Map<Integer, byte[]> hostRows) throws IOException {
-        try (PreparedStatement put = connection.prepareStatement("INSERT OR REPLACE INTO keel_host VALUES (?, ?)")) {
-            begin();
-            hasFailed = true;
-            if (run("DELETE FROM keel_open WHERE number = -1") != 1) {
-                throw new SQLException("SQLite has rolled the transaction back");
-            }
-            for (Map.Entry<Integer, byte[]> row : hostRows.entrySet()) {
-                put.setInt(1, row.getKey());
-                put.setBytes(2, row.getValue());
-                put.executeUpdate();
-            }
-            connection.commit();
-            isWriting = false;
-            hasFailed = false;
-        } catch (SQLException e) {
-            throw failure("commit", e);
-        }
-    }
-
-    /* A second connection keeps the view of its first read, while commands continue. */
-    SnapshotWriter snapshot() {
         try {
-            return new Dump(open(false));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            run("commit", () -> {
+                if (!(old != null ? old.finish() : requireNonNull(writer).isInTransaction())) {
+                    throw new SQLException("SQLite has rolled the transaction back");
+                }
+                PreparedStatement put = link().kept("REPLACE INTO keel_host VALUES (?, ?)");
+                for (Map.Entry<Integer, byte[]> row : hostRows.entrySet()) {
+                    put.setInt(1, row.getKey());
+                    put.setBytes(2, row.getValue());
+                    put.executeUpdate();
+                }
+                link().closeKeysOf(put);
+                commit();
+            });
+        } catch (UncheckedIOException e) {
+            throw requireNonNull(e.getCause());
         }
     }
 
-    /*
-     * The rows arrive in any order, so foreign keys are off. Virtual tables notice their data only on a new connection.
-     */
+    private void commit() throws SQLException {
+        file.commit();
+        if (commands != null) {
+            commands.committed();
+        }
+        if (!migrated.isEmpty()) {
+            migrated.clear();
+            requireNonNull(writer).begin(true);
+        }
+        changing = null;
+    }
+
+    /* Members of release 0.4.0 read only rows. */
+    SnapshotWriter snapshot() {
+        StoreFile present = file;
+        try {
+            if (old != null) {
+                return present.snapshot(Dump::write);
+            }
+            return present.snapshot(
+                    changing == null && checkpoint()
+                            ? (reader, out) -> Pages.write(present.pages(), out)
+                            : (reader, out) -> Pages.writeCopy(reader, present.path, out));
+        } catch (SQLException e) {
+            throw new UncheckedIOException(failure("begin a snapshot", e));
+        }
+    }
+
+    private boolean checkpoint() throws SQLException {
+        isHalfway = true;
+        boolean isComplete = file.checkpoint();
+        isHalfway = false;
+        return isComplete;
+    }
+
+    /** Replaces a new store. */
     void restore(InputStream in) throws IOException {
+        if (!hostRows().isEmpty()) {
+            throw new IOException("the store in " + directory + " has data: restore a snapshot only into a new one");
+        }
         close();
-        try (Connection filling = open(false)) {
-            Dump.read(in, filling);
-            filling.commit();
+        StoreFile.delete(file.path);
+        try {
+            Pages.restore(in, file.path);
+            file = new StoreFile(directory);
+            changing = null;
+            load();
         } catch (SQLException e) {
             throw failure("restore a snapshot", e);
         }
-        connection = open(true);
-        isNew = false;
-        isWriting = false;
-        isQueryOnly = false;
     }
 
-    /** Closes the file, which rolls the open transaction back. */
     void close() throws IOException {
         try {
-            connection.close();
+            file.close();
+            if (writer != null) {
+                writer.close();
+            }
         } catch (SQLException e) {
             throw failure("close", e);
         }
     }
 
-    private IOException failure(String what, SQLException cause) {
-        return new IOException("SQLite cannot " + what + " in " + file + ": " + cause.getMessage(), cause);
+    IOException failure(String what, Exception cause) {
+        return new IOException(
+                "SQLite cannot " + what + " in " + directory.resolve(StoreFile.NAME) + ": " + cause.getMessage(),
+                cause);
     }
 }

@@ -4,14 +4,20 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.keelraft.host.DiskStateMachine;
 import dev.keelraft.host.SnapshotWriter;
+import dev.keelraft.host.TimedStateMachine;
 import dev.keelraft.host.VersionedStateMachine;
+import dev.keelraft.host.internal.state.StoreHooks;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * A state machine whose state is an SQLite database. A subclass supplies the SQL for each version of its schema, and
@@ -37,15 +43,17 @@ import java.util.Map;
  * failed, as on a full disk, the group stops on this member, even if the command has caught the exception. The next
  * start executes the command again.
  *
- * <p>The connection is valid only during the call, and its statements are closed afterwards. It rejects SQL that would
- * end the transaction or is not deterministic: {@code COMMIT}, {@code ROLLBACK} other than to a savepoint,
- * {@code PRAGMA}, {@code ATTACH}, {@code ANALYZE}, temporary tables, deferred constraints, {@code random()} and
- * {@code CURRENT_TIMESTAMP}. It cannot detect a use of the time value {@code 'now'}, so avoid that value, and put the
- * time into the command. Foreign keys are enforced. Names that begin with {@code keel_} are reserved.
+ * <p>The connection is valid only during the call, and its statements are closed afterwards. SQL does what it does in
+ * plain SQLite with foreign keys on, or is refused with its reason. {@code CURRENT_TIMESTAMP} and {@code 'now'} give the
+ * time of the entry. Randomness, the local time zone, and SQL that would end the transaction are refused. Names that
+ * begin with {@code keel_} are reserved.
+ *
+ * <p><b>Keep all state in the database, and none in fields.</b> Reads run on other threads, concurrently with commands.
+ * After runaway SQL, SQLite drops the uncommitted commands, and this class executes them again.
  *
  * @since 0.4.0
  */
-public abstract class SqliteStateMachine implements DiskStateMachine, VersionedStateMachine {
+public abstract class SqliteStateMachine implements DiskStateMachine, VersionedStateMachine, TimedStateMachine {
     /**
      * A read-only query of the database.
      *
@@ -57,9 +65,17 @@ public abstract class SqliteStateMachine implements DiskStateMachine, VersionedS
         T run(Connection db) throws SQLException;
     }
 
-    private final List<String> schema;
+    /** What {@link Object#toString} appends to the name of a class or an array. */
+    private static final Pattern IDENTITY_HASH =
+            Pattern.compile("@(?<=(?:\\[[BCDFIJSZ]|;|[.$][A-Z0-9][\\w$/]{0,99})@)[0-9a-f]{1,8}(?![\\w-]|\\.\\w)");
+
+    static {
+        StoreHooks.register(SqliteStateMachine.class, machine -> machine.hooks);
+    }
+
+    private final Schema schema;
     private final Database database;
-    private int version = 1;
+    private final Hooks hooks;
 
     /**
      * Opens the database in a directory, or creates it.
@@ -68,11 +84,16 @@ public abstract class SqliteStateMachine implements DiskStateMachine, VersionedS
      * @param schema the SQL that creates version 1, and then for each later version the SQL that migrates to it. Never
      *     change a migration that has already run; append a new one
      * @throws IllegalArgumentException if the SQL fails on an empty database
+     * @throws IllegalStateException if the SQL differs from what has run on this database
      */
     protected SqliteStateMachine(Path directory, String... schema) throws IOException {
-        this.schema = List.of(schema);
-        Database.check(this.schema);
-        this.database = new Database(directory);
+        this(directory, Budget.Limits.COMMAND, Schema.of(List.of(schema)));
+    }
+
+    SqliteStateMachine(Path directory, Budget.Limits limits, Schema schema) throws IOException {
+        this.schema = schema;
+        this.database = new Database(directory, schema, limits);
+        this.hooks = new Hooks(schema, database);
     }
 
     /**
@@ -86,7 +107,7 @@ public abstract class SqliteStateMachine implements DiskStateMachine, VersionedS
     /**
      * Returns the result for a command that has thrown an exception. The default implementation returns
      * {@code "error: "} followed by the exception's message, or by its class name if it has no message that is the same
-     * on all members.
+     * on all members. It leaves out identity hashes, as in {@code [B@1b6d3586}.
      */
     protected byte[] refusal(Exception failure) {
         // The JVM leaves out the messages of these once their code is compiled.
@@ -95,10 +116,12 @@ public abstract class SqliteStateMachine implements DiskStateMachine, VersionedS
                 || failure instanceof ArithmeticException
                 || failure instanceof ClassCastException
                 || failure instanceof ArrayStoreException;
+        String message =
+                isOfJvm || failure.getMessage() == null ? failure.getClass().getName() : failure.getMessage();
         return ("error: "
-                        + (isOfJvm || failure.getMessage() == null
-                                ? failure.getClass().getName()
-                                : failure.getMessage()))
+                        + (database.hasOldRules()
+                                ? message
+                                : IDENTITY_HASH.matcher(message).replaceAll("")))
                 .getBytes(UTF_8);
     }
 
@@ -107,18 +130,19 @@ public abstract class SqliteStateMachine implements DiskStateMachine, VersionedS
      * it before you use a new column.
      */
     public final int version() {
-        return version;
+        return hooks.version();
     }
 
     /**
      * Runs a read-only query. Call this method within a read of the group:
-     * {@code group.read(state -> state.query(...))}.
+     * {@code group.read(state -> state.query(...))}. All queries of one read see the same commit, and fail at the
+     * timeout of the read.
      *
      * @throws IllegalStateException if the query throws an {@link SQLException}
      */
     public final <T> T query(Query<T> query) {
         try {
-            return database.query(query);
+            return hooks.query(query);
         } catch (SQLException e) {
             throw new IllegalStateException("the query has failed: " + e.getMessage(), e);
         }
@@ -126,7 +150,13 @@ public abstract class SqliteStateMachine implements DiskStateMachine, VersionedS
 
     @Override
     public final byte[] apply(long index, byte[] command) {
-        return database.execute(db -> apply(db, index, command), this::refusal);
+        return database.execute(db -> apply(db, index, command.clone()), this::refusal);
+    }
+
+    /** Sets the time that SQL sees. The host calls this method; a test without a host can call it too. */
+    @Override
+    public final void useTime(Optional<Instant> time) {
+        database.useTime(time);
     }
 
     @Override
@@ -137,15 +167,12 @@ public abstract class SqliteStateMachine implements DiskStateMachine, VersionedS
     /* A new database gets its schema here. All others have it: from their files, a snapshot, or migrateTo. */
     @Override
     public final void useVersion(int next) {
-        version = next;
-        if (database.isNew()) {
-            schema.subList(0, next).forEach(database::migrate);
-        }
+        hooks.useVersion(next);
     }
 
     @Override
     public final void migrateTo(int next) {
-        database.migrate(schema.get(next - 1));
+        database.migrateTo(next);
     }
 
     @Override
@@ -156,11 +183,17 @@ public abstract class SqliteStateMachine implements DiskStateMachine, VersionedS
     @Override
     public final void commit(Map<Integer, byte[]> hostRows) throws IOException {
         database.commit(hostRows);
+        hooks.committed();
     }
 
-    /** Does nothing, because each commit syncs. */
     @Override
-    public final void sync() {}
+    public final void sync() {
+        try {
+            database.file().sync();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
 
     @Override
     public final SnapshotWriter snapshot() {

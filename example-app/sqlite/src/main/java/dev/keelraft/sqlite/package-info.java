@@ -3,8 +3,14 @@
  * subclass with {@link dev.keelraft.host.RaftHost#groupOnDisk}.
  */
 /*
- * For readers of the source: Database manages the transactions, Guard and Rules stand between the user's code and the
- * connection, and Dump writes and reads snapshots.
+ * For readers of the source:
+ *
+ *   a command     Database > Commands > CommandSession > the user's code > GuardedStatement > Statements > Judge.
+ *                 Writer is their connection, with LocalFunctions for the time, and a Budget against runaway SQL
+ *   a query       Hooks > Readers > QuerySession > the user's code
+ *   a migration   Schema > Plan, through the log > Database > Migration > Facts
+ *   the files     StoreFile commits and syncs, Pages are the snapshots, and RowDigest compares the members
+ *   release 0.4.0 OldCommands, OldGuard, OldRules and Dump serve a group until its gate
  */
 @NullMarked
 package dev.keelraft.sqlite;

@@ -68,8 +68,11 @@ class SqliteStateMachineTest {
 
             writer.release();
 
-            assertThat(Files.size(directory.resolve("state.db"))).isGreaterThan(1_000_000);
+            boolean hasCheckpointed = Files.size(directory.resolve("state.db")) > 1_000_000;
             notes.commit(ROWS);
+            assertThat(hasCheckpointed)
+                    .as("unless SQLite has the bug in checkpoints")
+                    .isEqualTo(!notes.select("SELECT sqlite_version()").contains("3.45.3"));
             assertThat(notes.select(ALL)).hasSize(2);
         }
     }
@@ -153,11 +156,7 @@ class SqliteStateMachineTest {
     }
 
     private static void behindItsBack(SqliteStateMachine machine, String sql) throws Exception {
-        try (Statement statement = ((Connection)
-                        field(field(machine, SqliteStateMachine.class, "database"), Database.class, "connection"))
-                .createStatement()) {
-            statement.execute(sql);
-        }
+        ((Database) field(machine, SqliteStateMachine.class, "database")).link().run(sql);
     }
 
     private static Object field(Object owner, Class<?> type, String name) throws ReflectiveOperationException {
@@ -204,11 +203,6 @@ class SqliteStateMachineTest {
                 .hasMessageContaining("no such table: nodes");
         assertThatThrownBy(() -> new Scripted(directory, "CREATE TABLE a (b UNIQUE ON CONFLICT ROLLBACK)"))
                 .hasMessageContaining("ROLLBACK is not allowed");
-        assertThatThrownBy(() -> new Scripted(
-                        directory,
-                        NOTES + "; CREATE TABLE tags (note REFERENCES notes (text) ON DELETE CASCADE)",
-                        "DROP TABLE notes"))
-                .hasMessageContaining("tags refers to notes");
     }
 
     @Test

@@ -36,14 +36,11 @@ class StoppedGroupTest {
         }
     }
 
-    /** Proposes on the loop thread, so that the commands arrive together. Returns how many are acknowledged. */
+    /** Proposes many commands at once. Returns how many are acknowledged. */
     private static long insertUpTo(int last, RaftGroup<Numbers> group) {
-        return group
-                .read(any -> IntStream.rangeClosed(1, last)
-                        .mapToObj(number ->
-                                group.propose(("INSERT INTO numbers VALUES (" + number + ")").getBytes(UTF_8)))
-                        .toList())
-                .join()
+        return IntStream.rangeClosed(1, last)
+                .mapToObj(number -> group.propose(("INSERT INTO numbers VALUES (" + number + ")").getBytes(UTF_8)))
+                .toList()
                 .stream()
                 .filter(answer ->
                         answer.handle((result, failure) -> failure == null).join())

@@ -10,8 +10,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Refuses SQL that would end the host's transaction, or have other effects on each member. */
-final class Rules {
+/** The SQL that release 0.4.0 refuses: see {@link OldCommands}. */
+final class OldRules {
     /** Literals, quoted names and comments. */
     private static final Pattern OPAQUE =
             Pattern.compile("'[^']*+'|\"[^\"]*+\"|`[^`]*+`|\\[[^]]*+]|--[^\\n]*+|/\\*.*?\\*/", Pattern.DOTALL);
@@ -34,14 +34,30 @@ final class Rules {
     private static final Pattern DROP = Pattern.compile(
             "\\bDROP\\s+TABLE\\s+(?:IF\\s+EXISTS\\s+)?(?:main\\.)?[\"`'\\[]?(\\w+)", Pattern.CASE_INSENSITIVE);
 
-    private Rules() {}
+    private OldRules() {}
 
-    /**
-     * Throws unless the SQL may run.
-     *
-     * @param writes false for a query, whose result may depend on chance
-     */
-    static void check(String sql, boolean writes) throws SQLException {
+    /** Returns how many versions of a schema that release accepts. */
+    static int acceptedVersions(List<String> schema) {
+        int accepted = 0;
+        try (Link memory = Link.inMemory();
+                Statement statement = memory.connection.createStatement()) {
+            memory.stopWhen(new Budget(Budget.Limits.COMMAND, true, () -> 0)::check);
+            for (String sql : schema) {
+                check(sql);
+                checkDrops(sql, statement);
+                // That release has tried all versions without foreign keys, and has then created version 1 with them.
+                statement.executeUpdate("PRAGMA foreign_keys = " + (accepted == 0));
+                statement.executeUpdate(sql);
+                accepted++;
+            }
+            return accepted;
+        } catch (SQLException e) {
+            return accepted;
+        }
+    }
+
+    /** Throws unless the SQL may run. */
+    static void check(String sql) throws SQLException {
         if (ALLOWED.contains(sql)) {
             return;
         }
@@ -56,7 +72,7 @@ final class Rules {
             if (ALLOWED.size() < REMEMBERED_MAX && sql.length() <= REMEMBERED_CHARS_MAX) {
                 ALLOWED.add(sql);
             }
-        } else if (writes) {
+        } else {
             throw new SQLException(chance.group().replace('(', ' ').strip()
                     + " would differ between the members: put the value into the command");
         }
@@ -65,7 +81,7 @@ final class Rules {
     /**
      * Throws if a migration drops a table that a remaining one refers to. SQLite would delete the rows there, or fail.
      */
-    static void checkDrops(String sql, Statement before) throws SQLException {
+    private static void checkDrops(String sql, Statement before) throws SQLException {
         List<String> dropped = DROP.matcher(sql)
                 .results()
                 .map(drop -> drop.group(1).toLowerCase(Locale.ROOT))

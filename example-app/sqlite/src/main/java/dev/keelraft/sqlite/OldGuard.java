@@ -16,10 +16,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands between one command or query and the connection. It applies the {@link Rules}, closes the statements, and sees
+ * Stands between one of the {@link OldCommands} and the connection.
+ * It applies the {@link OldRules}, closes the statements, and sees
  * each failure of SQLite, even if the user's code catches it.
  */
-final class Guard {
+final class OldGuard {
     /** A failure of SQLite that other members need not have. It may have rolled the whole transaction back. */
     static final class StoreFailure extends SQLException {
         private static final long serialVersionUID = 1;
@@ -41,20 +42,19 @@ final class Guard {
 
     private static final int BUSY = 5;
 
-    private static final int READONLY = 8;
     private static final Set<String> REFUSED =
             Set.of("commit", "abort", "setAutoCommit", "setReadOnly", "setTransactionIsolation", "unwrap");
     private static final Set<String> WITH_SQL =
             Set.of("prepareStatement", "execute", "executeQuery", "executeUpdate", "executeLargeUpdate", "addBatch");
 
     private final Connection connection;
-    private final boolean isCommand;
+
     private final List<Statement> statements = new ArrayList<>();
     private @Nullable StoreFailure failure;
     private boolean hasEnded;
 
-    Guard(Connection real, boolean isCommand) {
-        this.isCommand = isCommand;
+    OldGuard(Connection real) {
+
         this.connection = wrap(Connection.class, real);
     }
 
@@ -89,7 +89,7 @@ final class Guard {
                             + " is not allowed: keel-sqlite manages the transaction. To roll a command back, throw an exception");
         }
         if (arguments != null && arguments[0] instanceof String sql && WITH_SQL.contains(name)) {
-            Rules.check(sql, isCommand);
+            OldRules.check(sql);
         }
         try {
             return guarded(method.invoke(real, arguments), method.getReturnType());
@@ -107,9 +107,7 @@ final class Guard {
         }
         int code = thrown.getErrorCode() & 0xff;
         String text = String.valueOf(thrown.getMessage());
-        if (code == READONLY) {
-            return isCommand;
-        }
+
         return code == BUSY
                 ? !text.contains("SQL statements in progress")
                 : !SAME_EVERYWHERE.contains(code)

@@ -1,0 +1,95 @@
+package dev.keelraft.sqlite;
+
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.lang.management.ManagementFactory;
+import java.sql.SQLException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Ends runaway SQL in a command, or in one statement of a migration. It counts the steps of SQLite, because those are
+ * the same on all members.
+ *
+ * <p>A step can be slow or write much, as when a text grows in an endless recursion. So processor time and written bytes
+ * have limits too. Members can disagree about a command that just reaches one of those two, and the digest then shows
+ * it. Without them, such a command would stop all members, again after each restart.
+ */
+final class Budget {
+    /** The limits. A migration gets more for more data. */
+    record Limits(long steps, long processorNanos, long bytes) {
+        static final Limits COMMAND = new Limits(250_000_000, TimeUnit.SECONDS.toNanos(30), 2L << 30);
+        static final Limits NONE = new Limits(Long.MAX_VALUE / 2, Long.MAX_VALUE, Long.MAX_VALUE);
+
+        /** Adds 2,000 steps and 0.2 ms for each row, a second for each megabyte, and four copies of the file. */
+        Limits forData(long rows, long fileBytes) {
+            return new Limits(
+                    steps + 2_000 * rows, processorNanos + 200_000 * rows + 1_000 * fileBytes, bytes + 4 * fileBytes);
+        }
+    }
+
+    /** The price of a row that Java reads, and of a function for dates. */
+    static final int STEPS_PER_CALL = 200;
+
+    /** By how much a count can be wrong: a cached statement continues to count where an earlier command has left it. */
+    static final long TOLERANCE = (Statements.MAX_IDLE + 64L) * Link.STEPS_PER_CHECK;
+
+    private static final Logger LOG = System.getLogger(Budget.class.getName());
+
+    private final Limits limits;
+    private final long tolerance;
+    private final LongSupplier logBytes;
+    private long steps;
+    private boolean isMeasuring;
+    private long firstNanos;
+    private long firstBytes;
+    private boolean isUsedUp;
+
+    /** The count is exact if no statement is cached. */
+    Budget(Limits limits, boolean isExact, LongSupplier logBytes) {
+        this.limits = limits;
+        this.tolerance = isExact ? 0 : TOLERANCE;
+        this.logBytes = logBytes;
+    }
+
+    void spend(long more) {
+        steps += more;
+        if (steps > limits.steps + tolerance) {
+            isUsedUp = true;
+        }
+    }
+
+    /** Counts {@link Link#STEPS_PER_CHECK}, and returns whether the budget is used up. */
+    boolean check() {
+        spend(Link.STEPS_PER_CHECK);
+        long nanos = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
+        long bytes = logBytes.getAsLong();
+        if (!isMeasuring) {
+            isMeasuring = true;
+            firstNanos = nanos;
+            firstBytes = bytes;
+        } else if (!isUsedUp() && (nanos - firstNanos > limits.processorNanos || bytes - firstBytes > limits.bytes)) {
+            isUsedUp = true;
+            LOG.log(
+                    Level.WARNING,
+                    "SQL is refused after " + TimeUnit.NANOSECONDS.toSeconds(nanos - firstNanos)
+                            + " s of processor time and " + (bytes - firstBytes) + " written bytes");
+        }
+        return isUsedUp();
+    }
+
+    boolean isUsedUp() {
+        return isUsedUp;
+    }
+
+    /** Returns whether only an exact count can tell if the limit is kept. */
+    boolean isUncertain() {
+        return !isUsedUp && steps > limits.steps - tolerance;
+    }
+
+    /* The text must not depend on which limit a member has met first. */
+    SQLException refusal() {
+        return new SQLException("the SQL has run for too long, or written too much: the limit is " + limits.steps
+                + " steps. Look for an endless recursion, or split the work");
+    }
+}

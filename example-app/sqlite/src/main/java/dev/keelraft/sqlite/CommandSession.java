@@ -1,0 +1,212 @@
+package dev.keelraft.sqlite;
+
+import dev.keelraft.sqlite.Program.Effect;
+import java.sql.SQLException;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.sqlite.SQLiteErrorCode;
+import org.sqlite.SQLiteException;
+
+/** One run of a command, or of a statement in a migration. It decides whose fault a failure is. */
+final class CommandSession extends Session {
+    /** The primary result codes that depend only on the SQL and the data. */
+    private static final Set<SQLiteErrorCode> SAME_EVERYWHERE = Set.of(
+            SQLiteErrorCode.SQLITE_ERROR,
+            SQLiteErrorCode.SQLITE_ABORT,
+            SQLiteErrorCode.SQLITE_LOCKED,
+            SQLiteErrorCode.SQLITE_TOOBIG,
+            SQLiteErrorCode.SQLITE_CONSTRAINT,
+            SQLiteErrorCode.SQLITE_MISMATCH,
+            SQLiteErrorCode.SQLITE_MISUSE,
+            SQLiteErrorCode.SQLITE_RANGE,
+            SQLiteErrorCode.SQLITE_AUTH,
+            SQLiteErrorCode.SQLITE_ROW,
+            SQLiteErrorCode.SQLITE_DONE);
+
+    /** SQL alone can cause these, for example with a full-text index that lacks some rows. */
+    private static final Set<SQLiteErrorCode> INCONSISTENT = Set.of(
+            SQLiteErrorCode.SQLITE_CORRUPT_VTAB,
+            SQLiteErrorCode.SQLITE_CORRUPT_INDEX,
+            SQLiteErrorCode.SQLITE_CORRUPT_SEQUENCE);
+
+    private final Writer writer;
+    private final Budget budget;
+
+    /** What all statements so far can have done. */
+    private final Program all = new Program();
+
+    /** Whether {@code changes()} no longer shows an earlier command, or a commit of this member. */
+    private boolean hasOwnChanges;
+
+    private @Nullable GuardedStatement lastInsert;
+
+    /** Why the command is refused, even if it catches the exception. */
+    private @Nullable SQLException verdict;
+
+    /** A failure of SQLite that other members need not have. */
+    private @Nullable SQLException storeFailure;
+
+    private @Nullable Exception thrown;
+
+    CommandSession(Writer writer, Budget budget) {
+        super(writer.link, writer.statements);
+        this.writer = writer;
+        this.budget = budget;
+    }
+
+    /** Runs the user's code. Its result counts only if there is no {@link #refusal}. */
+    byte @Nullable [] run(SqliteStateMachine.Query<byte[]> work) throws SQLException {
+        byte[] result = null;
+        link.stopWhen(budget::check);
+        try {
+            result = work.run(connection());
+        } catch (Exception e) {
+            thrown = e;
+        } finally {
+            end();
+        }
+        try {
+            check();
+            if (thrown == null && all.has(Effect.WRITES_VIRTUAL_TABLE)) {
+                // A full-text index keeps its changes in memory until then, and writing them can fail.
+                link.step("SAVEPOINT keel_flush");
+                link.step("RELEASE keel_flush");
+            }
+        } catch (SQLException e) {
+            failed(e);
+            thrown = e;
+        }
+        return result;
+    }
+
+    /**
+     * Returns why the command must be taken back, if it must.
+     *
+     * @throws SQLException if the store has failed
+     */
+    Optional<Exception> refusal() throws SQLException {
+        if (storeFailure != null) {
+            throw storeFailure;
+        }
+        return Optional.ofNullable(thrown);
+    }
+
+    /** Returns a failure that is either a full disk, or the end of an AUTOINCREMENT. SQLite has one code for both. */
+    Optional<SQLException> ambiguousFailure() {
+        return Optional.ofNullable(storeFailure)
+                .filter(failure -> failure.getErrorCode() == SQLiteErrorCode.SQLITE_FULL.code
+                        && all.has(Effect.USES_AUTOINCREMENT));
+    }
+
+    boolean has(Effect effect) {
+        return all.has(effect);
+    }
+
+    Budget budget() {
+        return budget;
+    }
+
+    /** Notes that a row has got the highest rowid, after which SQLite draws random ones. */
+    void usedHighestRowid() {
+        verdict = new SQLException("an INTEGER PRIMARY KEY must be below " + Long.MAX_VALUE);
+    }
+
+    @Override
+    void check() throws SQLException {
+        if (storeFailure != null) {
+            throw new SQLException("SQLite has failed: " + storeFailure.getMessage(), storeFailure);
+        }
+        if (budget.isUsedUp()) {
+            throw budget.refusal();
+        }
+        if (verdict != null) {
+            throw verdict;
+        }
+    }
+
+    @Override
+    void failed(SQLException failure) {
+        // The driver's own errors have no code.
+        if (storeFailure != null
+                || verdict != null
+                || budget.isUsedUp()
+                || !(failure instanceof SQLiteException coded)) {
+            return;
+        }
+        if (!isSameEverywhere(coded)) {
+            storeFailure = failure;
+        } else if (!writer.isInTransaction()) {
+            verdict = failure;
+        }
+    }
+
+    static boolean isSameEverywhere(SQLiteException failure) {
+        return SAME_EVERYWHERE.contains(SQLiteErrorCode.getErrorCode(failure.getErrorCode() & 0xff))
+                || INCONSISTENT.contains(failure.getResultCode())
+                || (failure.getResultCode() == SQLiteErrorCode.SQLITE_BUSY
+                        && String.valueOf(failure.getMessage()).contains("SQL statements in progress"));
+    }
+
+    @Override
+    void starts(GuardedStatement statement) throws SQLException {
+        Program program = statement.program();
+        all.effects.addAll(program.effects);
+        if (program.has(Effect.READS_CHANGES) && !hasOwnChanges) {
+            link.run("DELETE FROM keel_rowid WHERE 0");
+            hasOwnChanges = true;
+        }
+        if (lastInsert != null
+                && (lastInsert == statement
+                        || program.has(Effect.SETS_LAST_ROWID)
+                        || program.has(Effect.GENERATES_KEY))) {
+            lastInsert.key = lastInsert == statement || lastInsert.isClosed() ? Optional.empty() : keyOf(lastInsert);
+            lastInsert = null;
+        }
+        writer.functions.runs(program, statement.hasNowParameter());
+    }
+
+    @Override
+    void continues(GuardedStatement statement) {
+        budget.spend(Budget.STEPS_PER_CALL);
+        writer.functions.runs(statement.program(), statement.hasNowParameter());
+    }
+
+    @Override
+    void finished(GuardedStatement statement, boolean hasSucceeded) throws SQLException {
+        Program program = statement.program();
+        hasOwnChanges |= hasSucceeded && program.has(Effect.CHANGES_ROWS);
+        lastInsert = hasSucceeded && program.has(Effect.GENERATES_KEY) ? statement : lastInsert;
+        if (program.has(Effect.CHANGES_SCHEMA)) {
+            writer.forgetSchema();
+        } else if (program.has(Effect.ROLLS_BACK)) {
+            rolledBack();
+        }
+    }
+
+    @Override
+    Optional<Long> keyOf(GuardedStatement statement) throws SQLException {
+        if (statement != lastInsert) {
+            return statement.key;
+        }
+        BooleanSupplier counting = link.stopWhen(Link.NEVER);
+        try {
+            return Optional.of(link.number("SELECT last_insert_rowid()"));
+        } finally {
+            link.stopWhen(counting);
+        }
+    }
+
+    @Override
+    void rolledBack() throws SQLException {
+        if (all.has(Effect.CHANGES_SCHEMA)) {
+            writer.forgetSchema();
+        }
+    }
+
+    @Override
+    boolean isReplicated() {
+        return true;
+    }
+}

@@ -1,0 +1,139 @@
+package dev.keelraft.sqlite;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.sql.DatabaseMetaData;
+import java.sql.ParameterMetaData;
+import java.sql.ResultSet;
+import java.sql.ResultSetMetaData;
+import java.sql.SQLException;
+import java.util.Calendar;
+import java.util.Date;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Stands between the user and an object of the driver. This class is for results and metadata. */
+class Guarded implements InvocationHandler {
+    private static final Object[] NO_ARGUMENTS = {};
+
+    /** The driver has one object for a result and its metadata, and one for a statement and its parameters. */
+    private static final Set<Class<?>> WRAPPED =
+            Set.of(ResultSet.class, ResultSetMetaData.class, ParameterMetaData.class, DatabaseMetaData.class);
+
+    final Session session;
+
+    private final Object real;
+
+    /** The statement that this object comes from, if any. */
+    private final @Nullable GuardedStatement origin;
+
+    Guarded(Session session, Object real, @Nullable GuardedStatement origin) {
+        this.session = session;
+        this.real = real;
+        this.origin = origin;
+    }
+
+    final <T> T as(Class<T> type) {
+        return type.cast(Proxy.newProxyInstance(Guarded.class.getClassLoader(), new Class<?>[] {type}, this));
+    }
+
+    @Override
+    public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] given) throws Throwable {
+        Object[] arguments = given == null ? NO_ARGUMENTS : given;
+        String name = method.getName();
+        if (method.getDeclaringClass() == Object.class) {
+            return switch (name) {
+                case "equals" -> proxy == arguments[0];
+                case "hashCode" -> System.identityHashCode(proxy);
+                default -> "keel-sqlite " + proxy.getClass().getInterfaces()[0].getSimpleName();
+            };
+        }
+        if (session.hasEnded() || isClosed()) {
+            return switch (name) {
+                case "close" -> null;
+                case "isClosed" -> true;
+                default ->
+                    throw new SQLException(
+                            session.hasEnded()
+                                    ? "the connection is valid only during its command or query"
+                                    : "the statement is closed");
+            };
+        }
+        if (!name.equals("close")) {
+            session.check();
+        }
+        try {
+            return switch (name) {
+                case "isWrapperFor" -> ((Class<?>) arguments[0]).isInstance(proxy);
+                case "unwrap" -> unwrap(proxy, (Class<?>) arguments[0]);
+                case "getConnection" -> session.connection();
+                default -> call(method, arguments);
+            };
+        } catch (SQLException e) {
+            session.failed(e);
+            session.check();
+            throw e;
+        }
+    }
+
+    private static Object unwrap(Object proxy, Class<?> type) throws SQLException {
+        if (!type.isInstance(proxy)) {
+            throw new SQLException("unwrap is not allowed: keel-sqlite must see each statement");
+        }
+        return proxy;
+    }
+
+    /* The driver's object may serve another statement by now. */
+    boolean isClosed() {
+        return origin != null && origin.isClosed();
+    }
+
+    @Nullable
+    Object call(Method method, Object[] arguments) throws SQLException {
+        if (method.getName().equals("getStatement")) {
+            return origin == null ? null : origin.proxy();
+        }
+        if (method.getName().equals("next") && origin != null) {
+            session.continues(origin);
+        }
+        Object result = forward(method, arguments, origin);
+        if (result instanceof Date
+                && session.isReplicated()
+                && !(arguments[arguments.length - 1] instanceof Calendar)) {
+            checkZone((ResultSet) real, arguments[0]);
+        }
+        if (real instanceof DatabaseMetaData && result instanceof ResultSet) {
+            session.opened(((ResultSet) ((Guarded) Proxy.getInvocationHandler(result)).real)::close);
+        }
+        return result;
+    }
+
+    /* The driver takes an integer for milliseconds, and reads anything else in the time zone of the JVM. */
+    private static void checkZone(ResultSet row, Object column) throws SQLException {
+        Object value = column instanceof String label ? row.getObject(label) : row.getObject((int) column);
+        if (!(value instanceof Long || value instanceof Integer)) {
+            throw new SQLException("the time in column " + column + " would differ between members in different zones:"
+                    + " pass a Calendar, or use getString");
+        }
+    }
+
+    /** Calls the driver. */
+    final @Nullable Object forward(Method method, Object[] arguments, @Nullable GuardedStatement statement)
+            throws SQLException {
+        try {
+            Object result = method.invoke(real, arguments);
+            Class<?> type = method.getReturnType();
+            return result != null && type.isInterface() && WRAPPED.contains(type)
+                    ? new Guarded(session, result, statement).as(type)
+                    : result;
+        } catch (ReflectiveOperationException e) {
+            if (e.getCause() instanceof SQLException thrown) {
+                throw thrown;
+            } else if (e.getCause() instanceof Error thrown) {
+                throw thrown;
+            }
+            throw e.getCause() instanceof RuntimeException thrown ? thrown : new IllegalStateException(e);
+        }
+    }
+}

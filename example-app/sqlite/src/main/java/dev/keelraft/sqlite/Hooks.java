@@ -1,0 +1,138 @@
+package dev.keelraft.sqlite;
+
+import dev.keelraft.host.internal.state.StoreHooks;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Gives the host the plans and the views of a database, and tells the user's code which view its thread has. */
+final class Hooks extends StoreHooks {
+    /** The read that runs on this thread. */
+    private static final ThreadLocal<@Nullable Reading> READING = new ThreadLocal<>();
+
+    private record Reading(Hooks store, Readers.Reader reader, int version, BooleanSupplier isOver) {}
+
+    private final Schema schema;
+    private final Database database;
+    private boolean hasVersion;
+    private volatile int version = 1;
+    private volatile int committedVersion = 1;
+
+    Hooks(Schema schema, Database database) {
+        this.schema = schema;
+        this.database = database;
+    }
+
+    private @Nullable Reading reading() {
+        Reading reading = READING.get();
+        return reading != null && reading.store == this ? reading : null;
+    }
+
+    /** Returns the version of what this thread sees. */
+    int version() {
+        Reading reading = reading();
+        return reading == null ? version : reading.version;
+    }
+
+    void useVersion(int next) {
+        version = next;
+        if (!hasVersion) {
+            hasVersion = true;
+            committedVersion = next;
+            database.createIfNew(next);
+        }
+    }
+
+    void committed() {
+        committedVersion = version;
+    }
+
+    <T> T query(SqliteStateMachine.Query<T> query) throws SQLException {
+        Reading reading = reading();
+        return reading == null ? database.query(query) : reading.reader.query(query, reading.isOver);
+    }
+
+    @Override
+    public void attach(boolean hasGate) {
+        database.attach(hasGate);
+    }
+
+    @Override
+    public boolean hasPassedGate() {
+        return database.hasPassedGate();
+    }
+
+    @Override
+    public long fingerprint(int upTo) {
+        return schema.fingerprint(upTo);
+    }
+
+    @Override
+    public boolean needsPlan(int next) {
+        return !schema.isOld(next);
+    }
+
+    @Override
+    public byte[] plan(int next) {
+        int from = Math.min(version, next);
+        return new Plan(schema.fingerprint(from), schema.between(from, next)).encode();
+    }
+
+    @Override
+    public Optional<String> follow(int next, byte[] bytes) {
+        Optional<Plan> plan =
+                Plan.decode(bytes).filter(decoded -> version + decoded.texts().size() == next);
+        return plan.isEmpty() ? Optional.of("the entry has an invalid plan") : database.follow(version, plan.get());
+    }
+
+    @Override
+    public String engine() {
+        return "SQLite " + database.file().sqliteVersion;
+    }
+
+    @Override
+    public View view() throws IOException {
+        try {
+            return new Commit(database.file().readers.open(), committedVersion);
+        } catch (SQLException e) {
+            throw database.failure("read", e);
+        }
+    }
+
+    private final class Commit implements View {
+        private final Readers.Reader reader;
+        private final int seenVersion;
+
+        Commit(Readers.Reader reader, int seenVersion) {
+            this.reader = reader;
+            this.seenVersion = seenVersion;
+        }
+
+        @Override
+        public <T> T run(Supplier<T> code, BooleanSupplier isOver) {
+            READING.set(new Reading(Hooks.this, reader, seenVersion, isOver));
+            try {
+                return code.get();
+            } finally {
+                READING.remove();
+            }
+        }
+
+        @Override
+        public Digest digest(byte[] from) throws IOException {
+            try {
+                return RowDigest.of(reader.link, from, RowDigest.PART_BYTES);
+            } catch (SQLException e) {
+                throw database.failure("compute the digest", e);
+            }
+        }
+
+        @Override
+        public void close() {
+            reader.close();
+        }
+    }
+}

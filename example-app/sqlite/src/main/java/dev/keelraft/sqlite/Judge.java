@@ -1,0 +1,291 @@
+package dev.keelraft.sqlite;
+
+import dev.keelraft.sqlite.Program.Effect;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+
+/**
+ * Refuses the statements that would end the host's transaction, or have another effect on each member. It asks SQLite
+ * for the <a href="https://sqlite.org/opcode.html">program</a> of a statement, which includes views and triggers.
+ * Tokens decide only where no program can: a PRAGMA acts when it is prepared, and a definition runs later.
+ * {@link LocalFunctions} refuses functions when they are called. A judge is valid until the schema changes.
+ */
+final class Judge {
+    /** The pragmas whose result follows from the schema, whatever their argument. */
+    private static final Set<String> OF_SCHEMA =
+            Set.of("table_info", "table_xinfo", "index_list", "index_info", "index_xinfo", "foreign_key_list");
+
+    private static final Set<String> OF_TRANSACTION =
+            Set.of("BEGIN", "COMMIT", "END", "ATTACH", "DETACH", "VACUUM", "ANALYZE");
+
+    /** After these words, a definition names an object. */
+    private static final Set<String> BEFORE_NAME =
+            Set.of("table", "index", "view", "trigger", "exists", "on", "to", "references", "savepoint", "release");
+
+    private static final int MAIN = 0;
+    private static final int SCHEMA_ROOT = 1;
+    private static final int ROOTPAGE_COLUMN = 3;
+    private static final int ON_ERROR_ROLLBACK = 1;
+    private static final int FLAG_LAST_ROWID = 0x20;
+
+    private final Link link;
+    private final boolean isMigration;
+    private final Catalog catalog;
+
+    /** The tables that do not have the highest rowid. No command can add it. */
+    private final Set<Integer> haveFreeRowids = new HashSet<>();
+
+    /** A migration may use temporary tables, because they end with it. */
+    Judge(Link link, boolean isMigration) throws SQLException {
+        this.link = link;
+        this.isMigration = isMigration;
+        this.catalog = new Catalog(link);
+    }
+
+    /** Judges a statement of a query. Its connection refuses all writes, and its result may differ between members. */
+    static Program ofQuery(Sql sql) throws SQLException {
+        checkVerb(sql);
+        if (sql.verb().equals("EXPLAIN") && (sql.at(1).is("PRAGMA") || sql.at(3).is("PRAGMA"))) {
+            throw new SQLException("EXPLAIN PRAGMA is not allowed: it can change the connection");
+        }
+        return new Program();
+    }
+
+    private static void checkVerb(Sql sql) throws SQLException {
+        String verb = sql.verb();
+        // The driver executes BACKUP and RESTORE itself.
+        if (OF_TRANSACTION.contains(verb)
+                || verb.startsWith("BACKUP")
+                || verb.startsWith("RESTORE")
+                || (verb.equals("ROLLBACK") && sql.tokens().stream().noneMatch(token -> token.is("TO")))) {
+            throw new SQLException(verb + " is not allowed: keel-sqlite manages the transaction and the file."
+                    + " To roll a command back, throw an exception");
+        }
+        if (verb.equals("PRAGMA")
+                && !OF_SCHEMA.contains(sql.pragma())
+                && (sql.hasArgument() || !sql.pragma().equals("user_version"))) {
+            throw new SQLException("PRAGMA " + sql.pragma() + " is not allowed: keel-sqlite manages the connection");
+        }
+    }
+
+    /** Judges a statement of a command or a migration. */
+    Program of(Sql sql) throws SQLException {
+        checkVerb(sql);
+        Program program = new Program();
+        switch (sql.verb()) {
+            case "EXPLAIN" -> throw differs("EXPLAIN");
+            case "PRAGMA", "REINDEX" -> program.add(Effect.READS_CHANGES, true);
+            case "SAVEPOINT", "RELEASE", "ROLLBACK" -> {
+                checkNames(sql);
+                program.add(Effect.READS_CHANGES, true);
+                program.add(Effect.ROLLS_BACK, sql.at(0).is("ROLLBACK"));
+            }
+            case "CREATE", "ALTER", "DROP" -> {
+                checkNames(sql);
+                checkDefinition(sql);
+                program.effects.addAll(List.of(Effect.CHANGES_SCHEMA, Effect.READS_CHANGES, Effect.SETS_LAST_ROWID));
+                new Reading(sql, program).run();
+            }
+            default -> new Reading(sql, program).run();
+        }
+        return program;
+    }
+
+    private void checkNames(Sql sql) throws SQLException {
+        for (int i = 1; i < sql.tokens().size(); i++) {
+            boolean isOfObject = BEFORE_NAME.contains(
+                    sql.at(sql.at(i - 1).is(".") ? i - 3 : i - 1).name());
+            if (isOfObject || (sql.at(1).is("VIRTUAL") && sql.at(i - 1).is("="))) {
+                String name = sql.at(i).name();
+                checkReserved(name);
+                Optional<Catalog.Table> table = catalog.named(name);
+                if (table.isPresent()) {
+                    checkUse(table.get(), true);
+                }
+            }
+        }
+    }
+
+    static void checkReserved(String name) throws SQLException {
+        if (name.toLowerCase(Locale.ROOT).startsWith("keel_")) {
+            throw new SQLException(name + " is not allowed: names that begin with keel_ are reserved for keel-sqlite");
+        }
+    }
+
+    private static void checkDefinition(Sql sql) throws SQLException {
+        if (sql.find("CONFLICT", "ROLLBACK") >= 0
+                || IntStream.range(0, sql.tokens().size())
+                        .anyMatch(i -> sql.at(i).is("RAISE") && sql.at(i + 2).is("ROLLBACK"))) {
+            throw rollsBack();
+        }
+        // No program shows what a virtual table reads.
+        for (int i = 0; sql.at(1).is("VIRTUAL") && i < sql.tokens().size(); i++) {
+            if ((sql.at(i).is("USING") || sql.at(i).is("="))
+                    && sql.at(i + 1).name().matches("dbstat|(pragma|sqlite)_.*")) {
+                throw differs(sql.at(i + 1).name());
+            }
+        }
+    }
+
+    private static void checkUse(Catalog.Table table, boolean writes) throws SQLException {
+        if (table.kind() == Catalog.Kind.OWN) {
+            checkReserved(table.name());
+        } else if (table.kind() == Catalog.Kind.SHADOW_INDEX || (writes && table.isShadow())) {
+            throw new SQLException(
+                    table.name() + " is not allowed: use the virtual table " + table.owner() + ", which manages it");
+        }
+    }
+
+    private static SQLException differs(String what) {
+        return new SQLException(what + " would differ between the members: use it only in a query");
+    }
+
+    private static SQLException rollsBack() {
+        return new SQLException("ROLLBACK is not allowed: it would undo other commands too. Use ABORT");
+    }
+
+    /** One pass over the program of a statement. */
+    private final class Reading {
+        private final Sql sql;
+        private final Program program;
+        private final boolean isDefinition;
+
+        /** Whether the program reads tables for the user, and not to change the schema. */
+        private final boolean readsForUser;
+
+        /** The root page of each open cursor. */
+        private final Map<Integer, Integer> cursors = new HashMap<>();
+
+        private final Set<Integer> getNewRowids = new TreeSet<>();
+        private final Set<String> virtualTables = new HashSet<>();
+
+        Reading(Sql sql, Program program) {
+            this.sql = sql;
+            this.program = program;
+            this.isDefinition = program.has(Effect.CHANGES_SCHEMA);
+            this.readsForUser =
+                    !isDefinition || (sql.at(0).is("CREATE") && !sql.at(1).is("VIRTUAL"));
+        }
+
+        void run() throws SQLException {
+            try (PreparedStatement explain = link.connection.prepareStatement("EXPLAIN " + sql.text())) {
+                for (ResultSet step = explain.executeQuery(); step.next(); ) {
+                    read(step);
+                }
+            }
+            program.add(
+                    Effect.READS_CHANGES,
+                    program.otherCalls.contains("changes(0)") || program.pureCalls.contains("changes(0)"));
+            program.add(
+                    Effect.GENERATES_KEY,
+                    program.has(Effect.CHANGES_ROWS)
+                            && !sql.at(0).is("UPDATE")
+                            && !sql.at(0).is("DELETE"));
+            for (int root : getNewRowids) {
+                checkFreeRowids(root);
+            }
+            if (!virtualTables.isEmpty()) {
+                checkVirtualTables();
+            }
+        }
+
+        private void read(ResultSet step) throws SQLException {
+            switch (step.getString("opcode")) {
+                // The program of a trigger has its own cursors.
+                case "Init" -> cursors.clear();
+                case "Transaction" -> {
+                    boolean writes = step.getInt("p2") != 0;
+                    program.add(Effect.CHANGES_ROWS, writes && !isDefinition);
+                    if (step.getInt("p1") != MAIN && readsForUser && !isMigration) {
+                        throw new SQLException("a temporary table is not allowed: no restart or snapshot would keep it."
+                                + " Use WITH, or an ordinary table");
+                    }
+                }
+                case "OpenRead", "ReopenIdx" -> open(step, readsForUser, false);
+                case "OpenWrite" -> open(step, !isDefinition, true);
+                case "Clear" -> use(isDefinition || step.getInt("p2") != MAIN ? -1 : step.getInt("p1"), true);
+                case "Column" -> {
+                    if (rootOf(step) == SCHEMA_ROOT && step.getInt("p2") == ROOTPAGE_COLUMN) {
+                        throw differs("the column rootpage of sqlite_schema");
+                    }
+                }
+                case "NewRowid" -> getNewRowids.add(rootOf(step));
+                case "Insert" -> program.add(Effect.SETS_LAST_ROWID, (step.getInt("p5") & FLAG_LAST_ROWID) != 0);
+                case "MemMax" -> program.add(Effect.USES_AUTOINCREMENT, true);
+                case "FkCounter" -> program.add(Effect.DEFERS_KEYS, step.getInt("p1") != 0);
+                case "VOpen" -> virtualTables.add(step.getString("p4"));
+                case "VUpdate" -> {
+                    program.effects.addAll(List.of(Effect.WRITES_VIRTUAL_TABLE, Effect.SETS_LAST_ROWID));
+                    checkOnError(step.getInt("p5"));
+                }
+                case "Halt", "HaltIfNull" -> checkOnError(step.getInt("p2"));
+                case "Function" -> program.otherCalls.add(step.getString("p4"));
+                case "PureFunc" -> program.pureCalls.add(step.getString("p4"));
+                default -> {}
+            }
+        }
+
+        private void checkOnError(int action) throws SQLException {
+            if (action == ON_ERROR_ROLLBACK) {
+                throw rollsBack();
+            }
+        }
+
+        private int rootOf(ResultSet step) throws SQLException {
+            return cursors.getOrDefault(step.getInt("p1"), -1);
+        }
+
+        private void open(ResultSet step, boolean isForUser, boolean writes) throws SQLException {
+            int root = isForUser && step.getInt("p3") == MAIN ? step.getInt("p2") : -1;
+            cursors.put(step.getInt("p1"), root);
+            use(root, writes);
+        }
+
+        private void use(int root, boolean writes) throws SQLException {
+            Optional<Catalog.Table> table = catalog.at(root);
+            if (table.isPresent()) {
+                checkUse(table.get(), writes);
+            }
+        }
+
+        /* Such a row can come from a migration of release 0.4.0, or from an imported file. */
+        private void checkFreeRowids(int root) throws SQLException {
+            if (haveFreeRowids.contains(root) || catalog.at(root).isEmpty()) {
+                return;
+            }
+            String table = catalog.at(root).orElseThrow().name();
+            Optional<String> rowid = Catalog.rowidOf(table, link);
+            if (rowid.isPresent()
+                    && !link.texts("SELECT 1 FROM main." + Sql.quoted(table) + " WHERE " + rowid.get() + " = "
+                                    + Long.MAX_VALUE)
+                            .isEmpty()) {
+                throw new SQLException("SQLite would draw random rowids, because " + table + " has the rowid "
+                        + Long.MAX_VALUE + ": change that row");
+            }
+            haveFreeRowids.add(root);
+        }
+
+        /* A program names a virtual table only by its address. SQLite lists each pragma that has been used as a table. */
+        private void checkVirtualTables() throws SQLException {
+            for (String module : new TreeSet<>(link.texts("PRAGMA module_list"))) {
+                String name = module.toLowerCase(Locale.ROOT);
+                if (name.matches("dbstat|(pragma|sqlite)_.*")
+                        && !OF_SCHEMA.contains(name.replace("pragma_", ""))
+                        && link.rows("EXPLAIN SELECT 1 FROM " + Sql.quoted(name)).stream()
+                                .anyMatch(step -> virtualTables.contains(step.get(5)))) {
+                    throw differs(name);
+                }
+            }
+        }
+    }
+}

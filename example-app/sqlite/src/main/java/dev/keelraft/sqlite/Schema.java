@@ -1,0 +1,103 @@
+package dev.keelraft.sqlite;
+
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** The SQL of all versions in this member's code. It has run in memory, so a mistake shows at the start. */
+final class Schema {
+    /** A process opens the same schema for each group and each snapshot. */
+    private static volatile @Nullable Schema last;
+
+    private final List<String> texts;
+    private final long[] fingerprints;
+    private final int oldVersions;
+    private boolean needsTimeAtFirst;
+
+    private Schema(List<String> texts) throws SQLException {
+        this.texts = texts;
+        this.fingerprints = new long[texts.size() + 1];
+        for (int version = 1; version <= texts.size(); version++) {
+            fingerprints[version] = fingerprint(fingerprints[version - 1], texts.get(version - 1));
+        }
+        this.oldVersions = OldRules.acceptedVersions(texts);
+        try (Link memory = Link.inMemory()) {
+            createIn(memory);
+        }
+    }
+
+    /** Throws an {@link IllegalArgumentException} if the SQL fails on an empty database. */
+    static Schema of(List<String> texts) throws IOException {
+        if (texts.isEmpty()) {
+            throw new IllegalArgumentException("the schema needs the SQL of version 1");
+        }
+        Schema known = last;
+        try {
+            known = known != null && known.texts.equals(texts) ? known : new Schema(texts);
+        } catch (SQLException e) {
+            throw new IOException("SQLite cannot try the schema: " + e.getMessage(), e);
+        }
+        last = known;
+        return known;
+    }
+
+    /** Runs all versions on an empty database. A version that release 0.4.0 has accepted may have run, and passes. */
+    void createIn(Link memory) throws SQLException {
+        memory.run(StoreFile.TABLES);
+        try (Writer writer = new Writer(memory, Budget.Limits.COMMAND, () -> 0)) {
+            writer.functions.useTime(Optional.of(Instant.EPOCH));
+            for (int version = 1; version <= size(); version++) {
+                Optional<String> failure = Migration.run(writer, version, between(version - 1, version));
+                if (failure.isPresent() && isOld(version)) {
+                    return;
+                } else if (failure.isPresent()) {
+                    throw new IllegalArgumentException("invalid SQL: " + failure.get());
+                }
+                needsTimeAtFirst |= version == 1 && writer.functions.hasUsedTime();
+                memory.run("COMMIT; BEGIN");
+            }
+        }
+    }
+
+    int size() {
+        return texts.size();
+    }
+
+    /** Returns the SQL that leads from one version to another. */
+    List<String> between(int from, int to) {
+        return texts.subList(from, to);
+    }
+
+    /** Returns whether release 0.4.0 accepts the SQL up to a version. */
+    boolean isOld(int version) {
+        return version <= oldVersions;
+    }
+
+    /** Returns whether version 1 reads the clock, as for a row with a default. */
+    boolean needsTimeAtFirst() {
+        return needsTimeAtFirst;
+    }
+
+    /** Returns the hash of the SQL up to a version. Comments and spaces do not count. */
+    long fingerprint(int version) {
+        return fingerprints[version];
+    }
+
+    static long fingerprint(long before, String text) {
+        Hash hash = new Hash();
+        hash.add(before);
+        Sql.all(text).forEach(sql -> sql.addTo(hash));
+        return hash.finish();
+    }
+
+    /** Throws if this code has a version, and other SQL than the group has run up to it. */
+    void checkRan(int version, long fingerprint) {
+        if (version <= size() && fingerprint != fingerprints[version]) {
+            throw new IllegalStateException("the SQL up to version " + version + " of the schema differs from what the"
+                    + " group has run: start this member with the original SQL, and append a version for each change");
+        }
+    }
+}

@@ -1,0 +1,187 @@
+package dev.keelraft.sqlite;
+
+import java.sql.SQLException;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.sqlite.Function;
+import org.sqlite.SQLiteCommitListener;
+import org.sqlite.SQLiteErrorCode;
+import org.sqlite.SQLiteLimits;
+import org.sqlite.SQLiteUpdateListener;
+import org.sqlite.core.DB;
+
+/** The connection that runs commands and migrations under the present rules. */
+final class Writer implements AutoCloseable {
+    /** The limit for a text, a blob or a row. */
+    private static final int MAX_VALUE_BYTES = 256 << 20;
+
+    /*
+     * SQLite counts the violations of deferred keys, but the driver does not show that count. A new parent row looks
+     * for its children only if the count is above zero, and that search calls keel_searched.
+     */
+    private static final String KEY_PROBE = """
+            CREATE TEMP TABLE keel_parent (id PRIMARY KEY) WITHOUT ROWID;
+            CREATE TEMP TABLE keel_child (
+                id, parent AS (keel_searched(id)) REFERENCES keel_parent DEFERRABLE INITIALLY DEFERRED);
+            INSERT INTO keel_child VALUES (0)""";
+
+    /** Runs a command or a migration again, and returns its last session. */
+    interface Rerun {
+        CommandSession run() throws SQLException;
+    }
+
+    final Link link;
+    final Statements statements;
+    final LocalFunctions functions;
+    final Budget.Limits limits;
+
+    private final LongSupplier logBytes;
+    private @Nullable Judge judge;
+    private @Nullable CommandSession session;
+    private boolean isMigrating;
+    private boolean isInTransaction;
+    private boolean hasSearched;
+
+    /** Takes a connection without a transaction, and begins one. */
+    Writer(Link link, Budget.Limits limits, LongSupplier logBytes) throws SQLException {
+        this.link = link;
+        this.limits = limits;
+        this.logBytes = logBytes;
+        this.statements = new Statements(link, this::judge);
+        this.functions = new LocalFunctions(link, this::spendCall);
+        link.stopQueryingKeys();
+        link.connection.setLimit(SQLiteLimits.SQLITE_LIMIT_LENGTH, MAX_VALUE_BYTES);
+        listen();
+        link.run(KEY_PROBE);
+        begin(true);
+    }
+
+    private void spendCall() {
+        if (session != null) {
+            session.budget().spend(Budget.STEPS_PER_CALL);
+        }
+    }
+
+    private void listen() throws SQLException {
+        link.connection.addUpdateListener((type, schema, table, rowid) -> {
+            if (rowid == Long.MAX_VALUE && type != SQLiteUpdateListener.Type.DELETE && session != null) {
+                session.usedHighestRowid();
+            }
+        });
+        link.connection.addCommitListener(new SQLiteCommitListener() {
+            @Override
+            public void onCommit() {}
+
+            @Override
+            public void onRollback() {
+                isInTransaction = false;
+            }
+        });
+        Function searched = new Function() {
+            @Override
+            protected void xFunc() {
+                hasSearched = true;
+            }
+        };
+        Function.create(link.connection, "keel_searched", searched, 1, Function.FLAG_DETERMINISTIC);
+    }
+
+    /* A member with the statement in its cache does not judge it, so that work must not count. */
+    private Program judge(Sql sql) throws SQLException {
+        BooleanSupplier counting = link.stopWhen(Link.NEVER);
+        try {
+            judge = judge == null ? new Judge(link, isMigrating) : judge;
+            return judge.of(sql);
+        } finally {
+            link.stopWhen(counting);
+        }
+    }
+
+    void forgetSchema() throws SQLException {
+        judge = null;
+        statements.clear();
+    }
+
+    void setMigrating(boolean migrates) throws SQLException {
+        isMigrating = migrates;
+        forgetSchema();
+    }
+
+    CommandSession newSession(Budget.Limits allowed, boolean isExact) {
+        session = new CommandSession(this, new Budget(allowed, isExact, logBytes));
+        return session;
+    }
+
+    /** Returns the session whose code is running. */
+    Optional<CommandSession> session() {
+        return Optional.ofNullable(session).filter(last -> !last.hasEnded());
+    }
+
+    /** Makes {@code last_insert_rowid()} 0, whatever this member has executed and committed before. */
+    void clearLastRowid() throws SQLException {
+        link.step("REPLACE INTO keel_rowid VALUES (0)");
+    }
+
+    /** Returns the error that a commit would now get for a deferred foreign key. */
+    Optional<Exception> violatedKey() throws SQLException {
+        hasSearched = false;
+        link.step("INSERT INTO keel_parent VALUES (0)");
+        boolean isViolated = hasSearched;
+        link.step("DELETE FROM keel_parent");
+        return isViolated
+                ? Optional.of(DB.newSQLException(
+                        SQLiteErrorCode.SQLITE_CONSTRAINT_FOREIGNKEY.code, "FOREIGN KEY constraint failed"))
+                : Optional.empty();
+    }
+
+    /** Returns false if SQLite has rolled the transaction back, as it does when a write is interrupted. */
+    boolean isInTransaction() {
+        return isInTransaction;
+    }
+
+    /** Drops the open transaction, and begins another. SQLite can switch foreign keys only in between. */
+    void begin(boolean enforcesKeys) throws SQLException {
+        rollBack();
+        link.run("PRAGMA foreign_keys = " + enforcesKeys + "; BEGIN IMMEDIATE");
+        isInTransaction = true;
+    }
+
+    private void rollBack() throws SQLException {
+        if (isInTransaction) {
+            link.run("ROLLBACK");
+            isInTransaction = false;
+        }
+        forgetSchema();
+    }
+
+    /**
+     * Returns why a session is refused. After an {@linkplain CommandSession#ambiguousFailure ambiguous failure}, the work
+     * runs again without writing to any file: if it fails alike, the disk is not the cause. That ends the transaction.
+     */
+    Optional<Exception> refusalOf(CommandSession ended, Rerun again) throws SQLException {
+        if (ended.ambiguousFailure().isEmpty()) {
+            return ended.refusal();
+        }
+        useFiles(false);
+        boolean failsAlike = again.run().ambiguousFailure().isPresent();
+        useFiles(true);
+        return failsAlike
+                ? Optional.of(new SQLException(
+                        "an AUTOINCREMENT has reached " + Long.MAX_VALUE + ": lower it in sqlite_sequence"))
+                : ended.refusal();
+    }
+
+    /* A change of temp_store drops the temporary tables. */
+    private void useFiles(boolean uses) throws SQLException {
+        rollBack();
+        link.run("PRAGMA cache_spill = " + uses + "; PRAGMA temp_store = " + (uses ? "DEFAULT; " : "MEMORY; ")
+                + KEY_PROBE);
+    }
+
+    @Override
+    public void close() throws SQLException {
+        functions.close();
+    }
+}
