@@ -74,7 +74,7 @@ public interface TransportHandler {
     /**
      * Checks the greeting of another process, after the transport has authenticated that process, and before the
      * connection is used or replaces another one. The answer can change, so the transport repeats the check for the
-     * connections that carry messages: several times a second, and in {@link Transport#members}.
+     * connections that carry messages, as {@link dev.keelraft.host.transport.GreetingExchange} does.
      *
      * @param greeting empty if the process has sent none
      * @param isIncoming whether this is the first greeting on a connection that the other process has opened

@@ -192,7 +192,7 @@ final class Handshake {
         }
     }
 
-    private static StatusException mismatch(String text) {
+    static StatusException mismatch(String text) {
         return Status.FAILED_PRECONDITION.withDescription("keel: " + text).asException();
     }
 

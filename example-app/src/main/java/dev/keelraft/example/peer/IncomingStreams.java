@@ -51,7 +51,7 @@ final class IncomingStreams {
     }
 
     /** Accepts a new stream. */
-    synchronized ServerCall.Listener<byte[]> open(ServerCall<byte[], byte[]> call, GreetingExchange greetings) {
+    synchronized ServerCall.Listener<byte[]> open(ServerCall<byte[], byte[]> call, GreetingFrames greetings) {
         Stream stream = new Stream(call, greetings);
         open.addLast(stream);
         call.sendHeaders(new Metadata());
@@ -66,11 +66,11 @@ final class IncomingStreams {
         }
     }
 
-    /** See {@link GreetingExchange#review}. */
-    synchronized void reviewGreetings() {
+    /** See {@link GreetingFrames#review}. */
+    synchronized void reviewGreetings(byte[] own, boolean hasNewMembers) {
         for (Stream stream : List.copyOf(open)) {
             try {
-                stream.greetings.review();
+                stream.greetings.review(own, hasNewMembers);
             } catch (StatusException e) {
                 end(stream, e.getStatus());
             }
@@ -116,9 +116,9 @@ final class IncomingStreams {
 
     private final class Stream extends ServerCall.Listener<byte[]> {
         private final ServerCall<byte[], byte[]> call;
-        private final GreetingExchange greetings;
+        private final GreetingFrames greetings;
 
-        Stream(ServerCall<byte[], byte[]> call, GreetingExchange greetings) {
+        Stream(ServerCall<byte[], byte[]> call, GreetingFrames greetings) {
             this.greetings = greetings;
             this.call = call;
         }

@@ -91,7 +91,7 @@ final class PeerLink {
     private @Nullable ClientCall<byte[], byte[]> call;
 
     /** Null unless the peer has accepted {@link #call}, and the host has not refused the peer. */
-    private @Nullable GreetingExchange greetings;
+    private @Nullable GreetingFrames greetings;
 
     private boolean closed;
     private long attempt;
@@ -292,8 +292,8 @@ final class PeerLink {
         @Override
         public void onHeaders(Metadata headers) {
             if (number == attempt && call != null) {
-                greetings = new GreetingExchange(
-                        handler, peer.id(), Handshake.greetingIn(headers), false, call::sendMessage);
+                greetings =
+                        new GreetingFrames(handler, peer.id(), Handshake.greetingIn(headers), false, call::sendMessage);
                 up();
             }
         }
@@ -329,11 +329,11 @@ final class PeerLink {
         cancel("no hello within " + options.connectTimeout());
     }
 
-    /** See {@link GreetingExchange#review}. */
-    void reviewGreetings() {
+    /** See {@link GreetingFrames#review}. */
+    void reviewGreetings(byte[] own, boolean hasNewMembers) {
         try {
             if (greetings != null && !closed) {
-                greetings.review();
+                greetings.review(own, hasNewMembers);
             }
         } catch (StatusException e) {
             cancel(Reasons.of(e.getStatus()));

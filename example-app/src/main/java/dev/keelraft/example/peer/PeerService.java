@@ -121,9 +121,9 @@ final class PeerService {
         }
     }
 
-    /** See {@link GreetingExchange#review}. */
-    void reviewGreetings() {
-        streams.values().forEach(IncomingStreams::reviewGreetings);
+    /** See {@link GreetingFrames#review}. */
+    void reviewGreetings(byte[] own, boolean hasNewMembers) {
+        streams.values().forEach(each -> each.reviewGreetings(own, hasNewMembers));
     }
 
     /** Returns whether a peer has an open stream of messages to this member. */
@@ -146,8 +146,7 @@ final class PeerService {
                 caller.id(),
                 id -> new IncomingStreams(caller, bytes -> received(caller, bytes), () -> hasHungUp.accept(id)));
         ServerCall.Listener<byte[]> stream = ofCaller.open(
-                call,
-                new GreetingExchange(handler, caller.id(), Handshake.greetingIn(headers), true, call::sendMessage));
+                call, new GreetingFrames(handler, caller.id(), Handshake.greetingIn(headers), true, call::sendMessage));
         endCallsIfRemoved(caller.id());
         hasCalled.accept(caller);
         return stream;

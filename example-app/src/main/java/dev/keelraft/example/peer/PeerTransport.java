@@ -269,13 +269,14 @@ public final class PeerTransport implements Transport {
         handler.set(host);
         server = server().start();
         links.values().forEach(PeerLink::start);
-        workers.every(REVIEW_PAUSE, this::reviewGreetings);
+        workers.every(REVIEW_PAUSE, () -> reviewGreetings(false));
     }
 
-    private void reviewGreetings() {
+    private void reviewGreetings(boolean hasNewMembers) {
         workers.calls().execute(() -> {
-            service.reviewGreetings();
-            links.values().forEach(PeerLink::reviewGreetings);
+            byte[] own = handler.greeting();
+            service.reviewGreetings(own, hasNewMembers);
+            links.values().forEach(link -> link.reviewGreetings(own, hasNewMembers));
         });
     }
 
@@ -338,7 +339,7 @@ public final class PeerTransport implements Transport {
         strangers.removeAll(roster.named());
         handshake.others(others, removed);
         if (started) {
-            reviewGreetings();
+            reviewGreetings(true);
         }
         removed.forEach(id -> workers.calls().execute(() -> service.endCallsIfRemoved(id)));
         connections.max(CONNECTIONS_PER_PEER_MAX * (1 + others.size()));

@@ -2,6 +2,7 @@ package dev.keelraft.host.tcp;
 
 import dev.keelraft.ProposalResult;
 import dev.keelraft.host.transport.ForwardedProposals;
+import dev.keelraft.host.transport.GreetingExchange;
 import dev.keelraft.host.transport.Traffic.Drop;
 import dev.keelraft.model.Message;
 import dev.keelraft.proto.DecodeLimits;

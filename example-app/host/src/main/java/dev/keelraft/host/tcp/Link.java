@@ -4,6 +4,7 @@ import dev.keelraft.ProposalResult;
 import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.host.transport.ForwardedProposals;
 import dev.keelraft.host.transport.ForwardedProposals.Open;
+import dev.keelraft.host.transport.GreetingExchange;
 import dev.keelraft.host.transport.SendQueue.Offer;
 import dev.keelraft.host.transport.Traffic.Drop;
 import dev.keelraft.model.Message;
@@ -72,6 +73,8 @@ final class Link {
     private static final int LOGGED_MAX = 100;
     private static final int PROPOSALS_MAX = 4096;
 
+    private record Greeted(Connection connection, GreetingExchange exchange) {}
+
     private final Context context;
     private final QueueBudget budget;
     private final long member;
@@ -89,7 +92,7 @@ final class Link {
     /** The writer of the present connection. */
     private volatile @Nullable Writer writer;
 
-    private volatile @Nullable GreetingExchange greetings;
+    private volatile @Nullable Greeted greetings;
 
     // The following fields belong to the monitor of this object.
     private List<Address> addresses;
@@ -234,10 +237,14 @@ final class Link {
     }
 
     /** See {@link GreetingExchange#review}. */
-    void review(byte[] own) {
-        GreetingExchange exchange = greetings;
-        if (exchange != null) {
-            exchange.review(own);
+    void review(byte[] own, boolean hasNewMembers) {
+        Greeted now = greetings;
+        if (now != null) {
+            try {
+                now.exchange.review(own, hasNewMembers);
+            } catch (IOException e) {
+                now.connection.fail(e);
+            }
         }
     }
 
@@ -505,8 +512,14 @@ final class Link {
             if (state == State.DOWN) {
                 queue = newQueue();
             }
-            GreetingExchange exchange = new GreetingExchange(context, connection, hello, !chosen.isOutgoing, queue);
-            greetings = exchange;
+            MemberQueue frames = queue;
+            GreetingExchange exchange = new GreetingExchange(
+                    context.handler(),
+                    member,
+                    hello.greeting(),
+                    !chosen.isOutgoing,
+                    own -> frames.offer(new Frame.OfGreeting(own)).isTaken());
+            greetings = new Greeted(connection, exchange);
             Incoming incoming = new Incoming(context, member, proposals, queue, exchange, whenEnded);
             FrameChannel channel = new FrameChannel(context, connection, hello, queue, reading, incoming);
             queue.wakeUpWith(channel::wakeUp);

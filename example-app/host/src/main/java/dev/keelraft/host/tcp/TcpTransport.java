@@ -122,15 +122,15 @@ public final class TcpTransport implements Transport {
         started = true;
         context.start(handler);
         listening.start();
-        context.network.repeat(this::reviewGreetings, Network.TICK_MILLIS);
+        context.network.repeat(() -> reviewGreetings(false), Network.TICK_MILLIS);
         links.values().forEach(Link::start);
         beforeStart.forEach(this::execute);
         beforeStart.clear();
     }
 
-    private void reviewGreetings() {
+    private void reviewGreetings(boolean hasNewMembers) {
         byte[] own = context.handler().greeting();
-        links.values().forEach(link -> link.review(own));
+        links.values().forEach(link -> link.review(own, hasNewMembers));
     }
 
     /**
@@ -270,7 +270,7 @@ public final class TcpTransport implements Transport {
             }
         });
         if (started) {
-            reviewGreetings();
+            reviewGreetings(true);
         }
     }
 

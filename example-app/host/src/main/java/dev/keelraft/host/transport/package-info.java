@@ -7,6 +7,7 @@
  *   <caption>What a transport must do, and the class that does it</caption>
  *   <tr><th>Task<th>Class
  *   <tr><td>{@code members}: track the current and the removed members <td>{@link dev.keelraft.host.transport.Roster}
+ *   <tr><td>refuse other clusters, also after the handshake <td>{@link dev.keelraft.host.transport.GreetingExchange}
  *   <tr><td>reconnect after a failure <td>{@link dev.keelraft.host.transport.Backoff}
  *   <tr><td>{@code send}: keep the order, limit the memory, and report a full queue once
  *       <td>{@link dev.keelraft.host.transport.SendQueue}

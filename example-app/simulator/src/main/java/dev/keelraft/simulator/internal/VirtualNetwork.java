@@ -6,6 +6,7 @@ import dev.keelraft.ProposalResult;
 import dev.keelraft.host.SnapshotSink;
 import dev.keelraft.host.Transport;
 import dev.keelraft.host.TransportHandler;
+import dev.keelraft.host.transport.GreetingExchange;
 import dev.keelraft.host.transport.Roster;
 import dev.keelraft.model.Message;
 import dev.keelraft.proto.MessageCodec;
@@ -17,7 +18,6 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -54,18 +54,10 @@ public final class VirtualNetwork {
     }
 
     /** One end of a connection for messages. */
-    private static final class Connection {
-        final Port other;
-        byte[] sent;
-        byte[] heard;
-        boolean isIncoming;
+    private record Connection(Port other, @Nullable GreetingExchange greetings) {}
 
-        Connection(Port other, byte[] sent, byte[] heard, boolean isIncoming) {
-            this.other = other;
-            this.sent = sent;
-            this.heard = heard;
-            this.isIncoming = isIncoming;
-        }
+    private interface Check {
+        void run() throws IOException;
     }
 
     private record Event(long at, long number, Runnable action) {}
@@ -340,7 +332,7 @@ public final class VirtualNetwork {
             nextCallMillis.keySet().removeIf(member -> !Objects.equals(known.get(member), addresses.get(member)));
             known = new TreeMap<>(addresses);
             roster.name(addresses.keySet());
-            reviewGreetings();
+            reviewGreetings(true);
         }
 
         private void keepConnected() {
@@ -353,7 +345,7 @@ public final class VirtualNetwork {
                     disconnect(other.self);
                 }
             }
-            reviewGreetings();
+            reviewGreetings(false);
             known.forEach((member, address) -> {
                 if (mayCall(member) && isOpen(self, member) && isOpen(member, self)) {
                     listening(member, address).ifPresentOrElse(this::call, () -> callWithoutHost(member, address));
@@ -423,17 +415,16 @@ public final class VirtualNetwork {
                 older.other.nextCallMillis.put(other.self, millis + dice.between(1, RETRY_MILLIS));
                 other.disconnect(self);
             }
-            use(new Connection(other, own, answer, false));
-            other.use(new Connection(this, answer, own, true));
+            use(other, answer, false);
+            other.use(this, own, true);
         }
 
-        private void use(Connection connection) {
-            Port other = connection.other;
-            connections.put(other.self, connection);
+        private void use(Port other, byte[] first, boolean isIncoming) {
+            GreetingExchange greetings = greets
+                    ? new GreetingExchange(handler(), other.self, first, isIncoming, own -> greet(other, own))
+                    : null;
+            connections.put(other.self, new Connection(other, greetings));
             senders.put(other.self, other);
-            if (greets) {
-                handler().greeted(other.self, connection.heard);
-            }
         }
 
         private byte[] greeting() {
@@ -441,11 +432,13 @@ public final class VirtualNetwork {
         }
 
         private boolean accepts(long member, byte[] greeting, boolean isIncoming) {
+            return !greets || passes(() -> handler().checkGreeting(member, greeting, isIncoming));
+        }
+
+        private boolean passes(Check check) {
             isChecking = true;
             try {
-                if (greets) {
-                    handler().checkGreeting(member, greeting, isIncoming);
-                }
+                check.run();
                 return true;
             } catch (IOException refused) {
                 return false;
@@ -455,33 +448,31 @@ public final class VirtualNetwork {
         }
 
         /** Checks the connected processes again, and sends them the own greeting if that is new. */
-        private void reviewGreetings() {
+        private void reviewGreetings(boolean hasNewMembers) {
             if (!greets || connections.isEmpty()) {
                 return;
             }
             byte[] own = greeting();
             for (Connection connection : List.copyOf(connections.values())) {
-                Port other = connection.other;
-                if (!accepts(other.self, connection.heard, connection.isIncoming)) {
-                    refuse(other.self);
-                } else if (other.greets && !Arrays.equals(own, connection.sent) && reaches(other)) {
-                    connection.sent = own;
-                    Connection otherEnd = requireNonNull(other.connections.get(self));
-                    in(lastArrival.merge(other.self, millis + 1, Math::max) - millis, () -> other.hear(otherEnd, own));
+                if (!passes(() -> requireNonNull(connection.greetings).review(own, hasNewMembers))) {
+                    refuse(connection.other.self);
                 }
             }
         }
 
+        private boolean greet(Port other, byte[] own) {
+            if (!reaches(other)) {
+                return false;
+            }
+            Connection otherEnd = requireNonNull(other.connections.get(self));
+            in(lastArrival.merge(other.self, millis + 1, Math::max) - millis, () -> other.hear(otherEnd, own));
+            return true;
+        }
+
         private void hear(Connection connection, byte[] greeting) {
             long member = connection.other.self;
-            if (connections.get(member) != connection) {
-                return;
-            }
-            if (accepts(member, greeting, false)) {
-                connection.heard = greeting;
-                connection.isIncoming = false;
-                handler().greeted(member, greeting);
-            } else {
+            if (connection.equals(connections.get(member))
+                    && !passes(() -> requireNonNull(connection.greetings).received(greeting))) {
                 refuse(member);
             }
         }
