@@ -273,8 +273,8 @@ public final class RaftGroup<M extends StateMachine> {
      * It fails with {@link RequestFailure#NOT_READY} on a member that {@link #differs}.
      *
      * <p>Any member can take a backup. A member that reaches no leader waits a few seconds, and then writes the state
-     * that it has: see {@link Backup#isCurrent}. If the group has stopped because a command threw an exception, the
-     * backup of a member that has stopped has all commands before that one.
+     * that it has: see {@link Backup#isCurrent}. Such a backup never replaces a current one. If a command has stopped
+     * the group with an exception, the backup of a member that has stopped has all commands before that one.
      *
      * @param file the target, which is replaced atomically once the backup is durable. The future fails with an
      *     {@link java.io.IOException} if the file cannot be written, or if it exists and is not an earlier backup of

@@ -276,6 +276,8 @@ class RestoreTest {
 
         assertThat(alone.isCurrent()).isFalse();
         assertThat(alone.index()).isGreaterThanOrEqualTo(index);
+        assertThat(members.thrown(members.group(follower).backup(directory.resolve("1"))))
+                .hasMessageContaining("this backup is not current");
         members.write(members.leader(), "b");
         Path newer = members.answer(members.group(members.leader()).backup(directory.resolve("2")))
                 .file();

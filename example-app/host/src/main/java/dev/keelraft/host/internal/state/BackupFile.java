@@ -105,9 +105,7 @@ public final class BackupFile {
             Path whole = unfinished.unlocked();
             Backup read = read(whole, (point, snapshot) -> {});
             checkReplaceable(file, sourceOf(whole).orElseThrow());
-            if (!read.isCurrent() && sourceOf(file).filter(Source::isCurrent).isPresent()) {
-                throw new IOException("this backup is not current, and " + file + " was: choose another name");
-            }
+
             unfinished.renameTo(file);
             return new Backup(file, read.cluster(), read.group(), read.index(), read.isCurrent(), read.sha256());
         }
@@ -150,6 +148,9 @@ public final class BackupFile {
             throw new IOException(file + " has the state at index " + earlier.index + ", and this member"
                     + (source.isCurrent ? "" : ", which reaches no leader,") + " has only " + source.index
                     + ": choose another name");
+        }
+        if (earlier.isCurrent && !source.isCurrent) {
+            throw new IOException("this backup is not current, and " + file + " was: choose another name");
         }
     }
 
