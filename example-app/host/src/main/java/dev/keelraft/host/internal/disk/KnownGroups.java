@@ -1,6 +1,5 @@
 package dev.keelraft.host.internal.disk;
 
-import dev.keelraft.host.internal.protocol.PeerHeartbeat;
 import dev.keelraft.host.internal.threads.Worker;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalStorage;
@@ -161,8 +160,7 @@ public final class KnownGroups {
 
     /** Returns whether a group was deleted in this directory, and has been joined again. */
     public boolean hasReturned(long group) {
-        // No group has the id of the heartbeats, so none was deleted under it.
-        return incarnationOf(group) != incarnationOf(PeerHeartbeat.GROUP);
+        return incarnationOf(group) != IdentityFile.directoryOf(wal);
     }
 
     /** Returns whether the last comparison has found that a majority has another state than this member. */
@@ -223,6 +221,11 @@ public final class KnownGroups {
         } else {
             writeSoon();
         }
+    }
+
+    /** Notes that the log of a group is a copy. Its original may have voted since, so the log never counts again. */
+    public void noteCopy(long group, long witness) {
+        noteLoss(group, witness, Long.MAX_VALUE);
     }
 
     private void writeSoon() {

@@ -58,10 +58,6 @@ public final class LostMembers {
         return lost.isEmpty() ? List.of() : lost.stream().sorted().toList();
     }
 
-    public boolean containsAll(List<Long> members) {
-        return lost.containsAll(members);
-    }
-
     public boolean contains(long member) {
         return lost.contains(member);
     }

@@ -28,7 +28,7 @@ final class OtherHistories {
     /** A sole founder has no member to ask. For so many election timeouts, it listens for one that knows its id. */
     private static final int LISTENING_TIMEOUTS = 10;
 
-    /** Release 0.2.0 answers no question, so this many election timeouts without an answer count as a good one. */
+    /** After so many election timeouts, a member that has not answered is believed: release 0.2.0 never answers. */
     private static final int ASKING_TIMEOUTS = 3;
 
     /** A directory that the group does not know, and what its member has said about this one. */

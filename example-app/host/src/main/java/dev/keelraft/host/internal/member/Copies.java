@@ -8,12 +8,12 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Keeps <b>a copy of a directory</b> out of the cluster. Beside its original it would vote twice, and after it, it would
- * lack what the original has acknowledged. Any thread.
+ * Keeps <b>a copy of a directory</b> out of the cluster. If both run, one member votes twice. If the copy runs
+ * later, it lacks the entries that the original has acknowledged. Any thread.
  *
- * <p>A host refuses the second process of a connected member. That may be a restart whose old connection has not timed
- * out yet. But if the first process still answers afterwards, the host names the second one in its greeting. The
- * second one then records that its directory is outdated.
+ * <p>While a member is connected, the host refuses a second process with that id. The member may only have restarted,
+ * so the host probes the first process. If that still answers, the second process is a copy. The host then names the
+ * copy in its greeting, and the copy marks its own directory as outdated.
  */
 final class Copies {
     /** Compared by reference: a probe counts only for a suspicion that has lasted since before it began. */
@@ -68,7 +68,9 @@ final class Copies {
         if (first.process() == other.process()) {
             return;
         }
-        if (!isIncoming || first.hasLostData() || !parts.lost().containsAll(first.givenUp())) {
+        if (!isIncoming
+                || first.hasLostData()
+                || first.hasUnknownRescue(parts.lost().all())) {
             suspects.remove(member);
             return;
         }
@@ -95,7 +97,7 @@ final class Copies {
             isRecorded = true;
             wal.groups().stream()
                     .filter(group -> wal.recovered(group).lastIndex() > 0)
-                    .forEach(group -> parts.known().noteLoss(group, witness, Long.MAX_VALUE));
+                    .forEach(group -> parts.known().noteCopy(group, witness));
         }
         parts.moved().addresses().forEach((member, address) -> {
             Suspect suspect = suspects.get(member);

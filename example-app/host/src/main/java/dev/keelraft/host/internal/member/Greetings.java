@@ -77,6 +77,11 @@ public final class Greetings {
                 copies.found());
     }
 
+    /** Returns the last greeting of a member, which may be this one. */
+    public Greeting of(long member) {
+        return member == self ? own() : heard.getOrDefault(member, Greeting.NONE);
+    }
+
     /** See {@code TransportHandler.checkGreeting}. */
     public void check(long member, Greeting other, boolean isIncoming) throws IOException {
         Greeting own = own();
@@ -133,17 +138,17 @@ public final class Greetings {
 
     /** Notes where a member of this cluster says that it is. The host tries that address before it uses it. */
     public void told(long member, Greeting other) {
-        if (parts.lost.containsAll(other.givenUp())) {
+        if (!other.hasUnknownRescue(parts.lost.all())) {
             parts.moved.told(member, other);
         }
     }
 
     /**
-     * Returns whether a member is from a rescue that this one has had no part in. That may be a drill on an old copy,
-     * which does not know the later members. So it counts only if it leads this member, or asks for its vote.
+     * See {@link Greeting#hasUnknownRescue}. An old copy does not know the later members, so such a member counts only
+     * if it leads this member, or asks for its vote.
      */
     public boolean hasUnknownRescue(long member) {
-        return !parts.lost.containsAll(heard.getOrDefault(member, Greeting.NONE).givenUp());
+        return of(member).hasUnknownRescue(parts.lost.all());
     }
 
     /** Returns whether the transport has passed a greeting of a member, which does not show the own identity. */

@@ -4,11 +4,11 @@ import dev.keelraft.host.internal.node.Node.Plan;
 import dev.keelraft.host.internal.protocol.ClusterIdentity;
 import dev.keelraft.wal.WalIdentity;
 import java.lang.System.Logger.Level;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 
@@ -20,18 +20,20 @@ final class EmptyStart {
     /** Processes that join draw ids of nine digits, which no initial member has. */
     static final long FIRST_DRAWN = 100_000_000;
 
-    /** So many pauses are twice as long as the pause of a {@link Beacon}. */
+    /** The rounds before a bootstrap. In that time, the {@link Beacon} of a running member would call twice. */
     private static final int LISTENING_ROUNDS = 8;
 
     /** For how many rounds a call prevents a bootstrap. */
     private static final int CALLED_ROUNDS = 40;
 
+    private static final int MAX_CALLERS = 64;
+
     private final CommandLine line;
     private final RandomGenerator random;
     private final Notes notes;
 
-    /** The members that have called, with the round of the last call. */
-    private final Map<String, Integer> callers = new TreeMap<>();
+    /** The members that have called, the latest one last, with the rounds since the call. */
+    private final Map<String, Integer> callers = new LinkedHashMap<>();
 
     private boolean clusterExists;
     private int rounds;
@@ -49,13 +51,23 @@ final class EmptyStart {
 
     /** Notes the address or the name of a member that has called. It may have the data that this process has lost. */
     void calledBy(String caller) {
-        callers.put(caller, rounds);
+        callers.remove(caller);
+        callers.put(caller, 0);
+        if (callers.size() > MAX_CALLERS) {
+            callers.remove(callers.keySet().iterator().next());
+        }
+    }
+
+    /** Lets a round pass, even if the process cannot decide yet. */
+    void ageCalls() {
+        callers.replaceAll((caller, age) -> age + 1);
+        callers.values().removeIf(age -> age > CALLED_ROUNDS);
     }
 
     /** Returns how to start at an address that leads to this process; empty if the process must wait. */
     Optional<Plan> decide(Round round, String address) {
         rounds++;
-        callers.values().removeIf(called -> rounds - called > CALLED_ROUNDS);
+
         List<Standing> existing =
                 round.at(line.initial().values()).filter(Standing::exists).toList();
         return existing.isEmpty() ? bootstrap(round, address) : join(round, existing);

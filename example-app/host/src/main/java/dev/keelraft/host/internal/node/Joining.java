@@ -84,15 +84,14 @@ final class Joining {
         if (wasMember) {
             return isMember || !wasMemberBefore || current.isEmpty();
         }
+        GroupStatus status = own.group.status();
         if (round.query().joins()) {
             round.otherClusterOf(line)
                     .filter(other -> other.isFor(line))
                     .ifPresent(other -> failed.complete(new IOException("the initial members now lead to "
                             + other.clusterName() + ", and not to the one that this process has asked to join")));
-        } else if (current.filter(reply -> reply.term() >= own.group.status().term()
-                        && reply.commit() >= own.group.status().commitIndex())
-                .filter(reply ->
-                        own.parts.lost().containsAll(reply.sender().greeting().givenUp()))
+        } else if (current.filter(reply -> reply.isAfter(
+                        status.term(), status.commitIndex(), own.parts.lost().all()))
                 .filter(reply ->
                         reply.sender().identity().matches(round.query().sender().identity()))
                 .isPresent()) {

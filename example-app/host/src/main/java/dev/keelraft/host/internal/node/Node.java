@@ -164,6 +164,7 @@ public final class Node {
     }
 
     private Optional<Plan> beginEmpty(Round round, String address) {
+        emptyStart.ageCalls();
         if (isAt(address, round)) {
             return emptyStart.decide(round, address);
         }

@@ -25,20 +25,36 @@ import java.util.TreeMap;
 record Restart(
         Node.Surroundings surroundings, CommandLine line, WalIdentity own, ClusterIdentity identity, Notes notes) {
 
+    private enum Verdict {
+        MEMBER,
+        NEVER_ADDED,
+        REMOVED,
+        COPY
+    }
+
     /** Returns how to start at an address; empty if the data was set aside. */
     Optional<Plan> decide(Round round, String address) throws IOException {
-        refuseCopy(round);
+        Optional<Standing> original = round.own()
+                .filter(reply -> reply.isCurrent() && reply.sender().member() == own.memberId())
+                .filter(reply -> identity.matches(reply.sender().identity()))
+                .findFirst();
         Optional<Standing> without =
                 round.current().filter(reply -> reply.member(own.memberId()).isEmpty());
         Optional<Standing> other = round.otherClusterOf(line);
+        Verdict verdict = original.or(() -> without).or(() -> other).isEmpty()
+                ? Verdict.MEMBER
+                : surroundings.withLog(own, wal -> judge(wal, original, without));
+        if (verdict == Verdict.COPY) {
+            throw new IOException("member " + own.memberId() + " is running at "
+                    + original.orElseThrow().sender().greeting().address()
+                    + ", so this directory is an outdated copy. To add a member, start with an empty directory");
+        }
         // A process that was never added keeps its id, unless it has asked the wrong cluster.
-        boolean isNew = own.memberId() >= EmptyStart.FIRST_DRAWN
-                && (without.isPresent() || other.isPresent())
-                && surroundings.withLog(own, wal -> wal.storage(Node.GROUP).isNew());
-        if (isNew && other.filter(reply -> reply.isFor(line)).isEmpty()) {
+        if (verdict == Verdict.NEVER_ADDED
+                && other.filter(reply -> reply.isFor(line)).isEmpty()) {
             return Optional.of(planFor(round, address));
         }
-        if (isNew || (without.isPresent() && surroundings.withLog(own, wal -> continues(without.get(), wal)))) {
+        if (verdict != Verdict.MEMBER) {
             notes.log(
                     Level.INFO,
                     "member " + own.memberId() + " is not in the cluster. This process moves its data to a"
@@ -58,33 +74,24 @@ record Restart(
         return Optional.of(planFor(round, address));
     }
 
-    /* The original has voted and acknowledged since the copy was made, so the copy must not run after it either. */
-    private void refuseCopy(Round round) throws IOException {
-        Optional<Standing> original = round.own()
-                .filter(reply -> reply.isCurrent() && reply.sender().member() == own.memberId())
-                .filter(reply -> identity.matches(reply.sender().identity()))
-                .findFirst();
-        // A process with a rescue that this directory does not know has another history, and may be a drill.
+    private Verdict judge(Wal wal, Optional<Standing> original, Optional<Standing> without) throws IOException {
+        // After different rescues, the two directories have different histories, and neither is a copy.
         if (original.isPresent()
-                && surroundings
-                        .withLog(own, LostMembers::of)
+                && LostMembers.of(wal)
                         .equals(Set.copyOf(original.get().sender().greeting().givenUp()))) {
-            surroundings.withLog(own, wal -> {
-                KnownGroups.read(wal, Runnable::run).noteLoss(Node.GROUP, own.memberId(), Long.MAX_VALUE);
-                return true;
-            });
-            throw new IOException("member " + own.memberId() + " is running at "
-                    + original.get().sender().greeting().address()
-                    + ", so this directory is an outdated copy. To add a member, start with an empty directory");
+            KnownGroups.read(wal, Runnable::run).noteCopy(Node.GROUP, own.memberId());
+            return Verdict.COPY;
         }
+        if (own.memberId() >= EmptyStart.FIRST_DRAWN && wal.storage(Node.GROUP).isNew()) {
+            return Verdict.NEVER_ADDED;
+        }
+        return without.isPresent() && continues(without.get(), wal) ? Verdict.REMOVED : Verdict.MEMBER;
     }
 
-    /* A rescue keeps the identity. Its term is ahead of the members that had no part in it, and it may be a drill. */
+    /** Returns whether a cluster is proven to have a later state of the history in this log. */
     private boolean continues(Standing cluster, Wal wal) throws IOException {
         Storage log = wal.storage(Node.GROUP);
-        return cluster.term() >= log.term(log.lastIndex())
-                && cluster.commit() >= log.hardState().commit()
-                && LostMembers.of(wal).containsAll(cluster.sender().greeting().givenUp())
+        return cluster.isAfter(log.term(log.lastIndex()), log.hardState().commit(), LostMembers.of(wal))
                 && (identity.matches(cluster.sender().identity()) || knowsDirectoryOf(cluster.sender(), wal));
     }
 

@@ -49,6 +49,14 @@ public record Standing(
         return cluster == other.cluster && !sender.identity().excludes(other.sender.identity());
     }
 
+    /**
+     * Returns whether this reply has all that a member knows, so that its members are the later ones. A rescue drill has the
+     * same identity and a higher term, and is told apart by the members that it has given up.
+     */
+    boolean isAfter(long ownTerm, long ownCommit, Collection<Long> givenUp) {
+        return term >= ownTerm && commit >= ownCommit && !sender.greeting().hasUnknownRescue(givenUp);
+    }
+
     String clusterName() {
         return "cluster " + cluster + " with the identity " + sender.identity();
     }

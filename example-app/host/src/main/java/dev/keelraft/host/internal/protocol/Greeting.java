@@ -9,6 +9,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
@@ -56,6 +57,15 @@ public record Greeting(
                     + ". Stop the side that must not serve, and keep its directories");
         }
         return Optional.empty();
+    }
+
+    /**
+     * Returns whether the process is from a rescue that another member has had no part in. That may be a drill on a copy.
+     *
+     * @param known the members that the rescues of that other member have given up
+     */
+    public boolean hasUnknownRescue(Collection<Long> known) {
+        return !known.containsAll(givenUp);
     }
 
     public byte[] encode() {

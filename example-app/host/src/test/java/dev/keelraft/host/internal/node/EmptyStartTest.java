@@ -257,4 +257,30 @@ class EmptyStartTest {
 
         assertThat(node.awaitOpen().identity()).isEqualTo(OTHER);
     }
+
+    @Test
+    void only_the_latest_callers_are_remembered() {
+        startWithEmptyOthers(ONE);
+        try (LogLines log = new LogLines(Node.class, Level.INFO)) {
+            for (long member = 100; member <= 164; member++) {
+                node.node().calledBy(CLUSTER, member);
+            }
+            assertThat(node.opensWithin(1_000)).isFalse();
+            assertThat(log.messages.toString())
+                    .contains("member 101", "member 164")
+                    .doesNotContain("member 100");
+        }
+    }
+
+    @Test
+    void a_call_expires_while_the_own_address_leads_nowhere() {
+        startWithEmptyOthers(ONE);
+        node.ownAddresses.clear();
+        node.node().calledBy(CLUSTER, 9);
+        assertThat(node.opensWithin(15_000)).isFalse();
+
+        node.ownAddresses.add(ONE);
+
+        assertThat(node.opensWithin(5_000)).isTrue();
+    }
 }
