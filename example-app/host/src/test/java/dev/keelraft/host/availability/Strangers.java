@@ -49,6 +49,7 @@ final class Strangers {
             case COPIED_DIRECTORY -> startCopy();
             case ONE_MOVES -> move(List.of(run.any(first.pods)));
             case ALL_MOVE -> move(first.pods);
+            case ADDRESSES_ROTATE -> rotateAndWipe();
             case OTHER_SPELLING -> replaceWithOtherSpelling();
             case ROLLING_UPGRADE -> upgradeOneByOne();
             case UPGRADE_WHILE_CALLED -> upgradeWhileCalled();
@@ -263,6 +264,19 @@ final class Strangers {
         first.startAll();
         run.disturb(List.of());
         first.requireComplete();
+    }
+
+    /** Each process gets the address of the next one, and one of them an empty disk. */
+    private void rotateAndWipe() {
+        first.requireComplete();
+        run.work(2_000);
+        first.pods.forEach(Pod::kill);
+        List<String> addresses = first.pods.stream().map(pod -> pod.address).toList();
+        for (int i = 0; i < addresses.size(); i++) {
+            first.pods.get(i).address = addresses.get((i + 1) % addresses.size());
+        }
+        Pod wiped = run.any(first.pods);
+        first.admit(wiped, first.wipe(wiped));
     }
 
     /** The cluster serves during the upgrade, replaces a member, and can tell a stranger afterwards. */

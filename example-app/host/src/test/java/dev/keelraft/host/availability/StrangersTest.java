@@ -29,6 +29,7 @@ class StrangersTest {
         COPIED_DIRECTORY,
         ONE_MOVES,
         ALL_MOVE,
+        ADDRESSES_ROTATE,
         OTHER_SPELLING,
         ROLLING_UPGRADE,
         UPGRADE_WHILE_CALLED
@@ -37,17 +38,25 @@ class StrangersTest {
     @ParameterizedTest
     @EnumSource
     void nodes_keep_their_data_and_serve(Story story) {
-        Fleet.simulate(Seeds.of(1, 20), (fleet, dice) -> new Strangers(new StrangersRun(fleet, dice, 0)).play(story));
+        simulate(story, false);
     }
 
     /* A plain host gets the addresses from its operator. */
     @ParameterizedTest
     @EnumSource(
             mode = EnumSource.Mode.EXCLUDE,
-            names = {"ONE_MOVES", "ALL_MOVE"})
+            names = {"ONE_MOVES", "ALL_MOVE", "ADDRESSES_ROTATE"})
     void plain_hosts_keep_their_data_and_serve(Story story) {
+        simulate(story, true);
+    }
+
+    /* With the same random numbers, all stories would begin alike. */
+    private static void simulate(Story story, boolean isPlain) {
+        long salt = (long) (story.name() + isPlain).hashCode() << Integer.SIZE;
         Fleet.simulate(
                 Seeds.of(1, 20),
-                (fleet, dice) -> new Strangers(new StrangersRun(fleet, dice, dice.between(1, 3))).play(story));
+                salt,
+                (fleet, dice) ->
+                        new Strangers(new StrangersRun(fleet, dice, isPlain ? dice.between(1, 3) : 0)).play(story));
     }
 }

@@ -5,6 +5,8 @@ import static java.util.Objects.requireNonNull;
 import dev.keelraft.host.GroupMember;
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.Transport;
+import dev.keelraft.host.internal.member.Greetings;
+import dev.keelraft.host.internal.member.HostParts;
 import dev.keelraft.host.internal.protocol.Hindrance;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -20,8 +22,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
- * Adds a process that asks to join, on the leader. It removes only a member whose address the process has taken over.
- * Any thread.
+ * Adds a process that asks to join, on the leader. It removes only a member whose address another process has taken
+ * over. Any thread.
  */
 final class Admission {
     /** A process that needs longer asks again, and the change continues where it has stopped. */
@@ -31,6 +33,7 @@ final class Admission {
 
     private final RaftGroup<?> group;
     private final Transport transport;
+    private final Greetings greetings;
     private final int mostVoters;
 
     /** The processes whose change is under way. */
@@ -39,10 +42,11 @@ final class Admission {
     /** The processes that have asked, and were members then. */
     private final Set<List<Long>> added = ConcurrentHashMap.newKeySet();
 
-    Admission(RaftGroup<?> group, Transport transport, int mostVoters) {
+    Admission(RaftGroup<?> group, HostParts parts, int mostVoters) {
         this.mostVoters = mostVoters;
         this.group = group.withTimeout(TIMEOUT);
-        this.transport = transport;
+        this.transport = parts.transport();
+        this.greetings = parts.greetings();
     }
 
     /** Begins or continues to add a process. Returns the reason for a refusal, or an empty text. */
@@ -73,7 +77,12 @@ final class Admission {
             // A learner at this address is what an earlier process has left, and goes first.
             Optional<GroupMember> old = group.status().members().stream()
                     .filter(taken::contains)
-                    .min(Comparator.comparing(GroupMember::isVoter));
+                    .min(Comparator.comparing(GroupMember::isVoter))
+                    .or(() -> displaced(member));
+            if (old.isPresent() && !taken.contains(old.get()) && !admitted.isEmpty()) {
+                // Another process may be replacing the same member.
+                return "";
+            }
             if (old.isPresent() && isConnected(old.get())) {
                 return "member " + old.get().id() + " has the address " + address + " too, and is still connected";
             }
@@ -120,6 +129,21 @@ final class Admission {
                 .thenApply(all -> others.stream()
                         .filter(other -> requireNonNull(probes.get(other.id())).join())
                         .toList());
+    }
+
+    /** Returns an absent member whose address a connected member has now, as when addresses rotate. */
+    private Optional<GroupMember> displaced(long joining) {
+        List<GroupMember> members = group.status().members();
+        List<String> used = members.stream()
+                .filter(this::isConnected)
+                .map(member -> greetings.of(member.id()).address())
+                .filter(address -> !address.isEmpty())
+                .map(InitialMembers::normal)
+                .toList();
+        return members.stream()
+                .filter(member -> member.id() != joining && !isConnected(member))
+                .filter(member -> used.contains(InitialMembers.normal(member.address())))
+                .findFirst();
     }
 
     private boolean isConnected(GroupMember other) {

@@ -34,7 +34,7 @@ final class RunningMember {
         this.address = address;
         this.ended = group.ended();
         this.line = line;
-        this.admission = new Admission(group, parts.transport(), line.maxVoters());
+        this.admission = new Admission(group, parts, line.maxVoters());
     }
 
     long id() {
@@ -58,11 +58,11 @@ final class RunningMember {
     }
 
     CompletableFuture<Standing> reply(Query query) {
-        boolean isOfCluster = query.member() != 0 && query.accepts(standing(false, ""));
-        if (!isOfCluster) {
-            return CompletableFuture.completedFuture(standing(false, ""));
+        Standing unconfirmed = standing(false, "");
+        if (query.member() == 0 || !query.accepts(unconfirmed)) {
+            return CompletableFuture.completedFuture(unconfirmed);
         }
-        if (sender().identity().matches(query.sender().identity())) {
+        if (unconfirmed.sender().identity().matches(query.sender().identity())) {
             heard(query.sender());
         }
         long leader = group.status().leader();
