@@ -2,6 +2,7 @@ package dev.keelraft.host;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.keelraft.host.internal.threads.ExplainedList;
 import java.time.Duration;
 import java.util.List;
 
@@ -33,7 +34,8 @@ public record Health(
         NO_LEADER,
         /**
          * This member has not applied all committed entries in time. It may be waiting for a snapshot, or its commands
-         * or its network may be slow. A member that {@linkplain RaftGroup#differs differs} has this state too.
+         * or its network may be slow. A member that {@linkplain RaftGroup#differs differs} has this state too: see
+         * {@link Health#reason}.
          */
         BEHIND,
         /** The disk is full, so this member accepts no commands. */
@@ -62,11 +64,31 @@ public record Health(
     public Health {
         requireNonNull(state, "state");
         requireNonNull(sinceLeader, "sinceLeader");
-        followers = List.copyOf(requireNonNull(followers, "followers"));
+        followers =
+                followers instanceof ExplainedList ? followers : List.copyOf(requireNonNull(followers, "followers"));
     }
 
     /** Returns whether clients should be sent to this member. */
     public boolean isReady() {
         return state == State.READY;
+    }
+
+    /**
+     * Returns why this running member refuses its clients although waiting may not help, in the words of keel-tool;
+     * otherwise an empty text. Its state {@linkplain RaftGroup#differs differs}, its directory is a copy, or it is a sole
+     * founder that an older group knows. The text is for people, and {@code equals} ignores it.
+     *
+     * @since 0.5.0
+     */
+    public String reason() {
+        return followers instanceof ExplainedList<Follower> explained ? explained.reason() : "";
+    }
+
+    /** Returns the components, and the {@link #reason} if there is one. */
+    @Override
+    public String toString() {
+        return "Health[state=" + state + ", sinceLeader=" + sinceLeader + ", lag=" + lag + ", logEntries=" + logEntries
+                + ", sessions=" + sessions + ", followers=" + followers
+                + (reason().isEmpty() ? "" : ", reason=" + reason()) + "]";
     }
 }

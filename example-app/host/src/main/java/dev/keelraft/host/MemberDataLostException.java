@@ -6,9 +6,8 @@ package dev.keelraft.host;
  * may have voted or acknowledged commands and forgotten them, so it cannot safely take part. The other members
  * continue.
  *
- * <p>This exception also stops a sole founder that has just bootstrapped its group a second time, when the
- * original group reaches it. The file {@code known-groups} in the member's directory records the loss, so each later start with
- * that directory fails in the same way. That is also the case after a leader has found that the log is an old copy.
+ * <p>The file {@code known-groups} in the member's directory records the loss, so each later start with that directory
+ * fails in the same way. That is also the case after a leader has found that the log is an old copy.
  *
  * @since 0.3.0
  */

@@ -441,9 +441,10 @@ public final class RaftHost implements AutoCloseable {
      * reachable founder has data of the group, a majority of the founders bootstraps it: see
      * {@link HostOptions.Builder#requireAllFounders}. Otherwise this founder receives the data from the leader; but if
      * it had data before and lost it, the group {@linkplain RaftGroup#ended stops} here with a
-     * {@link MemberDataLostException}. A sole founder has no other founder to ask, so it bootstraps the group, and
-     * stops if a member of the older group reaches it within ten election timeouts. After that, the two groups are
-     * different clusters, and refuse each other.
+     * {@link MemberDataLostException}. A sole founder has no other founder to ask, so it bootstraps the group. If a
+     * member of an older group reaches it within ten election timeouts, it refuses its clients while that group answers.
+     * Otherwise the two groups are different clusters, and refuse each other. To rule that out, start the founder with
+     * {@code join} once the group has grown.
      *
      * <p><b>Addresses may change between starts.</b> If a member does not respond at the address that the group has
      * stored, but responds at its address in its own {@code founders} or in those of another member, the group uses and

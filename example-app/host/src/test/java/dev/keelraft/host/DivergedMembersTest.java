@@ -235,8 +235,12 @@ class DivergedMembersTest {
         assertThat(directory).isEmptyDirectory();
         assertThat(hosts.answer(group(2).backup(directory.resolve("right"))).isCurrent())
                 .isTrue();
+        Health health = hosts.answer(group(wrong).health());
+        assertThat(health.toString()).contains("reason=the state of this member differs");
+        assertThat(hosts.answer(group(2).health()).toString()).doesNotContain("reason");
         assertThat(hosts.answer(ToolRequests.send(hosts.host(wrong), "health", GROUP))
                         .get(0))
+                .containsEntry("reason", health.reason())
                 .containsEntry("state", "BEHIND")
                 .containsEntry("condition", "DIFFERS");
         assertThat(hosts.answer(ToolRequests.send(hosts.host(2), "members", GROUP))

@@ -15,6 +15,7 @@ import dev.keelraft.host.internal.state.LogEnds;
 import dev.keelraft.host.internal.state.RescuePlan;
 import dev.keelraft.testkit.SimulatedDisk;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -170,36 +171,52 @@ class LostDataTest {
         hosts.network.run(ELECTION_MILLIS);
     }
 
-    @Test
-    void a_sole_founder_ends_when_the_older_group_reaches_it_and_does_not_disturb_that() {
+    /** Lets the sole founder bootstrap again while it is cut off, and returns the term of the older group. */
+    private long bootstrapAgainAlone() {
         growFromOneToThree();
         wipe(1);
         hosts.network.isolate(1);
         hosts.network.run(5 * ELECTION_MILLIS);
-        long term = group(2).status().term();
         start(1);
         write(1, "new");
+        return group(2).status().term();
+    }
+
+    private void assertRefusesClientsAfterLongTime(RaftGroup<Diary> founder) {
+        hosts.network.run(2 * LONG_MILLIS);
+        assertThat(List.of(
+                        founder.read(Diary::lines),
+                        founder.readLocal(0, Diary::lines),
+                        founder.propose(Diary.bytes("refused")),
+                        founder.add(4, address(4))))
+                .allSatisfy(request -> assertThat(hosts.thrown(request)).hasMessageContaining("an older group"));
+        assertThat(hosts.answer(founder.health()))
+                .matches(health -> !health.isReady() && health.reason().contains("an older group"));
+        assertThat(founder.ended()).isNotDone();
+    }
+
+    @Test
+    void a_sole_founder_refuses_clients_only_while_the_older_group_answers_and_does_not_disturb_that() {
+        long term = bootstrapAgainAlone();
         hosts.network.heal();
 
-        assertEndsWithLoss(group(1));
+        assertRefusesClientsAfterLongTime(group(1));
+        assertRefusesClientsAfterLongTime(restart(1));
         assertThat(hosts.answer(group(2).read(Diary::lines))).containsExactly("old");
         assertThat(group(2).status().term()).isEqualTo(term);
+
         hosts.network.isolate(1);
-        assertEndsWithLoss(restart(1));
+        hosts.network.run(LONG_MILLIS);
+        assertThat(hosts.answer(group(1).read(Diary::lines))).containsExactly("new");
+        assertThat(Files.exists(hosts.directory(1).resolve("known-groups"))).isFalse();
     }
 
     /** It may be a cluster of its own that has got the address. With restarts, it has the higher terms. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 10})
-    void a_sole_founder_that_has_restarted_or_run_for_long_and_the_older_group_both_continue(int restartsAlone) {
-        growFromOneToThree();
-        wipe(1);
-        hosts.network.isolate(1);
-        hosts.network.run(5 * ELECTION_MILLIS);
-        long term = group(2).status().term();
-        start(1);
-        write(1, "new");
-        hosts.network.run(restartsAlone == 0 ? LONG_MILLIS : 0);
+    void a_sole_founder_that_has_run_for_long_and_the_older_group_both_continue(int restartsAlone) {
+        long term = bootstrapAgainAlone();
+        hosts.network.run(LONG_MILLIS);
         for (int start = 0; start < restartsAlone; start++) {
             hosts.until(() -> group(1).status().leader() == 1);
             restart(1);
@@ -213,12 +230,11 @@ class LostDataTest {
     }
 
     @Test
-    void a_sole_founder_ends_when_the_only_other_member_asks_for_its_vote() {
+    void a_sole_founder_refuses_clients_when_the_only_other_member_asks_for_its_vote() {
         growFromOneToThree();
         wipe(1, 3);
 
-        assertEndsWithLoss(start(1));
-        hosts.network.run(LONG_MILLIS);
+        assertRefusesClientsAfterLongTime(start(1));
         assertThat(group(2).ended()).isNotDone();
     }
 

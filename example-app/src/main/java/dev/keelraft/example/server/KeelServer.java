@@ -377,7 +377,7 @@ public final class KeelServer implements AutoCloseable {
         clients.close(Duration.ofSeconds(CLOSE_SECONDS));
         monitors.close();
         segmentPreparer.shutdown();
-        // A sole founder may have answered writes before it was notified of the loss.
+        // Only a directory that has never taken part may be deleted.
         if (isFirstStart
                 && group.status().term() == 0
                 && group.ended().getNow(Optional.empty()).orElse(null) instanceof MemberDataLostException) {

@@ -2,6 +2,7 @@ package dev.keelraft.example.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.keelraft.example.server.ServerOptions.ClusterState;
 import dev.keelraft.testsupport.Await;
@@ -214,7 +215,8 @@ class MemberChangesTest {
     }
 
     @Test
-    void the_only_founder_of_a_cluster_that_has_grown_ends_when_it_starts_without_its_data() throws Exception {
+    void the_only_founder_of_a_cluster_that_has_grown_refuses_writes_when_it_starts_without_its_data()
+            throws Exception {
         servers.values().forEach(KeelServer::close);
         servers.clear();
         start(4, ClusterState.NEW, 4);
@@ -227,7 +229,13 @@ class MemberChangesTest {
         server(4).close();
         Files.move(directory.resolve("m4"), directory.resolve("lost"));
 
-        assertEndsAsLost(4, ClusterState.NEW, 4);
+        start(4, ClusterState.NEW, 4);
+
+        Await.that(
+                "a refused write",
+                () -> String.valueOf(catchThrowable(() -> put("c", "3"))).contains("too many requests"));
+        assertThatThrownBy(() -> client.getKVClient().get(bytes("b")).join()).hasMessageContaining("too many requests");
+        assertThat(server(4).ended()).isNotDone();
 
         assertThat(server(5).ended()).isNotDone();
         assertThat(server(5).state().keyCount()).isOne();

@@ -75,7 +75,7 @@ final class Losses {
 
     /**
      * Wipes the only founder. It cannot know that it is not new before another member reaches it. From then on it must
-     * not serve, also after a restart without the others.
+     * not serve while the others answer. The operator stops it before the next faults.
      */
     void wipeSoleFounder() {
         run.calm();
@@ -86,13 +86,16 @@ final class Losses {
                 && founder.configuration.values().stream()
                         .allMatch(start -> start.founds() && start.members().size() == 1);
         if (isMember && isSole && mayLoseDisk(founder)) {
-            run.note("the only founder loses its disk, and is restarted whenever it fails");
+            run.note("the only founder loses its disk, and runs for a while");
             founder.kill();
             founder.isOutsideOfHistory = true;
             founder.hasClients = false;
             wipeAndRestart(founder);
             run.pass(5 * VirtualHosts.ELECTION_MILLIS);
             founder.hasClients = true;
+            run.pass(15 * VirtualHosts.ELECTION_MILLIS);
+            founder.isSupervised = false;
+            founder.kill();
         }
     }
 

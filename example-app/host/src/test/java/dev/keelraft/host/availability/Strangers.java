@@ -32,7 +32,9 @@ final class Strangers {
 
     void play(StrangersTest.Story story) {
         // One initial node allows only two voters.
-        first.configure(!run.hasNodes() && dice.chance(250) ? 1 : 3);
+        boolean isSole =
+                story == StrangersTest.Story.SOLE_FOUNDER_WHILE_CALLED || (!run.hasNodes() && dice.chance(250));
+        first.configure(isSole ? 1 : 3);
         boolean grows = story == StrangersTest.Story.SECOND_BOOTSTRAP || dice.chance(200);
         run.bootstrap(first, grows ? first.pods.size() + dice.between(first.pods.size() == 1 ? 2 : 1, 2) : 3);
         if (dice.chance(400)) {
@@ -41,7 +43,8 @@ final class Strangers {
         }
         switch (story) {
             case PLACES_CHANGE_HANDS -> exchangePlaces(runningSecond());
-            case BOOTSTRAP_WHILE_CALLED -> bootstrapWhileCalled();
+            case BOOTSTRAP_WHILE_CALLED -> bootstrapWhileCalled(run.any(first.pods));
+            case SOLE_FOUNDER_WHILE_CALLED -> bootstrapWhileCalled(first.pods.get(0));
             case JOIN_WHILE_CALLED -> joinWhileCalled();
             case SECOND_BOOTSTRAP -> bootstrapAgain();
             case RESTORE_BESIDE_ORIGINAL -> exchangePlaces(restored());
@@ -93,11 +96,10 @@ final class Strangers {
         }
     }
 
-    private void bootstrapWhileCalled() {
+    private void bootstrapWhileCalled(Pod left) {
         Installation second = run.second(false);
-        Pod left = run.any(first.pods);
         Pod stranger = counterpart(second, left);
-        if (second.pods.size() == 1) {
+        if (second.pods.size() == 1 && dice.chance(200)) {
             run.bootstrap(second, 1);
         }
         run.occupy(second, stranger, run.vacate(first, left));
@@ -108,6 +110,7 @@ final class Strangers {
         run.work(dice.between(0, 5_000));
         first.requireService(first.without(left));
         first.publish(left);
+        first.start(left);
         run.note("the calls end");
         second.requireComplete();
     }

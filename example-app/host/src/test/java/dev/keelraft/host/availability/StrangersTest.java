@@ -13,8 +13,8 @@ import org.junit.jupiter.params.provider.EnumSource;
  * data crosses between clusters. No stranger stops a member, or makes it give up its data. A majority that has the data
  * serves while the stranger stays.
  *
- * <p>The stories avoid what no process can decide: an empty process whose own list leads to another cluster, a plain
- * sole founder in its first ten election timeouts, and a copy of all directories of a cluster.
+ * <p>The stories avoid what no process can decide: an empty process whose own list leads to another cluster, and a
+ * copy of all directories of a cluster.
  */
 @Sampled
 @ExtendWith(QuietHosts.class)
@@ -22,6 +22,7 @@ class StrangersTest {
     enum Story {
         PLACES_CHANGE_HANDS,
         BOOTSTRAP_WHILE_CALLED,
+        SOLE_FOUNDER_WHILE_CALLED,
         JOIN_WHILE_CALLED,
         SECOND_BOOTSTRAP,
         RESTORE_BESIDE_ORIGINAL,
@@ -36,7 +37,7 @@ class StrangersTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SOLE_FOUNDER_WHILE_CALLED")
     void nodes_keep_their_data_and_serve(Story story) {
         simulate(story, false);
     }

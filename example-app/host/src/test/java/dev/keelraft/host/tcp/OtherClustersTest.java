@@ -145,6 +145,7 @@ class OtherClustersTest {
 
         first.write("beside the copy");
         assertThat(copy.group.status().leader()).isZero();
+        Await.that("the reason", () -> copy.group.health().join().reason().contains("a copy"));
         closeAll();
         assertThat(start("copy", 2).group.ended().join()).containsInstanceOf(MemberDataLostException.class);
     }

@@ -164,7 +164,7 @@ final class Forwarding implements Writes.Proposer, Reads.Question {
 
     @Override
     public Optional<Writes.Obstacle> obstacle() {
-        if (context.differs()) {
+        if (context.refusal().isPresent()) {
             return Optional.of(Writes.Obstacle.DIFFERS);
         }
         Optional<Writes.Obstacle> ofDisk = storing.obstacle();

@@ -335,8 +335,11 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
 
     /* The callback of a refused command may have closed the host. */
     private void add(Write write, long nowNanos) {
+        Optional<String> refusal = context.refusal();
         if (hasEnded()) {
             write.future.completeExceptionally(stopped());
+        } else if (refusal.isPresent()) {
+            write.future.completeExceptionally(new RequestFailedException(RequestFailure.NOT_READY, refusal.get()));
         } else {
             writes.add(write, nowNanos);
         }
@@ -351,8 +354,8 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
 
     /** Proposes for a member that takes this one for the leader. */
     public ProposalResult propose(byte[] data) {
-        // A leader without disk space refuses the commands of its own clients too.
-        if (context.disk().isFull()) {
+        // Such a leader refuses the commands of its own clients too.
+        if (context.disk().isFull() || context.isClaimed()) {
             return new ProposalResult(ProposalResult.Outcome.NO_LEADER, 0, 0, NodeId.NONE);
         }
         if (view.leads() && data.length > 0 && forwarding.fallsBehind()) {
@@ -458,6 +461,7 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
             long leading = view.status().leader() == context.member()
                             && applied.term() == view.leaderTerm()
                             && context.isTrusted()
+                            && !context.isClaimed()
                     ? applied.term()
                     : 0;
             leaderWork.forEach(work -> work.follow(leading));

@@ -8,6 +8,7 @@ import dev.keelraft.host.RequestFailure;
 import dev.keelraft.host.internal.member.GroupContext;
 import dev.keelraft.host.internal.member.GroupView;
 import dev.keelraft.host.internal.protocol.Report;
+import dev.keelraft.host.internal.threads.ExplainedList;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -135,7 +136,9 @@ public final class HealthCheck {
                 lag,
                 kernel.lastIndex() - kernel.firstIndex() + 1,
                 context.applied().state().sessions(),
-                followers().map(peer -> followerOf(peer, commit)).toList());
+                new ExplainedList<>(
+                        followers().map(peer -> followerOf(peer, commit)).toList(),
+                        context.refusal().orElse("")));
     }
 
     private Optional<Health.State> trouble() {
@@ -144,6 +147,9 @@ public final class HealthCheck {
         }
         if (context.differs()) {
             return Optional.of(Health.State.BEHIND);
+        }
+        if (context.refusal().isPresent()) {
+            return Optional.of(context.isClaimed() ? Health.State.JOINING : Health.State.NO_LEADER);
         }
         return storing.obstacle()
                 .map(obstacle ->

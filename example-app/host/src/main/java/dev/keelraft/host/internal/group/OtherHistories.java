@@ -2,13 +2,13 @@ package dev.keelraft.host.internal.group;
 
 import dev.keelraft.FailureCause;
 import dev.keelraft.RaftFailedException;
-import dev.keelraft.host.MemberDataLostException;
 import dev.keelraft.host.internal.disk.KnownGroups;
 import dev.keelraft.host.internal.member.GroupContext;
 import dev.keelraft.host.internal.member.GroupView;
 import dev.keelraft.host.internal.protocol.BootstrapAnswer;
 import dev.keelraft.host.internal.protocol.BootstrapAnswer.Knowledge;
 import dev.keelraft.host.internal.protocol.BootstrapQuestion;
+import dev.keelraft.host.internal.protocol.ClusterIdentity;
 import dev.keelraft.host.internal.state.AppliedState;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.ConfState;
@@ -41,7 +41,7 @@ final class OtherHistories {
     /** Whether this member was started as the only founder, and has a log. */
     private boolean isSoleFounder;
 
-    private boolean hasBootstrapped;
+    private boolean isNew;
     private long startNanos;
 
     OtherHistories(GroupContext context, GroupView view) {
@@ -52,13 +52,21 @@ final class OtherHistories {
     /** Notes that this member is the only founder, and whether it has bootstrapped the group just now. */
     void startedAlone(boolean bootstraps) {
         isSoleFounder = true;
-        hasBootstrapped = bootstraps;
+        ClusterIdentity identity = context.host().greetings().identity().durable();
+        // An identity that is only proposed shows that the last start has ended while it listened.
+        isNew = identity.settled().isNone() && (bootstraps || !identity.isNone());
+        if (isNew) {
+            context.allowClaims();
+        }
         startNanos = context.host().clock().nanos();
     }
 
-    /** Returns whether this sole founder still stops if another member knows an earlier directory of it. */
+    /** Returns whether this sole founder takes the claim of a process to know an earlier directory of it. */
     boolean listens() {
-        return hasBootstrapped
+        if (context.isClaimed()) {
+            return true;
+        }
+        return isNew
                 && view.members().size() <= 1
                 && context.applied().hasAlwaysHadOneVoter()
                 && !havePassed(LISTENING_TIMEOUTS, startNanos)
@@ -135,10 +143,11 @@ final class OtherHistories {
     }
 
     private void ask(long member, long number) {
-        context.transport()
-                .send(
-                        context.group(),
-                        new BootstrapQuestion(context.member(), member, number, context.incarnation()).encode());
+        context.transport().send(context.group(), question(member, number).encode());
+    }
+
+    private BootstrapQuestion question(long member, long number) {
+        return new BootstrapQuestion(context.member(), member, number, context.incarnation());
     }
 
     /*
@@ -166,11 +175,7 @@ final class OtherHistories {
                 && (members.voters().isEmpty() || members.voters().equals(List.of(context.member())));
     }
 
-    /**
-     * Takes an answer that has come while the group runs.
-     *
-     * @throws MemberDataLostException if this member {@link #listens}, and the other one knows its earlier directory
-     */
+    /** Takes an answer that has come while the group runs. */
     void heard(BootstrapAnswer answer) {
         Doubt doubt = doubts.get(answer.from());
         if (doubt != null && doubt.incarnation == answer.number() && answer.knowledge() != Knowledge.HAS_DATA) {
@@ -179,8 +184,7 @@ final class OtherHistories {
         KnownGroups known = context.host().known();
         long group = context.group();
         if (answer.knowledge() == Knowledge.KNOWS_YOU && answer.number() == known.incarnationOf(group) && listens()) {
-            known.noteLoss(group, answer.from(), Long.MAX_VALUE);
-            throw new MemberDataLostException(context.member(), group, answer.from());
+            context.host().greetings().claims().note(group, question(answer.from(), answer.number()));
         }
     }
 

@@ -80,6 +80,7 @@ final class Removal {
         if (isLater
                 && applied.index() >= question.knownCommit()
                 && !applied.hasMember(question.from())
+                && !context.isClaimed()
                 && (question.incarnation() == 0 || question.incarnation() == context.incarnation())) {
             context.transport()
                     .send(
@@ -92,6 +93,7 @@ final class Removal {
     boolean isConfirmedBy(NotAMember answer) {
         if (view.silentTicks() < context.timing().electionTicks()
                 || answer.lastIndex() != context.storage().lastIndex()
+                || context.host().greetings().identity().differsFrom(answer.from())
                 || context.host().greetings().hasUnknownRescue(answer.from())) {
             return false;
         }

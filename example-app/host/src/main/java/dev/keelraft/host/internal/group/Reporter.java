@@ -54,7 +54,7 @@ final class Reporter {
         return new Report(
                 context.member(),
                 asker,
-                hasEnded ? Report.Condition.STOPPED : condition(),
+                hasEnded || context.isClaimed() ? Report.Condition.STOPPED : condition(),
                 applied.index(),
                 applied.state().highestVersion(),
                 Report.HIGHEST_FORMAT,

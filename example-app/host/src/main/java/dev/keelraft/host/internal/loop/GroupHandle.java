@@ -21,6 +21,7 @@ import dev.keelraft.host.internal.group.Survey;
 import dev.keelraft.host.internal.group.Write;
 import dev.keelraft.host.internal.group.Writes;
 import dev.keelraft.host.internal.guard.RequestValidator;
+import dev.keelraft.host.internal.member.GroupContext;
 import dev.keelraft.host.internal.protocol.Report;
 import dev.keelraft.host.internal.state.AppliedState;
 import dev.keelraft.host.internal.state.Command;
@@ -122,8 +123,9 @@ public final class GroupHandle {
                 answer.completeExceptionally(failure);
                 return;
             }
-            if (driver.context().differs()) {
-                answer.completeExceptionally(differing());
+            Optional<String> refusal = driver.context().refusal();
+            if (refusal.isPresent()) {
+                answer.completeExceptionally(notReady(refusal.get()));
                 return;
             }
             Worker.clearInterrupt();
@@ -141,21 +143,21 @@ public final class GroupHandle {
         return answer;
     }
 
-    /** Begins a backup, unless the state differs. Fails the backup, which aborts it, if that is found meanwhile. */
+    /** Begins a backup, unless this member refuses clients. Aborts it if the state is found to differ meanwhile. */
     public <T> CompletableFuture<T> unlessDiffers(Supplier<CompletableFuture<T>> backup) {
-        if (driver.context().differs()) {
-            return CompletableFuture.failedFuture(differing());
+        Optional<String> refusal = driver.context().refusal();
+        if (refusal.isPresent()) {
+            return CompletableFuture.failedFuture(notReady(refusal.get()));
         }
         CompletableFuture<T> done = backup.get();
         CompletableFuture<?> found = driver.context().host().known().whenDiffers(id());
-        var unused = found.thenRun(() -> done.completeExceptionally(differing()));
+        var unused = found.thenRun(() -> done.completeExceptionally(notReady(GroupContext.DIFFERS)));
         var unusedToo = done.whenComplete((any, failure) -> found.cancel(false));
         return done;
     }
 
-    private static RequestFailedException differing() {
-        return new RequestFailedException(
-                RequestFailure.NOT_READY, "the state of this member differs from that of the majority");
+    private static RequestFailedException notReady(String reason) {
+        return new RequestFailedException(RequestFailure.NOT_READY, reason);
     }
 
     // Members
@@ -168,6 +170,10 @@ public final class GroupHandle {
     public CompletableFuture<List<GroupMember>> change(Wish wish, boolean isPatient, Duration timeout) {
         NodeId.check(wish.member());
         validator.checkAddress(wish.address());
+        // New members would serve the state of a claimed founder.
+        if (driver.context().isClaimed()) {
+            return CompletableFuture.failedFuture(notReady(trouble()));
+        }
         long deadline = validator.deadline(timeout);
         CompletableFuture<List<GroupMember>> done = validator.future(deadline);
         group.submit(done, 0, () -> driver.memberChanges().add(wish, isPatient, deadline, done));
@@ -276,13 +282,14 @@ public final class GroupHandle {
         return done;
     }
 
-    /** Describes why the group has ended on this member, or that its state differs; otherwise returns an empty text. */
+    /** Describes why the group has ended on this member, or refuses clients; otherwise returns an empty text. */
     public String trouble() {
         AppliedState applied = driver.context().applied();
         return driver.ended()
                 .getNow(Optional.empty())
                 .map(applied::describe)
-                .orElse(driver.context().differs() ? "its state differs from that of the majority" : "");
+                .or(driver.context()::refusal)
+                .orElse("");
     }
 
     public CompletableFuture<Status> kernelStatus() {

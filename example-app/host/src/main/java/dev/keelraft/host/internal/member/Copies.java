@@ -51,6 +51,11 @@ final class Copies {
         return found;
     }
 
+    /** Returns whether a member has found this process to be a copy. */
+    boolean isSelf() {
+        return witness != 0;
+    }
+
     /** Refuses a connection if one of the two processes is known to be a copy. */
     void refuseKnown(Greeting own, long member, Greeting other) throws IOException {
         if (other.copy() == own.process() && own.identity().matches(other.identity())) {

@@ -33,6 +33,7 @@ public final class Greetings {
     private final OwnIdentity identity;
     private final Parts parts;
     private final Copies copies;
+    private final Claims claims;
     private final Map<Long, Greeting> heard = new ConcurrentHashMap<>();
 
     private volatile String address = "";
@@ -52,12 +53,22 @@ public final class Greetings {
         this.identity = identity;
         this.parts = parts;
         this.copies = new Copies(wal, parts);
+        this.claims = new Claims(parts.transport);
         this.wasEmpty =
                 wal.groups().stream().allMatch(group -> wal.recovered(group).lastIndex() == 0);
     }
 
     public OwnIdentity identity() {
         return identity;
+    }
+
+    public Claims claims() {
+        return claims;
+    }
+
+    /** Returns whether this process is known to run on a copy of a member's directory. */
+    boolean isCopy() {
+        return copies.isSelf();
     }
 
     /** Notes the addresses that a group was started with. */
@@ -162,6 +173,9 @@ public final class Greetings {
             ticks++;
         }
         identity.writeIfChanged();
+        if (ticks % electionTicks == 0) {
+            claims.askAgain();
+        }
         if (ticks % electionTicks == 0 && !identity.durable().isNone()) {
             copies.probe(heard.isEmpty() && !wasEmpty);
         }

@@ -9,9 +9,13 @@ import dev.keelraft.host.internal.state.AppliedState;
 import dev.keelraft.wal.WalStorage;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.util.Optional;
 
 /** What all parts of one group work with: its kernel, its log, its applied state, its thread and its host. */
 public final class GroupContext {
+    /** The {@link #refusal} of a member that {@link #differs}. */
+    public static final String DIFFERS = "the state of this member differs from that of the majority";
+
     private static final Logger LOG = System.getLogger(GroupContext.class.getName());
 
     private final long group;
@@ -22,6 +26,7 @@ public final class GroupContext {
     private final WalStorage storage;
     private final AppliedState applied;
     private RawNode node;
+    private volatile boolean canBeClaimed;
 
     public GroupContext(
             long group,
@@ -109,6 +114,28 @@ public final class GroupContext {
     /** See {@link KnownGroups#differs}. Any thread. */
     public boolean differs() {
         return host.known().differs(group);
+    }
+
+    /** Notes that this member has bootstrapped the group alone, so that {@link Claims} apply to it. */
+    public void allowClaims() {
+        canBeClaimed = true;
+    }
+
+    /** Returns whether an older group claims this sole founder. Any thread. */
+    public boolean isClaimed() {
+        return canBeClaimed && host.greetings().claims().exist();
+    }
+
+    /** Returns why the state here must not answer clients; empty if it may. Any thread. */
+    public Optional<String> refusal() {
+        if (differs()) {
+            return Optional.of(DIFFERS);
+        }
+        if (host.greetings().isCopy()) {
+            return Optional.of(
+                    "this process runs on a copy of another process's directory, and takes no part: stop it");
+        }
+        return canBeClaimed ? host.greetings().claims().reason() : Optional.empty();
     }
 
     /** Returns the kernel. Do not keep it: see {@link #found}. */

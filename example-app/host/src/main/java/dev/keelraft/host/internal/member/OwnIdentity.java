@@ -60,6 +60,11 @@ public final class OwnIdentity {
         return latest.matches(others.getOrDefault(member, ClusterIdentity.NONE));
     }
 
+    /** Returns whether a member proposes another identity for a group that has a settled one here. */
+    public boolean differsFrom(long member) {
+        return !isSharedBy(member) && latest.settled().differsFrom(others.getOrDefault(member, ClusterIdentity.NONE));
+    }
+
     /** Notes what a connected member has stored. */
     synchronized void heard(long member, ClusterIdentity identity) {
         others.put(member, identity);
