@@ -177,11 +177,11 @@ class ClusterIdentityTest {
         ClusterIdentity identity = new ClusterIdentity(List.of(new Mark(-1, 3, -2, true), new Mark(4, 0, 5, false)));
         Path file = directory.resolve(IdentityFile.NAME);
         try (Wal wal = Wal.create(directory, owner, WalOptions.defaults())) {
-            IdentityFile.write(wal, identity);
+            IdentityFile.write(wal, identity, Set.of());
             assertThat(Files.readString(file))
                     .endsWith("\nfffffffffffffffe -1 3 settled\n0000000000000005 4 0 proposed\n");
             Files.writeString(file, "\uFEFF" + Files.readString(file).replace("\n", " \r\n\r\n"));
-            assertThat(IdentityFile.read(wal)).isEqualTo(identity);
+            assertThat(IdentityFile.read(wal).identity()).isEqualTo(identity);
         }
         assertThat(IdentityFile.read(directory, owner)).isEqualTo(identity);
         assertThat(IdentityFile.read(directory, new WalIdentity(-7, 4)).isNone())
@@ -189,7 +189,7 @@ class ClusterIdentityTest {
 
         StoreDirectories.delete(directory.resolve("raft"));
         try (Wal wal = Wal.create(directory, owner, WalOptions.defaults())) {
-            assertThat(IdentityFile.read(wal).isNone()).isTrue();
+            assertThat(IdentityFile.read(wal).identity().isNone()).isTrue();
             Files.writeString(file, "my notes");
             assertThatThrownBy(() -> IdentityFile.read(wal)).hasMessageContaining(file + " is invalid: my notes");
         }
@@ -198,14 +198,14 @@ class ClusterIdentityTest {
     @Test
     void a_greeting_keeps_its_limit_and_may_get_more_fields() throws IOException {
         ClusterIdentity identity = new ClusterIdentity(LongStream.range(0, 100)
-                .mapToObj(group -> new Mark(group, 0, 1, true))
+                .mapToObj(group -> new Mark(group, 0, Math.max(7, group), true))
                 .toList());
         Greeting largest = new Greeting(
                 identity,
                 1,
                 2,
                 true,
-                "€".repeat(400),
+                "€".repeat(300),
                 LongStream.range(0, 64).boxed().toList(),
                 3);
         byte[] bytes = largest.encode();
@@ -241,5 +241,70 @@ class ClusterIdentityTest {
 
         assertThat(real.group(4).ended()).isNotDone();
         assertThat(real.group(4).status().term()).isEqualTo(term);
+    }
+
+    private void startEightGroups(long id, long first, Map<Long, String> founders) throws IOException {
+        RaftHost host = hosts.start(id);
+        for (long group = first; group < first + 8; group++) {
+            host.group(group, Diary::new, founders);
+        }
+    }
+
+    private void deployPair(long firstGroup) throws IOException {
+        for (long id = 1; id <= 2; id++) {
+            startEightGroups(id, firstGroup, upTo(2));
+            hosts.host(id).group(1000, Diary::new, upTo(2));
+        }
+        hosts.network.run(5 * ELECTION_MILLIS);
+        List.of(1L, 2L).forEach(hosts::close);
+    }
+
+    @Test
+    void clusters_that_share_only_a_high_group_refuse_each_other() throws IOException {
+        deployPair(10);
+        SimulatedDisk own = hosts.disk(1).copy();
+        List.of(1L, 2L).forEach(hosts::wipe);
+        deployPair(20);
+        hosts.swapDisk(1, own);
+
+        for (long id = 1; id <= 2; id++) {
+            hosts.start(id).group(1000, Diary::new, upTo(2));
+        }
+        hosts.network.run(5 * ELECTION_MILLIS);
+
+        assertThat(identityOf(1).excludes(identityOf(2))).isFalse();
+        assertThat(HostAccess.partsOf(hosts.host(1)).transport().isReachable(2)).isFalse();
+    }
+
+    @Test
+    void a_host_that_adopts_eight_lower_marks_is_still_known_to_its_peers() throws IOException {
+        for (long id = 1; id <= 2; id++) {
+            startEightGroups(id, 10, upTo(2));
+            startEightGroups(id + 2, 20, Map.of(3L, address(3), 4L, address(4)));
+        }
+        hosts.network.run(5 * ELECTION_MILLIS);
+
+        for (long id = 2; id <= 3; id++) {
+            hosts.host(id).group(1000, Diary::new, Map.of(2L, address(2), 3L, address(3)));
+        }
+
+        awaitOneIdentity(4);
+    }
+
+    @Test
+    void the_id_of_a_removed_member_is_free_for_a_host_with_an_identity_of_its_own() throws IOException {
+        RaftGroup<Diary> group = hosts.startDiary(1, 2);
+        hosts.startDiary(2, 2);
+        hosts.network.run(5 * ELECTION_MILLIS);
+        hosts.answer(group.remove(2));
+        hosts.close(2);
+        hosts.wipe(2);
+        hosts.start(2).group(GROUP + 1, Diary::new, Map.of(2L, address(2)));
+        hosts.network.run(30 * ELECTION_MILLIS);
+
+        hosts.host(2).join(GROUP, Diary::new, upTo(2));
+        hosts.answer(group.add(2, address(2)));
+
+        awaitOneIdentity(2);
     }
 }

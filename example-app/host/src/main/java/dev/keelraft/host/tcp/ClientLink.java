@@ -2,6 +2,7 @@ package dev.keelraft.host.tcp;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.keelraft.host.RequestFailure;
 import dev.keelraft.host.internal.client.Answer;
 import dev.keelraft.host.internal.client.Calls;
 import dev.keelraft.host.internal.client.ChosenCluster;
@@ -83,6 +84,13 @@ final class ClientLink implements FrameChannel.Receiver {
         Up now = up;
         if (isChosen) {
             cluster.use();
+            Optional<String> objection = cluster.objection(place, request.group());
+            if (objection.isPresent()) {
+                // The connection may serve other groups, so only this request fails, and goes to the next member.
+                Answer refusal = Answer.failed(request.id(), RequestFailure.NOT_READY, objection.get());
+                context.network.execute(() -> asClient.accept(() -> calls.answered(place, refusal)));
+                return true;
+            }
         }
         return now != null
                 && isChosen

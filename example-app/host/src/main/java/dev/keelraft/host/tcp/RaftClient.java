@@ -158,6 +158,11 @@ public final class RaftClient implements AutoCloseable {
         }
 
         @Override
+        public void served(int connection, long group) {
+            chosen.served(connection, group);
+        }
+
+        @Override
         public void reconnect(int connection) {
             links.get(connection).reconnect();
         }

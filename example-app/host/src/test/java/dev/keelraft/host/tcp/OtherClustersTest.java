@@ -12,15 +12,18 @@ import dev.keelraft.host.fixtures.LogLines;
 import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.internal.member.HostAccess;
 import dev.keelraft.host.internal.protocol.ClusterIdentity;
+import dev.keelraft.host.internal.protocol.ClusterIdentity.Mark;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.logging.Level;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -148,5 +151,42 @@ class OtherClustersTest {
         Await.that("the reason", () -> copy.group.health().join().reason().contains("a copy"));
         closeAll();
         assertThat(start("copy", 2).group.ended().join()).containsInstanceOf(MemberDataLostException.class);
+    }
+
+    @Test
+    void a_client_does_not_follow_its_group_into_a_cluster_that_has_marked_other_groups() throws IOException {
+        try (RaftClient client = RaftClient.connect(CLUSTER, addresses.subList(1, 3), TcpOptions.defaults())) {
+            serveHighGroup(1);
+            client.group(1000).propose(Diary.bytes("own")).join();
+            closeAll();
+            RaftGroup<Diary> other = serveHighGroup(2);
+
+            RemoteGroup remote = client.group(1000).withTimeout(Duration.ofMillis(300));
+            Await.that(
+                    "a refusal",
+                    () -> remote.propose(Diary.bytes("lost"))
+                            .handle((answer, failure) -> String.valueOf(failure).contains("the clusters differ"))
+                            .join());
+            assertThat(other.read(Diary::lines).join()).isEmpty();
+        }
+    }
+
+    private RaftGroup<Diary> serveHighGroup(int deployment) throws IOException {
+        TcpTransport transport = new TcpTransport(CLUSTER, 1, addresses.get(0), TcpOptions.defaults());
+        RaftHost host =
+                RaftHost.open(directory.resolve("high" + deployment), CLUSTER, 1, transport, HostOptions.defaults());
+        hosts.add(host);
+        HostAccess.partsOf(host)
+                .greetings()
+                .identity()
+                .adopt(new ClusterIdentity(LongStream.range(0, 8)
+                        .mapToObj(low -> new Mark(10L * deployment + low, 0, deployment, true))
+                        .toList()));
+        Member member = new Member(
+                host, host.group(1000, Diary::new, Map.of(1L, addresses.get(0))).withTimeout(Await.PATIENCE));
+        Await.that("the identity", () -> !member.identity().isNone());
+        ClientPort.open(host, addresses.get(deployment), TcpOptions.defaults())
+                .serve(member.group, (diary, query) -> query);
+        return member.group;
     }
 }

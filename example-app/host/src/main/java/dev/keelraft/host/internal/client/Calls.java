@@ -53,6 +53,9 @@ public final class Calls {
         /** Returns false if the request certainly does not leave. */
         boolean send(int connection, Request request);
 
+        /** Notes that a connection has brought a result of a group. */
+        default void served(int connection, long group) {}
+
         /** Closes a connection, and opens another one to the same address. {@link Calls#lost} follows. */
         void reconnect(int connection);
 
@@ -268,6 +271,7 @@ public final class Calls {
             call.group.route.heard(now);
             if (answer.status() == Answer.DONE) {
                 servedNanos.put(connection, now);
+                wire.served(connection, call.group.id);
                 if (call != call.group.opening) {
                     call.group.pace.served();
                 }

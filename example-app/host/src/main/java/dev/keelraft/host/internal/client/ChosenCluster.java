@@ -9,12 +9,21 @@ import java.util.Optional;
 /**
  * Decides <b>which cluster a client uses</b>: the one that most answers show when its first request leaves. The
  * client keeps that cluster, because its sessions and all that it has read are valid only there. Any thread.
+ *
+ * <p>Parts of one cluster that share no group have unrelated identities, and so do two clusters that have marked
+ * different groups. So each group and each address also stays with the identity that it has had.
  */
 public final class ChosenCluster {
     private final int addresses;
 
     /** By the position of each address that was tried; without marks if it has not answered. */
     private final Map<Integer, ClusterIdentity> shown = new HashMap<>();
+
+    /** The last identity that was accepted at each position. */
+    private final Map<Integer, ClusterIdentity> accepted = new HashMap<>();
+
+    /** The identity that has last served each group. */
+    private final Map<Long, ClusterIdentity> servers = new HashMap<>();
 
     private ClusterIdentity chosen = ClusterIdentity.NONE;
     private boolean hasWaited;
@@ -28,6 +37,17 @@ public final class ChosenCluster {
     public synchronized void shows(int position, ClusterIdentity identity) {
         shown.put(position, identity);
         choose();
+        if (!identity.settled().isNone() && objection(position).isEmpty()) {
+            accepted.put(position, identity);
+        }
+    }
+
+    /** Notes that the connection at a position has brought a result of a group. */
+    public synchronized void served(int position, long group) {
+        ClusterIdentity server = accepted.get(position);
+        if (server != null && server.equals(shown.get(position))) {
+            servers.put(group, server);
+        }
     }
 
     /** Stops waiting for the addresses that have not answered yet. */
@@ -67,9 +87,23 @@ public final class ChosenCluster {
     /** Returns why the connection at a position must end; empty if it need not. */
     public synchronized Optional<String> objection(int position) {
         ClusterIdentity other = shown.getOrDefault(position, ClusterIdentity.NONE);
-        return chosen.differsFrom(other)
-                ? Optional.of("the clusters differ: this client uses the identity " + chosen + ", and the member has "
-                        + other + ". If the cluster was replaced on purpose, create a new client")
-                : Optional.empty();
+        if (chosen.differsFrom(other)) {
+            return differ(chosen, other);
+        }
+        ClusterIdentity before = accepted.getOrDefault(position, other);
+        boolean isKnown = chosen.matches(other) || accepted.values().stream().anyMatch(other::matches);
+        return isUsed && !isKnown && before.isUnrelatedTo(other) ? differ(before, other) : Optional.empty();
+    }
+
+    /** Returns why the connection at a position must get no request for a group; empty if it may. */
+    public synchronized Optional<String> objection(int position, long group) {
+        ClusterIdentity other = shown.getOrDefault(position, ClusterIdentity.NONE);
+        ClusterIdentity server = servers.getOrDefault(group, other);
+        return server.isUnrelatedTo(other) ? differ(server, other) : Optional.empty();
+    }
+
+    private static Optional<String> differ(ClusterIdentity own, ClusterIdentity other) {
+        return Optional.of("the clusters differ: this client uses the identity " + own + ", and the member has " + other
+                + ". If the cluster was replaced on purpose, create a new client");
     }
 }

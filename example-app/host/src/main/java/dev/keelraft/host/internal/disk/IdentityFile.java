@@ -10,15 +10,25 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /** Keeps the {@link ClusterIdentity} of a member in the file {@code cluster-identity} next to the log. */
 /*
  * member 3 of cluster 7 with log INCARNATION      the file does not count for a later log in this directory
  * NUMBER GROUP SOLE_VOTER settled|proposed        one line for each mark
+ * peer ID                                         one line for each member that has shown this identity
  */
 public final class IdentityFile {
     public static final String NAME = "cluster-identity";
+
+    private static final String PEER = "peer ";
+
+    /** An identity, and the other members that have shown it. */
+    public record Content(ClusterIdentity identity, Set<Long> peers) {
+        public static final Content NONE = new Content(ClusterIdentity.NONE, Set.of());
+    }
 
     private IdentityFile() {}
 
@@ -28,31 +38,40 @@ public final class IdentityFile {
         return wal.recovered(PeerHeartbeat.GROUP).incarnation().getMostSignificantBits();
     }
 
-    public static ClusterIdentity read(Wal wal) throws IOException {
+    public static Content read(Wal wal) throws IOException {
         return readIf(StoreDirectories.dataOf(wal), (headOf(wal.identity()) + directoryOf(wal))::equals);
     }
 
     /** Reads the file of a node without opening the log. A node never uses an id for a second log. */
     public static ClusterIdentity read(Path directory, WalIdentity owner) throws IOException {
-        return readIf(directory, head -> head.startsWith(headOf(owner)));
+        return readIf(directory, head -> head.startsWith(headOf(owner))).identity;
     }
 
-    private static ClusterIdentity readIf(Path directory, Predicate<String> isOwn) throws IOException {
+    private static Content readIf(Path directory, Predicate<String> isOwn) throws IOException {
         Path file = directory.resolve(NAME);
         List<String> lines = TextFile.read(file);
         List<Mark> marks = new ArrayList<>();
+        Set<Long> peers = new TreeSet<>();
         try {
             if (!lines.isEmpty() && !lines.get(0).matches("member \\d+ of cluster -?\\d+ with log -?\\d+")) {
                 throw new IllegalArgumentException(lines.get(0));
             }
-            lines.stream().skip(1).forEach(line -> marks.add(markOf(line)));
+            lines.stream().skip(1).forEach(line -> {
+                if (line.startsWith(PEER)) {
+                    peers.add(Long.parseUnsignedLong(line.substring(PEER.length())));
+                } else {
+                    marks.add(markOf(line));
+                }
+            });
         } catch (IllegalArgumentException e) {
             throw new IOException(
                     file + " is invalid: " + e.getMessage()
                             + ". Move the file away: the member then gets the identity from the other members",
                     e);
         }
-        return !lines.isEmpty() && isOwn.test(lines.get(0)) ? new ClusterIdentity(marks) : ClusterIdentity.NONE;
+        return !lines.isEmpty() && isOwn.test(lines.get(0))
+                ? new Content(new ClusterIdentity(marks), peers)
+                : Content.NONE;
     }
 
     private static Mark markOf(String line) {
@@ -68,12 +87,13 @@ public final class IdentityFile {
     }
 
     /** Replaces the file, durably. */
-    public static void write(Wal wal, ClusterIdentity identity) throws IOException {
+    public static void write(Wal wal, ClusterIdentity identity, Set<Long> peers) throws IOException {
         StringBuilder text = new StringBuilder(headOf(wal.identity()) + directoryOf(wal) + "\n");
         for (Mark mark : identity.marks()) {
             text.append(HexFormat.of().toHexDigits(mark.number()) + " " + mark.group() + " " + mark.soleVoter()
                     + (mark.isSettled() ? " settled\n" : " proposed\n"));
         }
+        peers.stream().sorted().forEach(peer -> text.append(PEER + Long.toUnsignedString(peer) + "\n"));
         TextFile.write(StoreDirectories.dataOf(wal), NAME, text.toString());
     }
 

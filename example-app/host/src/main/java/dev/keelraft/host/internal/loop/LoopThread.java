@@ -306,7 +306,7 @@ public final class LoopThread {
             disk.tick();
             host.addresses().tick();
             host.moved().tick(host.addresses().members());
-            host.greetings().tick();
+            host.greetings().tick(host.addresses().members());
             host.log().tick();
         }
         oldSegments.tick();

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Decides <b>which processes this host talks to</b>, from their {@link Greeting}s. Any thread. */
@@ -100,6 +101,9 @@ public final class Greetings {
         if (objection.isPresent()) {
             throw new IOException(objection.get());
         }
+        if (identity.isStranger(member, other.identity())) {
+            throw new IOException(own.clustersDiffer(self, member, other));
+        }
         if (!other.identity().isNone() && parts.lost.refuses(member)) {
             throw new IOException("the histories differ: a rescue has given up member " + Ids.text(member));
         }
@@ -167,12 +171,12 @@ public final class Greetings {
         return heard.containsKey(member) && !identity.isSharedBy(member);
     }
 
-    /** Lets a tick pass. */
-    public void tick() {
+    /** Lets a tick pass, with the ids of the members of all groups. */
+    public void tick(Set<Long> members) {
         synchronized (this) {
             ticks++;
         }
-        identity.writeIfChanged();
+        identity.tick(members);
         if (ticks % electionTicks == 0) {
             claims.askAgain();
         }

@@ -12,6 +12,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -36,18 +37,25 @@ public final class OwnIdentity {
     /** Those of {@link #others} that have marks, and none in common with this host. Usually empty. */
     private final Map<Long, ClusterIdentity> unrelated = new ConcurrentHashMap<>();
 
+    /** The members of this host's groups that have shown its identity, also before a restart. */
+    private final Set<Long> peers = ConcurrentHashMap.newKeySet();
+
+    private volatile Set<Long> durablePeers;
+    private Set<Long> lastMembers = Set.of();
     private volatile ClusterIdentity latest;
     private volatile ClusterIdentity durable;
     private boolean isWriting;
     private boolean hasWarned;
 
     /** Begins with the identity in the file, which an executor writes from now on. */
-    public OwnIdentity(Wal wal, ClusterIdentity stored, Executor background, RandomGenerator random) {
+    public OwnIdentity(Wal wal, IdentityFile.Content stored, Executor background, RandomGenerator random) {
         this.wal = wal;
         this.background = background;
         this.random = random;
-        this.latest = stored;
-        this.durable = stored;
+        this.latest = stored.identity();
+        this.durable = stored.identity();
+        this.durablePeers = stored.peers();
+        peers.addAll(stored.peers());
     }
 
     /** Returns the identity that this host may show to others. */
@@ -65,6 +73,26 @@ public final class OwnIdentity {
         return !isSharedBy(member) && latest.settled().differsFrom(others.getOrDefault(member, ClusterIdentity.NONE));
     }
 
+    /** Returns whether a process has the id of a known member, and cannot be that member. This needs no common mark. */
+    boolean isStranger(long member, ClusterIdentity shown) {
+        return peers.contains(member) && latest.isUnrelatedTo(shown);
+    }
+
+    /** Lets a tick pass, with the members of all groups. The id of a member that has left is free again. */
+    synchronized void tick(Set<Long> members) {
+        if (!lastMembers.equals(members)) {
+            Set<Long> present = Set.copyOf(members);
+            peers.removeIf(peer -> lastMembers.contains(peer) && !present.contains(peer));
+            lastMembers = present;
+        }
+        for (Long member : lastMembers) {
+            if (!peers.contains(member) && isSharedBy(member)) {
+                peers.add(member);
+            }
+        }
+        writeIfChanged();
+    }
+
     /** Notes what a connected member has stored. */
     synchronized void heard(long member, ClusterIdentity identity) {
         others.put(member, identity);
@@ -80,9 +108,16 @@ public final class OwnIdentity {
     public void sharesHistoryWith(long member) {
         if (!unrelated.isEmpty()) {
             ClusterIdentity other = unrelated.get(member);
-            if (other != null && !latest.excludes(other)) {
-                add(other);
+            if (other != null) {
+                adopt(other);
             }
+        }
+    }
+
+    /** Adds the marks of a host that is known to belong to this cluster. */
+    public void adopt(ClusterIdentity other) {
+        if (!latest.excludes(other)) {
+            add(other);
         }
     }
 
@@ -136,8 +171,8 @@ public final class OwnIdentity {
     }
 
     /** Begins to write the file, also after a failure. */
-    synchronized void writeIfChanged() {
-        if (!isWriting && !latest.equals(durable)) {
+    private synchronized void writeIfChanged() {
+        if (!isWriting && !(latest.equals(durable) && peers.equals(durablePeers))) {
             isWriting = true;
             try {
                 background.execute(this::write);
@@ -148,14 +183,16 @@ public final class OwnIdentity {
     }
 
     private void write() {
+        Set<Long> writtenPeers = Set.copyOf(peers);
         ClusterIdentity written = latest;
         Worker.clearInterrupt();
         try {
-            IdentityFile.write(wal, written);
+            IdentityFile.write(wal, written, writtenPeers);
             if (durable.settled().isNone() && !written.settled().isNone()) {
                 LOG.log(Level.INFO, "the cluster has the identity " + written);
             }
             durable = written;
+            durablePeers = writtenPeers;
         } catch (IOException | RuntimeException e) {
             LOG.log(hasWarned ? Level.DEBUG : Level.WARNING, "the identity of the cluster is not stored yet: " + e);
             hasWarned = true;

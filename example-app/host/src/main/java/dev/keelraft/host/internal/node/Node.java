@@ -194,7 +194,7 @@ public final class Node {
     private void open(Plan plan, String address) throws IOException {
         if (!plan.identity.isNone()) {
             surroundings.withLog(plan.owner, wal -> {
-                IdentityFile.write(wal, plan.identity);
+                IdentityFile.write(wal, plan.identity, Set.of());
                 return true;
             });
         }

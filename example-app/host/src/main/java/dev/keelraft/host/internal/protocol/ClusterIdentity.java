@@ -1,8 +1,11 @@
 package dev.keelraft.host.internal.protocol;
 
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
@@ -16,8 +19,11 @@ import java.util.stream.Stream;
 public record ClusterIdentity(List<Mark> marks) {
     public static final ClusterIdentity NONE = new ClusterIdentity(List.of());
 
-    /** Only the lowest groups keep their marks. Two deployments of one application have these groups in common. */
+    /** So many of the lowest groups keep their marks. Two deployments of one application usually share one of them. */
     static final int MAX_MARKS = 8;
+
+    /** So many numbers keep a mark, even on a higher group. Other processes may know a host by only one of them. */
+    private static final int MAX_NUMBERS = 16;
 
     /**
      * The number of the cluster in which a group has its history.
@@ -43,7 +49,14 @@ public record ClusterIdentity(List<Mark> marks) {
     public ClusterIdentity {
         TreeMap<Mark, Mark> distinct = new TreeMap<>(Mark.ORDER);
         marks.forEach(mark -> distinct.merge(mark, mark, (one, other) -> one.isSettled ? one : other));
-        marks = distinct.values().stream().limit(MAX_MARKS).toList();
+        List<Mark> kept = new ArrayList<>();
+        Set<Long> numbers = new HashSet<>();
+        for (Mark mark : distinct.values()) {
+            if ((numbers.add(mark.number) && numbers.size() <= MAX_NUMBERS) || kept.size() < MAX_MARKS) {
+                kept.add(mark);
+            }
+        }
+        marks = List.copyOf(kept);
     }
 
     public static ClusterIdentity of(Mark mark) {
@@ -87,6 +100,19 @@ public record ClusterIdentity(List<Mark> marks) {
     /** Returns whether both are known to be of different clusters. */
     public boolean excludes(ClusterIdentity other) {
         return !matches(other) && settled().differsFrom(other.settled());
+    }
+
+    /**
+     * Returns whether the two hosts have never shared a group, not even through other hosts. They may still be parts of one
+     * cluster, but neither is the other at a later time.
+     */
+    public boolean isUnrelatedTo(ClusterIdentity other) {
+        return !equals(other) && !matches(other) && isComplete() && other.isComplete();
+    }
+
+    private boolean isComplete() {
+        return marks.stream().anyMatch(Mark::isSettled)
+                && marks.stream().map(Mark::number).distinct().count() < MAX_NUMBERS;
     }
 
     /** Returns whether both have marked a group, and have no common number yet. */

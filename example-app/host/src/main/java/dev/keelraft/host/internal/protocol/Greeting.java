@@ -35,7 +35,7 @@ public record Greeting(
     public static final Greeting NONE = of(ClusterIdentity.NONE, 0);
 
     // With these limits, a greeting has at most 2,048 bytes.
-    private static final int MAX_ADDRESS_CHARS = 400;
+    private static final int MAX_ADDRESS_CHARS = 300;
     private static final int MAX_GIVEN_UP = 64;
 
     /** Returns the greeting of a process without a host. */
@@ -46,9 +46,7 @@ public record Greeting(
     /** Returns why the member with this greeting must ignore another process; empty if it need not. */
     public Optional<String> objection(long self, long member, Greeting other) {
         if (identity.excludes(other.identity)) {
-            return Optional.of("the clusters differ: member " + Ids.text(member) + " has the identity " + other.identity
-                    + ", and member " + Ids.text(self) + " has " + identity + ". An address leads to another"
-                    + " deployment, or members have lost their disks and bootstrapped again. Keep all directories");
+            return Optional.of(clustersDiffer(self, member, other));
         }
         // The rescue may have been a drill on a copy. An empty member has nothing to lose, and must hear of its loss.
         if (!identity.isNone() && other.givenUp.contains(self)) {
@@ -57,6 +55,13 @@ public record Greeting(
                     + ". Stop the side that must not serve, and keep its directories");
         }
         return Optional.empty();
+    }
+
+    /** Returns the reason to refuse a process of another cluster. */
+    public String clustersDiffer(long self, long member, Greeting other) {
+        return "the clusters differ: member " + Ids.text(member) + " has the identity " + other.identity
+                + ", and member " + Ids.text(self) + " has " + identity + ". An address leads to another"
+                + " deployment, or members have lost their disks and bootstrapped again. Keep all directories";
     }
 
     /**

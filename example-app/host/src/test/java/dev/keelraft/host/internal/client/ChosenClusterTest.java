@@ -59,4 +59,24 @@ class ChosenClusterTest {
         assertThat(cluster.objection(0)).isPresent();
         assertThat(cluster.objection(1)).isEmpty();
     }
+
+    @Test
+    void a_group_and_an_address_stay_with_their_part_of_the_cluster() {
+        ClusterIdentity part = ClusterIdentity.of(new Mark(2, 0, 0xc, true));
+        cluster.shows(0, OWN);
+        cluster.stopWaiting();
+        cluster.use();
+        cluster.served(0, 1000);
+        cluster.shows(1, part);
+        assertThat(cluster.objection(1)).isEmpty();
+        assertThat(cluster.objection(1, 2)).isEmpty();
+        assertThat(cluster.objection(1, 1000)).isPresent();
+
+        cluster.shows(1, part.with(OWN));
+        assertThat(cluster.objection(1, 1000)).isEmpty();
+
+        cluster.shows(0, ClusterIdentity.NONE);
+        cluster.shows(0, ClusterIdentity.of(new Mark(3, 0, 0xd, true)));
+        assertThat(cluster.objection(0)).isPresent();
+    }
 }

@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.logging.Level;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -44,7 +45,7 @@ class RestartTest {
 
     private void store(long id, ClusterIdentity identity) {
         hosts.withLog(id, wal -> {
-            IdentityFile.write(wal, identity);
+            IdentityFile.write(wal, identity, Set.of());
             return true;
         });
     }

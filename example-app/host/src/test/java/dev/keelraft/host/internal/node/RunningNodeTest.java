@@ -46,7 +46,7 @@ class RunningNodeTest {
         hosts.write(2, "second");
         hosts.network.run(1_000);
         hosts.close(3);
-        identity = hosts.withLog(3, IdentityFile::read);
+        identity = hosts.withLog(3, IdentityFile::read).identity();
     }
 
     private RaftGroup<Diary> start() {

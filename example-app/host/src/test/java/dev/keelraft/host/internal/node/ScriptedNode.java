@@ -122,7 +122,9 @@ final class ScriptedNode implements Node.Surroundings {
                 this,
                 new CommandLine(CLUSTER, at, InitialMembers.of(list), clusterExists),
                 id == 0 ? Optional.empty() : Optional.of(new WalIdentity(CLUSTER, id)),
-                id == 0 ? ClusterIdentity.NONE : hosts.withLog(id, IdentityFile::read),
+                id == 0
+                        ? ClusterIdentity.NONE
+                        : hosts.withLog(id, IdentityFile::read).identity(),
                 new Dice(1));
         started = node.start();
         return this;
@@ -181,7 +183,7 @@ final class ScriptedNode implements Node.Surroundings {
     @Override
     public Node.Started open(WalIdentity owner, boolean bootstraps, Map<Long, String> members) throws IOException {
         repliesWhileOpening.add(node().reply(new Query(CLUSTER, 0, ONE, false, Sender.UNKNOWN)));
-        ClusterIdentity identity = withLog(owner, IdentityFile::read);
+        ClusterIdentity identity = withLog(owner, IdentityFile::read).identity();
         RaftHost host = hosts.start(
                 owner.memberId(), listensAt.isEmpty() ? address : listensAt, HostOptions.builder(), () -> {});
         RaftGroup<Diary> group =
