@@ -24,7 +24,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.UnaryOperator;
 
 /** Asks groups, through any of the nodes that run them. Any thread may call any method; all return at once. */
 final class Asker implements AutoCloseable {
@@ -44,15 +43,14 @@ final class Asker implements AutoCloseable {
     /** The node that has answered last, for each group. */
     private final Map<Long, Long> lastGood = new ConcurrentHashMap<>();
 
-    private final UnaryOperator<Request> greeting;
+    private final StoreIdentity identity;
 
     Asker(Map<Long, Node> nodes) {
-        this(nodes, UnaryOperator.identity());
+        this(nodes, new StoreIdentity.OfClient());
     }
 
-    /** Asks for a node, which adds its greeting to each request. */
-    Asker(Map<Long, Node> nodes, UnaryOperator<Request> greeting) {
-        this.greeting = greeting;
+    Asker(Map<Long, Node> nodes, StoreIdentity identity) {
+        this.identity = identity;
         nodes.values()
                 .forEach(node -> channels.put(
                         node.id(),
@@ -73,7 +71,7 @@ final class Asker implements AutoCloseable {
                 .toList();
         attempt(
                 order.iterator(),
-                greeting.apply(request),
+                identity.addTo(request),
                 answer,
                 new IllegalStateException("group " + request.getGroup() + " has no nodes"));
         return answer;
@@ -97,6 +95,7 @@ final class Asker implements AutoCloseable {
         ClientCalls.asyncUnaryCall(channel.newCall(ASK, options), request, new StreamObserver<>() {
             @Override
             public void onNext(Response response) {
+                identity.learn(request.getGroup(), response.getGreeting());
                 lastGood.put(request.getGroup(), node);
                 answer.complete(response.getAnswer());
             }

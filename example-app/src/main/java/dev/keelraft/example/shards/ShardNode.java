@@ -54,7 +54,7 @@ public final class ShardNode implements AutoCloseable {
     private final RaftHost host;
     private final Server server;
     private final Asker asker;
-    private final NodeGreetings greetings;
+    private final StoreIdentity.OfNode identity;
     private final ScheduledExecutorService rounds = Executors.newSingleThreadScheduledExecutor();
     private final @Nullable RaftGroup<Controller> controller;
     private final Map<Long, RaftGroup<ShardStore>> stores = new ConcurrentHashMap<>();
@@ -80,16 +80,17 @@ public final class ShardNode implements AutoCloseable {
         }
         this.id = id;
         this.nodes = nodes;
-        greetings = new NodeGreetings(id);
+
         host = RaftHost.open(
                 directory,
                 CLUSTER,
                 id,
-                greetings.attachedTo(new TcpTransport(CLUSTER, id, self.peers(), TcpOptions.defaults())),
+                new TcpTransport(CLUSTER, id, self.peers(), TcpOptions.defaults()),
                 options.toBuilder().onNewGroup(begun::add).build());
         begun.addAll(host.groups());
-        asker = new Asker(nodes, greetings::addTo);
         List<Long> founders = nodes.keySet().stream().limit(Node.CONTROLLERS).toList();
+        identity = new StoreIdentity.OfNode(host, founders.contains(id));
+        asker = new Asker(nodes, identity);
         controller = founders.contains(id) ? host.group(Shards.CONTROLLER, Controller::new, addresses(founders)) : null;
         server = NettyServerBuilder.forAddress(new InetSocketAddress(self.clientHost(), self.clientPort()))
                 .addService(ServerServiceDefinition.builder("keel.shards.Node")
@@ -113,12 +114,9 @@ public final class ShardNode implements AutoCloseable {
     private void answer(Request request, StreamObserver<Response> client) {
         CompletableFuture<ByteString> answer;
         try {
-            // An empty host has nothing to give away, and would wait for the caller as for a member of its groups.
-            if (request.getNode() != 0 && !host.groups().isEmpty()) {
-                greetings.check(request);
-            }
+            identity.check(request);
             answer = request.getGroup() == Shards.CONTROLLER ? ofController(request) : ofStore(request);
-        } catch (RuntimeException e) {
+        } catch (IOException | RuntimeException e) {
             answer = CompletableFuture.failedFuture(e);
         }
         var unused = answer.whenComplete((value, failure) -> {
@@ -127,7 +125,10 @@ public final class ShardNode implements AutoCloseable {
                         .withDescription("node " + id + ": " + failure.getMessage())
                         .asRuntimeException());
             } else {
-                client.onNext(Response.newBuilder().setAnswer(value).build());
+                client.onNext(Response.newBuilder()
+                        .setAnswer(value)
+                        .setGreeting(identity.greeting())
+                        .build());
                 client.onCompleted();
             }
         });

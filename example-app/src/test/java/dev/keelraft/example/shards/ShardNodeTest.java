@@ -21,9 +21,13 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests three nodes with a real network and real logs. */
 @LongRun
@@ -53,9 +57,14 @@ class ShardNodeTest {
     }
 
     private static Map<Long, Node> threeNodes() throws IOException {
-        List<Integer> ports = FreePorts.find(6);
-        return Node.parse("1=127.0.0.1:" + ports.get(0) + ":" + ports.get(1) + ", 2=127.0.0.1:" + ports.get(2) + ":"
-                + ports.get(3) + ", 3=127.0.0.1:" + ports.get(4) + ":" + ports.get(5));
+        return nodes(3);
+    }
+
+    private static Map<Long, Node> nodes(int count) throws IOException {
+        List<Integer> ports = FreePorts.find(2 * count);
+        return Node.parse(IntStream.range(0, count)
+                .mapToObj(i -> (i + 1) + "=127.0.0.1:" + ports.get(2 * i) + ":" + ports.get(2 * i + 1))
+                .collect(Collectors.joining(", ")));
     }
 
     private ShardNode start(long id, Map<Long, Node> nodes) throws IOException {
@@ -75,27 +84,44 @@ class ShardNodeTest {
         node.close();
     }
 
-    @Test
-    void the_controller_of_another_deployment_does_not_make_a_node_delete_its_group() throws Exception {
-        Map<Long, Node> nodes = threeNodes();
-        try (ShardClient client = new ShardClient(nodes, Await.PATIENCE)) {
+    /** Node 4 shares no group with the controller. */
+    @ParameterizedTest
+    @ValueSource(longs = {3, 4})
+    void the_controller_of_another_deployment_does_not_make_a_node_delete_its_group(long id) throws Exception {
+        Map<Long, Node> nodes = nodes((int) id);
+        List<Long> members = id == 3 ? List.of(1L, 2L, 3L) : List.of(id);
+        try (ShardClient client = new ShardClient(nodes, Await.PATIENCE);
+                Asker early = new Asker(nodes);
+                ShardClient other = new ShardClient(nodes, Await.PATIENCE)) {
             deploy("node", nodes);
-            client.change(join(2, List.of(1L, 2L, 3L)));
+            client.change(join(2, members));
             client.put("key", "own");
+            Await.that("an answer", () -> failureOf(early).isEmpty());
             List.copyOf(running).forEach(this::stop);
 
             deploy("other", nodes);
-            client.change(join(2, List.of(1L, 2L, 3L)));
-            client.change(join(3, List.of(1L, 2L, 3L)));
-            client.change(LEAVE_2);
-            awaitGroups(running.get(2), 1, 3);
-            stop(running.get(2));
-            ShardNode old = start(3, nodes);
+            other.change(join(2, members));
+            other.change(join(3, members));
+            other.change(LEAVE_2);
+            Await.that("a refusal", () -> failureOf(early).contains("the clusters differ"));
+            ShardNode last = running.get(running.size() - 1);
+            Await.that(
+                    "the end of group 2",
+                    () -> last.groups().contains(3L) && !last.groups().contains(2L));
+            stop(last);
+            ShardNode old = start(id, nodes);
 
-            // Its own controller has no majority, and the two others must refuse it.
+            // Its own controller has no majority, and the other nodes must refuse it.
             assertThatThrownBy(old.askForConfiguration()::join).hasCauseInstanceOf(StatusRuntimeException.class);
-            assertThat(old.groups()).containsExactly(1L, 2L);
+            assertThat(old.groups()).contains(2L).doesNotContain(3L);
         }
+    }
+
+    private static String failureOf(Asker asker) {
+        return asker.newest()
+                .thenApply(answer -> "")
+                .exceptionally(Throwable::toString)
+                .join();
     }
 
     private void deploy(String name, Map<Long, Node> nodes) throws IOException {
