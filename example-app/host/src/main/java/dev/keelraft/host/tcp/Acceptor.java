@@ -1,6 +1,7 @@
 package dev.keelraft.host.tcp;
 
 import dev.keelraft.host.internal.net.Address;
+import dev.keelraft.host.tcp.RefusedException.Kind;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.LongFunction;
@@ -31,7 +32,7 @@ final class Acceptor implements Port.Admission {
     }
 
     @Override
-    public Runnable admit(Connection connection, Hello hello) throws RefusedException {
+    public Runnable admit(Connection connection, Hello hello) throws IOException {
         if (hello.purpose() == Hello.QUERY && queries != null) {
             return queries.admit(connection, hello);
         }
@@ -83,8 +84,10 @@ final class Acceptor implements Port.Admission {
         context.checkGreeting(hello.from(), hello.greeting(), true);
         Link link = links.apply(hello.from());
         if (link == null) {
-            throw new RefusedException("member " + Hello.name(hello.from()) + " is not a member that member "
-                    + Hello.name(context.identity.member()) + " knows");
+            throw new RefusedException(
+                    "member " + Hello.name(hello.from()) + " is not a member that member "
+                            + Hello.name(context.identity.member()) + " knows",
+                    Kind.TRANSIENT);
         }
         List<Address> addresses = link.addresses();
         context.sockets.checkHost(connection, addresses);

@@ -16,7 +16,6 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
-import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /** The connection of a {@link RaftClient} to one address: connects, reads the answers, and connects again. */
@@ -42,6 +41,9 @@ final class ClientLink implements FrameChannel.Receiver {
     private volatile @Nullable Up up;
     private volatile String trouble = "not connected yet";
     private volatile boolean isRefused;
+
+    /** How many attempts in a row were refused. One attempt runs at a time. */
+    private int refusals;
 
     /** Whether the member at the other end is of the cluster that the client has chosen. */
     private volatile boolean isChosen;
@@ -102,6 +104,7 @@ final class ClientLink implements FrameChannel.Receiver {
     void reconnect() {
         Up now = up;
         if (now != null) {
+            now.connection.postponeAddress();
             now.connection.fail(new IOException("member " + Hello.name(now.member) + " has not served this client"));
         }
     }
@@ -159,11 +162,15 @@ final class ClientLink implements FrameChannel.Receiver {
 
     private void connectAgain(Throwable cause, int failures) {
         trouble = cause.getMessage() == null ? cause.toString() : cause.getMessage();
-        isRefused = cause instanceof RefusedException;
+        boolean isRefusal = cause instanceof RefusedException refused && refused.needsOperator();
+        refusals = isRefusal ? refusals + 1 : 0;
+        // Each attempt begins with another IP address of the name, and one of them may be stale.
+        isRefused = isRefusal
+                && refusals >= context.sockets.names.lastResult(address.host()).size();
         if (context.isClosed()) {
             return;
         }
-        if (!isRefused || cluster.objection(place).isEmpty()) {
+        if (!isRefusal || cluster.objection(place).isEmpty()) {
             cluster.shows(place, ClusterIdentity.NONE);
         }
         reviewAll.run();
@@ -176,21 +183,15 @@ final class ClientLink implements FrameChannel.Receiver {
     private Hello greet(Connection connection) throws IOException {
         connection.greet(
                 context.identity.hello(0, Hello.CLIENT, context.options.maxMessageBytes, Greeting.NONE.encode()));
-        Hello hello;
-        try {
-            connection.expectStart();
-            hello = connection.hello();
-        } catch (SSLException e) {
-            // With TLS 1.3, a client hears only now that its certificate is not wanted.
-            throw new RefusedException(
-                    "TLS has failed: " + e.getMessage() + "; the member must trust the certificate of this client");
-        }
+        connection.expectStart();
+        Hello hello = connection.hello();
         if (hello.purpose() != Hello.CLIENT || hello.cluster() != context.identity.cluster() || hello.from() == 0) {
             throw new RefusedException(
                     "the other process is not a client port of cluster " + Hello.name(context.identity.cluster()));
         }
         context.sockets.checkMember(connection, hello.from());
         take(hello.greeting());
+        connection.confirmAddress();
         return hello;
     }
 
@@ -200,6 +201,7 @@ final class ClientLink implements FrameChannel.Receiver {
         outbox.wakeUpWith(channel::wakeUp);
         up = new Up(hello.from(), outbox, connection);
         isRefused = false;
+        refusals = 0;
         channel.start();
     }
 

@@ -29,7 +29,7 @@ import java.util.function.BiFunction;
  *
  * <p>The port accepts up to {@link TcpOptions.Builder#maxClients} connections, and serves them on one thread. All
  * connections together may have {@code queueMessages} requests and {@code queueBytes} bytes in flight, and up to
- * {@code queueBytes} bytes of responses may be queued. When a limit is exceeded, the port tells the client which limit.
+ * {@code queueBytes} bytes of responses may be queued. The connections take at most half of the free file descriptors, and each byte limit is at most an eighth of the heap. When a limit is exceeded, the port tells the client which limit.
  * The port closes a connection that sends nothing, or reads nothing, for {@code silenceTimeout}.
  *
  * @since 0.3.0
@@ -41,16 +41,20 @@ public final class ClientPort implements AutoCloseable {
     private final Port port;
     private final Service service;
     private final OwnIdentity identity;
-    private final ServedClient.Load load = new ServedClient.Load();
+    private final ServedClient.Load load;
+    private final int maxClients;
     private final Semaphore places;
 
-    private ClientPort(RaftHost host, Address address, TcpOptions options) throws IOException {
+    ClientPort(RaftHost host, Address address, TcpOptions options, ProcessLimits limits) throws IOException {
         Network network = new Network(options.threads, Buffers.forClients());
         this.context = new Context(host.cluster(), host.member(), options, network);
         this.service = new Service(host.member());
         this.identity = HostAccess.partsOf(host).greetings().identity();
-        this.places = new Semaphore(options.maxClients);
+        this.load = new ServedClient.Load(limits.clientBytes(options));
+        this.maxClients = limits.clients(options);
+        this.places = new Semaphore(maxClients);
         this.port = new Port(context, address, this::admit);
+        port.start();
     }
 
     /**
@@ -63,8 +67,8 @@ public final class ClientPort implements AutoCloseable {
     public static ClientPort open(RaftHost host, String listen, TcpOptions options) throws IOException {
         requireNonNull(host, "host");
         requireNonNull(options, "options");
-        ClientPort opened = new ClientPort(host, Address.toListenAt(requireNonNull(listen, "listen")), options);
-        opened.port.start();
+        ClientPort opened = new ClientPort(
+                host, Address.toListenAt(requireNonNull(listen, "listen")), options, ProcessLimits.now());
         var unused = host.ended().thenRun(opened::stop);
         return opened;
     }
@@ -87,7 +91,7 @@ public final class ClientPort implements AutoCloseable {
 
     /** Returns how many clients are connected. */
     public int clients() {
-        return context.isClosed() ? 0 : context.options.maxClients - places.availablePermits();
+        return context.isClosed() ? 0 : maxClients - places.availablePermits();
     }
 
     private Runnable admit(Connection connection, Hello hello) throws RefusedException {
@@ -102,9 +106,11 @@ public final class ClientPort implements AutoCloseable {
         }
         context.sockets.checkMember(connection, 0);
         if (!places.tryAcquire()) {
-            throw new RefusedException(
-                    "member " + Hello.name(context.identity.member()) + " has " + context.options.maxClients
-                            + " clients already; use one RaftClient for each process, or raise TcpOptions.Builder.maxClients");
+            throw new RefusedException("member " + Hello.name(context.identity.member()) + " has " + maxClients
+                    + " clients already; use one RaftClient for each process, or raise "
+                    + (maxClients < context.options.maxClients
+                            ? "the member's limit on open files (ulimit -n)"
+                            : "TcpOptions.Builder.maxClients"));
         }
         return new ServedClient(context, connection, hello, service, identity, load, places::release)::start;
     }

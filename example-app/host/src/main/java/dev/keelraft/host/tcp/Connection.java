@@ -1,12 +1,15 @@
 package dev.keelraft.host.tcp;
 
+import dev.keelraft.host.tcp.RefusedException.Kind;
 import java.io.Closeable;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.ByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicReference;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,14 +58,19 @@ final class Connection implements Closeable {
     void expectStart() throws IOException {
         byte[] first = new byte[START.length];
         ByteBuffer target = ByteBuffer.wrap(first);
-        while (target.hasRemaining() && bytes.read(target) >= 0) {
-            // They may arrive one by one.
+        try {
+            while (target.hasRemaining() && bytes.read(target) >= 0) {
+                // They may arrive one by one.
+            }
+        } catch (SSLException e) {
+            // With TLS 1.3, a client learns only now that its certificate is refused.
+            throw Tls.explain(e);
         }
         if (target.position() == 0) {
-            throw new IOException("the other process has closed the connection without a response; it may expect TLS");
+            throw new IOException("the other process has closed the connection without a response");
         }
         if (!Arrays.equals(first, START)) {
-            throw new RefusedException(describe(first));
+            throw new RefusedException(describe(first), Kind.OTHER_PROTOCOL);
         }
     }
 
@@ -84,9 +92,8 @@ final class Connection implements Closeable {
         ByteBuffer body = in.next(Hello.BYTES_MAX);
         byte type = body.get();
         if (type == FrameType.REFUSED && body.hasRemaining()) {
-            boolean connected = body.get() == 1;
-            throw new RefusedException(
-                    "the other process refuses the connection: " + Frame.decodeText(body), connected);
+            Kind kind = Kind.of(body.get());
+            throw new RefusedException("the other process refuses the connection: " + Frame.decodeText(body), kind);
         }
         if (type != FrameType.HELLO) {
             throw new MalformedFrameException("unexpected first frame of type " + type);
@@ -99,9 +106,7 @@ final class Connection implements Closeable {
         try {
             byte[] text = Frame.encodeText(String.valueOf(cause.getMessage()));
             bytes.write(ByteBuffer.wrap(http ? HTTP_ANSWER : START));
-            out.begin(FrameType.REFUSED, 1 + text.length)
-                    .put((byte) (cause.isConnected() ? 1 : 0))
-                    .put(text);
+            out.begin(FrameType.REFUSED, 1 + text.length).put(cause.kind().code).put(text);
             out.end();
             out.flush();
             if (tls != null) {
@@ -111,6 +116,20 @@ final class Connection implements Closeable {
         } catch (IOException e) {
             // The other process has closed the connection already, or does not listen.
         }
+    }
+
+    /** Notes that the right process has answered, so that the next connection tries the same IP address first. */
+    void confirmAddress() {
+        sockets.names.confirm(remoteAddress());
+    }
+
+    /** Lets the next connection try the other IP addresses of the name first. */
+    void postponeAddress() {
+        sockets.names.postpone(remoteAddress());
+    }
+
+    private InetSocketAddress remoteAddress() {
+        return (InetSocketAddress) wire.channel.socket().getRemoteSocketAddress();
     }
 
     /** Sets after which time without a byte a blocking read fails. */

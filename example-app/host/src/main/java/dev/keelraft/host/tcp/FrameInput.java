@@ -40,7 +40,9 @@ final class FrameInput {
      * @throws EOFException if the other process has closed the connection
      */
     boolean receive() throws IOException {
-        buffer = buffers.compact(buffer, Math.max(wantedBytes, buffers.usualBytes));
+        // A header alone gets no memory for the length that it states.
+        int bytes = buffer.remaining() < buffers.usualBytes ? 0 : wantedBytes;
+        buffer = buffers.compact(buffer, Math.max(bytes, buffers.usualBytes));
         int read;
         try {
             read = in.read(buffer);

@@ -7,7 +7,7 @@ package dev.keelraft.host.tcp;
 final class FrameType {
     /** The first frame in each direction: {@link Hello}. */
     static final byte HELLO = 1;
-    /** Instead of a {@link #HELLO}: one byte that is 1 if the two processes are connected already, and a text. */
+    /** Instead of a {@link #HELLO}: one byte for the {@link RefusedException.Kind}, and a text. */
     static final byte REFUSED = 2;
     /** The member with the smaller id has chosen this connection; see {@link Link}. Empty. */
     static final byte START = 3;

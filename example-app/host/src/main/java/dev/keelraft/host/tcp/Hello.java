@@ -1,5 +1,6 @@
 package dev.keelraft.host.tcp;
 
+import dev.keelraft.host.tcp.RefusedException.Kind;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -108,13 +109,16 @@ record Hello(
                     + name(cluster) + ", member " + name(self.member()) + " to cluster " + name(self.cluster()));
         }
         if (process == self.process()) {
-            throw new RefusedException("the address of member " + name(to) + " leads member " + name(from)
-                    + " to itself; correct the address, unless this member replaces that one");
+            throw new RefusedException(
+                    "the address of member " + name(to) + " leads member " + name(from)
+                            + " to itself; correct the address, unless this member replaces that one",
+                    Kind.TRANSIENT);
         }
         if (to != self.member()) {
             throw new RefusedException(
                     "wrong member: member " + name(from) + " expects member " + name(to) + " at the address of member "
-                            + name(self.member()) + "; correct the address, unless this member replaces that one");
+                            + name(self.member()) + "; correct the address, unless this member replaces that one",
+                    Kind.TRANSIENT);
         }
     }
 

@@ -2,6 +2,7 @@ package dev.keelraft.host.tcp;
 
 import dev.keelraft.ProposalResult;
 import dev.keelraft.host.internal.net.Address;
+import dev.keelraft.host.tcp.RefusedException.Kind;
 import dev.keelraft.host.transport.ForwardedProposals;
 import dev.keelraft.host.transport.ForwardedProposals.Open;
 import dev.keelraft.host.transport.GreetingExchange;
@@ -11,17 +12,15 @@ import dev.keelraft.model.Message;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.SocketTimeoutException;
+import java.nio.channels.CancelledKeyException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
-import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /** The connection for messages and proposals to one member, and the attempts to get one. */
@@ -70,7 +69,6 @@ final class Link {
     /** For how long a member that refuses a connection may open one itself. Only a proxy before it may have ended. */
     private static final long GRACE_MILLIS = 15;
 
-    private static final int LOGGED_MAX = 100;
     private static final int PROPOSALS_MAX = 4096;
 
     private record Greeted(Connection connection, GreetingExchange exchange) {}
@@ -109,6 +107,7 @@ final class Link {
     private boolean started;
     private boolean isAttempting;
     private long choices;
+    private long chosenNanos;
     private long lastNumber;
     private int failures;
 
@@ -117,8 +116,8 @@ final class Link {
 
     private boolean closed;
     private String problem = "";
-    /** The problems since the last good connection, so that each is logged once and not at each attempt. */
-    private final Set<String> logged = new HashSet<>();
+    /** The time since the last good connection. */
+    private final Outage outage = new Outage(System::nanoTime);
 
     Link(Context context, QueueBudget budget, long member, List<Address> addresses) {
         this.context = context;
@@ -137,6 +136,7 @@ final class Link {
     /** Begins to connect. */
     synchronized void start() {
         started = true;
+        outage.begin();
         planAttempt(false);
     }
 
@@ -220,15 +220,12 @@ final class Link {
             if (addresses.equals(newAddresses)) {
                 return;
             }
-            String why = "the address of the member has changed";
-            if (addresses.isEmpty()) {
-                // It has connected before this member knew of it, which is usual at a start, and is not worth a
-                // warning.
-                logged.add(why);
-            }
+            // A member may connect before this one knows of it, which is usual at a start.
+            String why = addresses.isEmpty() ? "its address is now known" : "the address of the member has changed";
             addresses = newAddresses;
             failures = 0;
-            report = lose(why);
+            outage.begin();
+            report = lose(why, false);
             state = State.CONNECTING;
             queue = newQueue();
             planAttempt(false);
@@ -258,7 +255,7 @@ final class Link {
             }
             state = State.DOWN; // the host knows, so the end is not reported
             problem = why;
-            report = lose(why);
+            report = lose(why, false);
         }
         report.run();
     }
@@ -311,25 +308,27 @@ final class Link {
     private void connect(List<Address> tried, boolean followsClose) {
         List<String> problems = new ArrayList<>();
         boolean isGone = followsClose;
+        boolean needsOperator = false;
         for (Address address : tried) {
             try {
                 connect(address, tried);
                 return;
             } catch (RefusedException e) {
-                if (e.isConnected()) {
+                if (e.kind() == Kind.CONNECTED) {
                     return;
                 }
-                // In a TLS handshake, a closed connection is the cause of an SSLException.
-                isGone &= e.getCause() instanceof SSLException failed && isClosedByOther(failed.getCause());
+                isGone = false;
+                needsOperator |= e.needsOperator();
                 problems.add(address + ": " + e.getMessage());
             } catch (IOException | RuntimeException | Error e) {
                 isGone &= isClosedByOther(e);
+                needsOperator |= needsOperator(e);
                 problems.add(address + ": " + (e.getMessage() == null ? e.toString() : e.getMessage()));
             }
         }
         Runnable report;
         synchronized (this) {
-            report = isNeeded(tried) ? lose(String.join("; ", problems)) : () -> {};
+            report = isNeeded(tried) ? lose(String.join("; ", problems), needsOperator) : () -> {};
             if (wasClosed && isGone && isNeeded(tried)) {
                 long choicesBefore = choices;
                 context.network.runBlocking(GRACE_MILLIS, () -> reportGone(choicesBefore));
@@ -345,8 +344,15 @@ final class Link {
         }
     }
 
+    private static boolean needsOperator(Throwable cause) {
+        return cause instanceof RefusedException refused
+                ? refused.needsOperator()
+                : cause instanceof MalformedFrameException
+                        || !(cause instanceof IOException || cause instanceof CancelledKeyException);
+    }
+
     /* Which exception a closed or refused connection causes depends on the system, and on TLS. */
-    private static boolean isClosedByOther(@Nullable Throwable cause) {
+    private static boolean isClosedByOther(Throwable cause) {
         return cause instanceof IOException
                 && !(cause instanceof SocketTimeoutException || cause instanceof MalformedFrameException);
     }
@@ -402,6 +408,7 @@ final class Link {
         }
         context.sockets.checkMember(connection, member);
         context.checkGreeting(member, hello.greeting(), false);
+        connection.confirmAddress();
         return hello;
     }
 
@@ -436,12 +443,12 @@ final class Link {
      */
     private void refuseIfLate(Hello hello) throws RefusedException {
         if (chosen != null && hello.isOlderThan(chosen.hello)) {
-            throw new RefusedException("the two members are connected already", true);
+            throw new RefusedException("the two members are connected already", Kind.CONNECTED);
         }
         if (ended != null && hello.isOlderThan(ended)) {
             // Only once: a process that has removed this member, and has added it again, counts from 1 again.
             ended = null;
-            throw new RefusedException("the two members have had a newer connection; connect again", true);
+            throw new RefusedException("the two members have had a newer connection; connect again", Kind.CONNECTED);
         }
     }
 
@@ -484,8 +491,9 @@ final class Link {
 
     /** Uses this connection from now on, instead of an earlier one. Returns what to report outside of the monitor. */
     private synchronized Runnable choose(Chosen next) {
-        Runnable report = chosen == null ? () -> {} : lose("the member has connected again");
+        Runnable report = chosen == null ? () -> {} : lose("the member has connected again", false);
         chosen = next;
+        chosenNanos = System.nanoTime();
         wasClosed = false;
         choices++;
         return report;
@@ -548,11 +556,10 @@ final class Link {
         synchronized (this) {
             if (lastedNanos > GOOD_NANOS) {
                 failures = 0;
-                logged.clear();
             }
             if (chosen != null && chosen.connection == connection) {
                 boolean wasOutgoing = chosen.isOutgoing;
-                report = lose(why);
+                report = lose(why, needsOperator(cause));
                 wasClosed = isClosedByOther(cause);
                 // Only the first attempt needs no pause: the other side may close each connection at once.
                 planAttempt(wasOutgoing && !(wasClosed && lastedNanos > GOOD_NANOS));
@@ -566,8 +573,11 @@ final class Link {
      *
      * @return what to report outside of the monitor
      */
-    private Runnable lose(String why) {
+    private Runnable lose(String why, boolean needsOperator) {
         if (chosen != null) {
+            if (System.nanoTime() - chosenNanos > GOOD_NANOS) {
+                outage.begin();
+            }
             chosen.connection.close();
             ended = chosen.hello;
             chosen = null;
@@ -576,7 +586,12 @@ final class Link {
         }
         boolean news = state != State.DOWN;
         String what = state == State.UP ? "has lost the connection to" : "does not reach";
-        boolean newProblem = !closed && logged.size() < LOGGED_MAX && logged.add(why);
+        Runnable log = closed
+                ? () -> {}
+                : outage.report(
+                        "Member " + name(context.identity.member()) + " " + what + " member " + name(member) + ": "
+                                + why,
+                        needsOperator);
         state = State.DOWN;
         problem = why;
         queue.close();
@@ -586,15 +601,7 @@ final class Link {
         }
         List<Open<Long>> lost = proposals.all();
         return () -> {
-            if (newProblem) {
-                LOG.log(
-                        Level.WARNING,
-                        "Member {0} {1} member {2}: {3}",
-                        name(context.identity.member()),
-                        what,
-                        name(member),
-                        why);
-            }
+            log.run();
             String text = "the connection to member " + name(member) + " is lost: " + why
                     + "; the proposal may or may not be in the log";
             lost.forEach(proposal -> proposal.future().completeExceptionally(new IOException(text)));

@@ -18,6 +18,7 @@ import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalIdentity;
 import dev.keelraft.wal.WalOptions;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -55,6 +56,7 @@ final class NodeProcess<M extends StateMachine> implements Node.Surroundings {
     private final ScheduledThreadPoolExecutor thread;
 
     // These belong to the monitor of this object.
+    private Address listenAt;
     private @Nullable Port port;
     private @Nullable RaftHost host;
     private @Nullable RaftGroup<M> group;
@@ -63,6 +65,7 @@ final class NodeProcess<M extends StateMachine> implements Node.Surroundings {
     NodeProcess(Settings settings, Starter<M> starter) throws IOException {
         this.settings = settings;
         this.starter = starter;
+        listenAt = Address.toListenAt(settings.listen);
         Files.createDirectories(settings.directory);
         Optional<WalIdentity> stored = Wal.identityIn(settings.directory);
         ClusterIdentity identity =
@@ -84,7 +87,8 @@ final class NodeProcess<M extends StateMachine> implements Node.Surroundings {
 
     /** Answers the queries of other processes, until the host opens. */
     synchronized void listen() throws IOException {
-        port = new Port(listening, Address.toListenAt(settings.listen), new Queries(listening, node));
+        listenAt = OwnAddress.await(listenAt, InetAddress::getAllByName, listening);
+        port = new Port(listening, listenAt, new Queries(listening, node));
         port.start();
     }
 
@@ -128,7 +132,7 @@ final class NodeProcess<M extends StateMachine> implements Node.Surroundings {
         checkOpen();
         stopListening();
         TcpTransport transport =
-                new TcpTransport(identity.clusterId(), identity.memberId(), settings.listen, settings.tcp);
+                new TcpTransport(identity.clusterId(), identity.memberId(), listenAt.toString(), settings.tcp);
         transport.takeQueries(context -> new Queries(context, node));
         HostOptions options = settings.host.toBuilder().requireAllFounders(true).build();
         host = RaftHost.open(settings.directory, identity.clusterId(), identity.memberId(), transport, options);

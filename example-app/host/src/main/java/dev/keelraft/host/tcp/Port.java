@@ -1,6 +1,7 @@
 package dev.keelraft.host.tcp;
 
 import dev.keelraft.host.internal.net.Address;
+import dev.keelraft.host.tcp.RefusedException.Kind;
 import dev.keelraft.host.transport.Traffic.Drop;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -8,33 +9,35 @@ import java.net.InetSocketAddress;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /** Listens, and reads the first frame of each incoming connection, on a thread that may wait. */
 final class Port {
-    /**
-     * How many processes may introduce themselves at a time. Others wait in the backlog. An unknown process can hold
-     * such a place for a few seconds only.
-     */
-    private static final int UNKNOWN_MAX = 64;
+    /** How soon a port with too many handshakes looks for one to close again. */
+    private static final long CROWDED_TICK_MILLIS = 10;
 
     private static final int BACKLOG = 1024;
 
     /** Decides about a process that has said who it is. */
     interface Admission {
         /** Returns what uses the connection. That task may wait, and must close the connection or hand it over. */
-        Runnable admit(Connection connection, Hello hello) throws RefusedException;
+        Runnable admit(Connection connection, Hello hello) throws IOException;
     }
 
     private final Context context;
     private final Admission admission;
     private final ServerSocketChannel server;
     private final SelectionKey key;
-    private final Semaphore unknown = new Semaphore(UNKNOWN_MAX);
+    private final Handshakes handshakes;
+    private final Runnable resumeSoon = this::resume;
+
+    /** One for each kind, so that a port scan does not hide a refused certificate. */
+    private final Map<Kind, LogOnce> refusals = new ConcurrentHashMap<>();
 
     /**
      * Starts the network of the context, and binds the port. No connection is accepted before {@link #start}.
@@ -44,11 +47,15 @@ final class Port {
     Port(Context context, Address address, Admission admission) throws IOException {
         this.context = context;
         this.admission = admission;
+        handshakes = new Handshakes(ProcessLimits.now().handshakes(), context.options.connectTimeout);
         server = ServerSocketChannel.open();
         try {
             server.socket().setReuseAddress(true);
             // The channel itself would throw an unchecked exception for a kind of address that this JVM lacks.
-            server.socket().bind(new InetSocketAddress(InetAddress.getByName(address.host()), address.port()), BACKLOG);
+            server.socket()
+                    .bind(
+                            new InetSocketAddress(OwnAddress.find(address, InetAddress::getAllByName), address.port()),
+                            BACKLOG);
             context.network.start();
             key = context.network.register(server, this::accept, () -> {});
         } catch (IOException e) {
@@ -76,24 +83,27 @@ final class Port {
     }
 
     private void resume() {
+        context.network.forget(resumeSoon);
         key.interestOps(SelectionKey.OP_ACCEPT);
     }
 
     private void accept() {
-        if (!unknown.tryAcquire()) {
+        if (!handshakes.makeSpace()) {
+            context.network.repeat(resumeSoon, CROWDED_TICK_MILLIS);
             key.interestOps(0);
             return;
         }
         try {
             SocketChannel accepted = server.accept();
             if (accepted == null) {
-                unknown.release();
+
                 return;
             }
             Wire wire = context.sockets.add(accepted);
+            handshakes.add(wire);
             context.network.runBlocking(0, () -> serve(wire));
         } catch (IOException | OutOfMemoryError e) {
-            unknown.release();
+
             if (server.isOpen()) {
                 // The process may have too many open files, so the port pauses until the next tick.
                 key.interestOps(0);
@@ -107,7 +117,7 @@ final class Port {
         try {
             use = introduce(wire);
         } finally {
-            unknown.release();
+            handshakes.remove(wire);
             context.network.execute(this::resume);
             if (use.isEmpty()) {
                 context.sockets.close(wire);
@@ -130,7 +140,7 @@ final class Port {
             return Optional.empty(); // the transport is closed
         }
         InetAddress from = wire.channel.socket().getInetAddress();
-        String problem;
+        RefusedException refusal;
         try {
             Connection connection = context.sockets.accept(wire);
             try {
@@ -141,17 +151,23 @@ final class Port {
             }
         } catch (RefusedException e) {
             context.counters.refused.increment();
-            problem = String.valueOf(e.getMessage());
+            refusal = e;
         } catch (MalformedFrameException e) {
             context.traffic.drop(Drop.MALFORMED, 1);
-            problem = String.valueOf(e.getMessage());
+            refusal = new RefusedException(String.valueOf(e.getMessage()), Kind.OTHER_PROTOCOL);
         } catch (IOException e) {
             // Port scanners and health checks connect and leave.
             return Optional.empty();
         } finally {
             watchdog.cancel(false);
         }
-        context.log.warn("Refused a connection from " + from.getHostAddress() + ": " + problem);
+        LogOnce log = refusals.computeIfAbsent(refusal.kind(), any -> new LogOnce());
+        String text = "Refused a connection from " + from.getHostAddress() + ": " + refusal.getMessage();
+        if (refusal.needsOperator()) {
+            log.warn(text);
+        } else {
+            log.info(text);
+        }
         return Optional.empty();
     }
 }

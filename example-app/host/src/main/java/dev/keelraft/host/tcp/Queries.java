@@ -4,6 +4,7 @@ import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.host.internal.node.Node;
 import dev.keelraft.host.internal.node.Query;
 import dev.keelraft.host.internal.node.Standing;
+import dev.keelraft.host.tcp.RefusedException.Kind;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -18,7 +19,10 @@ import java.util.concurrent.TimeUnit;
  * ask. Each query has a connection of its own.
  */
 final class Queries implements Port.Admission {
-    private static final int BYTES_MAX = 1 << 20;
+    private static final int MAX_REPLY_BYTES = 1 << 20;
+
+    /** Little, because the process that asks is not admitted yet. */
+    private static final int MAX_QUERY_BYTES = 16 << 10;
 
     /** A reply may have to wait for a probe, which connects to the process that asks. */
     private static final int REPLY_TIMEOUTS = 3;
@@ -44,7 +48,11 @@ final class Queries implements Port.Admission {
             connection.timeout(patienceMillis(context));
             connection.expectStart();
             context.sockets.checkMember(connection, connection.hello().from());
-            return Standing.read(receive(connection));
+            Standing reply = Standing.read(receive(connection, MAX_REPLY_BYTES));
+            if (reply.cluster() == query.cluster()) {
+                connection.confirmAddress();
+            }
+            return reply;
         }
     }
 
@@ -53,22 +61,22 @@ final class Queries implements Port.Admission {
     }
 
     @Override
-    public Runnable admit(Connection connection, Hello hello) throws RefusedException {
+    public Runnable admit(Connection connection, Hello hello) throws IOException {
         if (hello.purpose() != Hello.QUERY) {
             // Only the port of a process without a host gets here. The caller tries again.
             context.sockets.checkMember(connection, hello.from());
             node.calledBy(hello.cluster(), hello.from());
             return () -> {
-                connection.refuse(new RefusedException("it is starting, and runs no member yet"));
+                connection.refuse(new RefusedException("it is starting, and runs no member yet", Kind.TRANSIENT));
                 connection.close();
             };
         }
         Query query;
         try {
-            query = Query.read(receive(connection));
+            query = Query.read(receive(connection, MAX_QUERY_BYTES));
             context.sockets.checkMember(connection, query.member());
             context.sockets.checkHost(connection, Address.ofMember(query.address()));
-        } catch (IOException | IllegalArgumentException e) {
+        } catch (IllegalArgumentException e) {
             throw new RefusedException(String.valueOf(e.getMessage()));
         }
         return () -> {
@@ -103,8 +111,8 @@ final class Queries implements Port.Admission {
         connection.out.flush();
     }
 
-    private static DataInputStream receive(Connection connection) throws IOException {
-        ByteBuffer body = connection.in.next(BYTES_MAX);
+    private static DataInputStream receive(Connection connection, int maxBytes) throws IOException {
+        ByteBuffer body = connection.in.next(maxBytes);
         if (body.get() != FrameType.QUERY) {
             throw new MalformedFrameException("unexpected frame in a query");
         }

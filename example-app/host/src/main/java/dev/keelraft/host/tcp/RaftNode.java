@@ -149,7 +149,7 @@ public final class RaftNode<M extends StateMachine> implements AutoCloseable {
             this.listen = address;
         }
 
-        /** Sets where the node listens, such as {@code 0.0.0.0:7000}. Default: its address. */
+        /** Sets where the node listens, such as {@code 0.0.0.0:7000}. Default: its address. The start waits until a name leads to this machine. */
         public Builder listen(String at) {
             listen = Address.toListenAt(requireNonNull(at, "at")).toString();
             return this;

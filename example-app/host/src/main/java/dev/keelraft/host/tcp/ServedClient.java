@@ -30,6 +30,9 @@ final class ServedClient implements FrameChannel.Receiver {
     /** An answer that is no longer than a refusal always has room. */
     private static final int SHORT_ANSWER_BYTES = 256;
 
+    /** Each client may have one such request at work, even if the long requests of others take all bytes. */
+    private static final int SHORT_REQUEST_BYTES = 4 << 10;
+
     /** One client may take this part of the room for answers, so that others are served while it does not read. */
     private static final int SHARES = 4;
 
@@ -38,6 +41,13 @@ final class ServedClient implements FrameChannel.Receiver {
         final AtomicInteger requests = new AtomicInteger();
         final AtomicLong requestBytes = new AtomicLong();
         final AtomicLong answerBytes = new AtomicLong();
+
+        /** The limit for the requests, and that for the answers. */
+        final long maxBytes;
+
+        Load(long maxBytes) {
+            this.maxBytes = maxBytes;
+        }
     }
 
     /** Why the request that is arriving is not served. */
@@ -146,8 +156,7 @@ final class ServedClient implements FrameChannel.Receiver {
             freeRoom(bytes);
             refusal = new Refusal(
                     RequestFailure.TOO_MANY_REQUESTS,
-                    "the port has " + options.queueMessages + " requests or " + options.queueBytes
-                            + " bytes in flight");
+                    "the port has " + options.queueMessages + " requests or " + load.maxBytes + " bytes in flight");
         }
     }
 
@@ -156,7 +165,9 @@ final class ServedClient implements FrameChannel.Receiver {
         int shares = requests.getAndIncrement() == 0 ? SHARES + 1 : SHARES;
         long before = load.requestBytes.getAndAdd(bytes);
         return load.requests.incrementAndGet() <= (double) options.queueMessages * shares / SHARES
-                && (before == 0 || before + bytes <= (double) options.queueBytes * shares / SHARES);
+                && (before == 0
+                        || (shares > SHARES && bytes <= SHORT_REQUEST_BYTES)
+                        || before + bytes <= (double) load.maxBytes * shares / SHARES);
     }
 
     private void freeRoom(int bytes) {
@@ -202,8 +213,8 @@ final class ServedClient implements FrameChannel.Receiver {
                             + " bytes, and maxMessageBytes of the client is " + answerBytesMax);
         }
         long own = outbox.bytes();
-        boolean hasRoom = load.answerBytes.get() <= options.queueBytes
-                && (own == 0 || own + answer.bytes() <= options.queueBytes / SHARES);
+        boolean hasRoom =
+                load.answerBytes.get() <= load.maxBytes && (own == 0 || own + answer.bytes() <= load.maxBytes / SHARES);
         // The session keeps the answer to a command for the next copy.
         return hasRoom
                 ? answer

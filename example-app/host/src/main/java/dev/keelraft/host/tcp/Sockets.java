@@ -6,7 +6,6 @@ import dev.keelraft.host.internal.net.Address;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.UnknownHostException;
 import java.nio.channels.SocketChannel;
 import java.util.List;
 import java.util.Set;
@@ -16,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 /** Opens the sockets of a transport, and closes all of them at its end. */
 final class Sockets {
     final Buffers buffers;
+    final Names names;
 
     private final TcpOptions options;
     private final @Nullable Tls tls;
@@ -25,27 +25,26 @@ final class Sockets {
     Sockets(TcpOptions options, Buffers buffers) {
         this.buffers = buffers;
         this.options = options;
+        // Not the threads of the network, whose end must not wait for a name server.
+        Threads lookups = new Threads(options.threads);
+        names = new Names(InetAddress::getAllByName, task -> lookups.start("lookup", task));
         tls = options.tls == null ? null : new Tls(options.tls, options, buffers);
     }
 
-    /** Connects to the first IP address of a host that answers. The name is looked up each time. */
+    /** Connects to the first IP address of a host that answers. The name is looked up each time. Unless the caller {@linkplain Connection#confirmAddress confirms} that IP address, the next call begins with another one. */
     Connection connect(Address address) throws IOException {
-        InetAddress[] found;
-        try {
-            found = InetAddress.getAllByName(address.host());
-        } catch (UnknownHostException e) {
-            throw new IOException("the host name is unknown", e);
-        }
+
         IOException failure = new IOException("the host name has no IP address");
-        for (InetAddress ip : found) {
+        for (InetSocketAddress target : names.find(address, timeoutMillis())) {
+            names.postpone(target);
             Wire wire = add(SocketChannel.open());
             try {
                 setOptions(wire);
-                wire.channel.socket().connect(new InetSocketAddress(ip, address.port()), timeoutMillis());
+                wire.channel.socket().connect(target, timeoutMillis());
                 return new Connection(this, wire, tls == null ? null : tls.client(wire, address));
             } catch (IOException e) {
                 close(wire);
-                failure = e;
+                failure = failure instanceof RefusedException ? failure : e;
             }
         }
         throw failure;
@@ -130,6 +129,7 @@ final class Sockets {
     /** Closes all sockets, and those that are opened later. */
     void closeAll() {
         closed = true;
+        names.close();
         open.forEach(this::close);
     }
 }

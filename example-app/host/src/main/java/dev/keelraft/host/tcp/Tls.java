@@ -4,13 +4,16 @@ import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.host.internal.net.PeerCertificates;
+import dev.keelraft.host.tcp.RefusedException.Kind;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 
@@ -45,7 +48,19 @@ final class Tls {
         TlsRecords records = new TlsRecords(wire, wire.channel.socket(), buffers);
         SSLSocket socket = (SSLSocket) factory().createSocket(records, null, false);
         socket.setNeedClientAuth(options.clientCertificates);
+        records.beforeWaiting = () -> preventResumption(socket);
         return shakeHands(socket, records, wire);
+    }
+
+    /*
+     * A resumed session bypasses the trust manager. The JDK issues no ticket for a session that is invalid at the end of
+     * its handshake. TLS 1.2 has promised a ticket by now, so there only the dates are checked again.
+     */
+    private static void preventResumption(SSLSocket socket) {
+        SSLSession session = socket.getHandshakeSession();
+        if (session != null && "TLSv1.3".equals(session.getProtocol())) {
+            session.invalidate();
+        }
     }
 
     private SSLSocketFactory factory() throws IOException {
@@ -65,12 +80,29 @@ final class Tls {
                 // With TLS 1.3, the client has sent its first frame already. It must still get the alert.
                 wire.linger();
             }
-            RefusedException refused = new RefusedException("the TLS handshake has failed: " + e.getMessage()
-                    + "; both processes must use TLS, and trust each other's certificates");
-            refused.initCause(e);
-            throw refused;
+            throw explain(e);
         }
         return channel;
+    }
+
+    /** Returns what a failed handshake means. A connection that was closed or too slow is no refusal. */
+    static IOException explain(SSLException failure) {
+        String text = "the TLS handshake has failed: " + failure.getMessage();
+        IOException explained;
+        if (failure.getCause() instanceof SocketTimeoutException) {
+            explained = new SocketTimeoutException("the TLS handshake has timed out");
+        } else if (PeerCertificates.isBrokenConnection(failure)) {
+            explained = new IOException("the connection was closed during the TLS handshake");
+        } else if (PeerCertificates.isRefusal(failure)) {
+            explained = new RefusedException(
+                    text + "; each process needs a valid certificate that the other one trusts", Kind.CERTIFICATE);
+        } else {
+            explained = new RefusedException(
+                    text + "; both processes must use TLS, with a common version and cipher suite",
+                    Kind.OTHER_PROTOCOL);
+        }
+        explained.initCause(failure);
+        return explained;
     }
 
     /** Checks that the certificate of the other process is for one of the addresses of its member. */
@@ -82,7 +114,8 @@ final class Tls {
         try {
             PeerCertificates.checkHost(channel.socket.getSession(), addresses);
         } catch (SSLPeerUnverifiedException e) {
-            throw new RefusedException(e.getMessage() + ", or use certificateCheck and turn hostNameCheck off");
+            throw new RefusedException(
+                    e.getMessage() + ", or use certificateCheck and turn hostNameCheck off", Kind.CERTIFICATE);
         }
     }
 
@@ -90,7 +123,7 @@ final class Tls {
         try {
             return (X509Certificate) channel.socket.getSession().getPeerCertificates()[0];
         } catch (SSLPeerUnverifiedException e) {
-            throw new RefusedException("the other process has presented no certificate");
+            throw new RefusedException("the other process has presented no certificate", Kind.CERTIFICATE);
         }
     }
 
@@ -107,9 +140,11 @@ final class Tls {
             throw new RefusedException("certificateCheck has failed for member " + Hello.name(member) + ": " + thrown);
         }
         if (!belongs) {
-            throw new RefusedException("the certificate of \""
-                    + certificate.getSubjectX500Principal().getName() + "\" does not belong to member "
-                    + Hello.name(member));
+            throw new RefusedException(
+                    "the certificate of \""
+                            + certificate.getSubjectX500Principal().getName() + "\" does not belong to member "
+                            + Hello.name(member),
+                    Kind.CERTIFICATE);
         }
     }
 }

@@ -40,6 +40,9 @@ final class TlsRecords extends Socket {
     /** Whether a read waits for its record, as in the handshake. */
     boolean waits;
 
+    /** Runs before each such wait. */
+    Runnable beforeWaiting = () -> {};
+
     /**
      * Creates a socket.
      *
@@ -105,6 +108,7 @@ final class TlsRecords extends Socket {
                 if (!waits) {
                     throw new Incomplete();
                 }
+                beforeWaiting.run();
                 flush();
                 receive();
             }

@@ -22,13 +22,23 @@ final class Wire implements ByteChannel {
 
     private long written;
 
+    // For other threads, while the channel is blocking.
+    private volatile boolean isWaiting;
+    private volatile boolean expectsReply;
+
+    /** When the present wait would have begun if all waits had been one. */
+    private volatile long waitBeginNanos;
+
+    private long earlierWaitsNanos;
+
     Wire(SocketChannel channel) {
         this.channel = channel;
     }
 
     /** Waits for the first byte, and leaves it unread. Returns -1 at the end of the connection. */
     int peek() throws IOException {
-        peeked = channel.socket().getInputStream().read();
+        byte[] one = new byte[1];
+        peeked = await(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
         return peeked;
     }
 
@@ -41,10 +51,38 @@ final class Wire implements ByteChannel {
         }
         int most = Math.min(target.remaining(), MOST_BYTES);
         int read = channel.isBlocking()
-                ? channel.socket().getInputStream().read(target.array(), target.arrayOffset() + target.position(), most)
+                ? await(target.array(), target.arrayOffset() + target.position(), most)
                 : channel.read(target.slice(target.position(), most));
         target.position(target.position() + Math.max(0, read));
         return read;
+    }
+
+    private int await(byte[] target, int offset, int length) throws IOException {
+        expectsReply = written > 0 && !channel.socket().isOutputShutdown();
+        waitBeginNanos = System.nanoTime() - earlierWaitsNanos;
+        isWaiting = true;
+        try {
+            return channel.socket().getInputStream().read(target, offset, length);
+        } finally {
+            isWaiting = false;
+            earlierWaitsNanos = System.nanoTime() - waitBeginNanos;
+        }
+    }
+
+    /** Any thread: returns how long all blocking reads have waited; 0 unless one waits for the other process now. */
+    long waitedNanos() {
+        try {
+            return isWaiting && channel.socket().getInputStream().available() == 0
+                    ? System.nanoTime() - waitBeginNanos
+                    : 0;
+        } catch (IOException e) {
+            return 0; // closed
+        }
+    }
+
+    /** Any thread: returns whether the blocking read waits for a reply to bytes of this process. */
+    boolean expectsReply() {
+        return expectsReply;
     }
 
     @Override

@@ -370,4 +370,26 @@ class ClientPortTest {
         Await.that("the end of the connection", () -> port.clients() == 0);
         assertThatThrownBy(() -> raw(port)).isInstanceOf(IOException.class);
     }
+
+    @Test
+    void clients_get_only_a_part_of_the_files_and_the_heap() throws IOException {
+        TcpOptions options = TcpOptions.builder().silenceTimeout(Await.PATIENCE).build();
+        ClientPort port =
+                keep(new ClientPort(host, new Address("127.0.0.1", 0), options, new ProcessLimits(4, 80_000)));
+        port.serve(group, (diary, query) -> {
+            mayAnswer.acquireUninterruptibly();
+            return bytes("served");
+        });
+        Await.that("a leader", () -> group.health().join().isReady());
+        Connection greedy = raw(port);
+        Connection modest = raw(port);
+        assertThatThrownBy(() -> raw(port)).hasMessageContainingAll("has 2 clients", "ulimit -n");
+
+        read(greedy, 1, "x".repeat(20_000));
+        read(greedy, 2, "x");
+        assertThat(text(answer(greedy).data())).contains("10000 bytes in flight");
+        read(modest, 1, "x");
+        read(modest, 2, "x");
+        assertThat(answer(modest).id()).as("only the second one is refused").isEqualTo(2);
+    }
 }

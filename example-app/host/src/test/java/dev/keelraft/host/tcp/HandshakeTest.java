@@ -14,7 +14,10 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.logging.Level;
@@ -80,6 +83,16 @@ class HandshakeTest {
     @Test
     void a_client_of_something_else_is_refused() throws IOException {
         assertRefused("\nERR".getBytes(StandardCharsets.US_ASCII), "begins with \"?ERR\"");
+    }
+
+    @Test
+    void stray_text_hides_no_other_refusal() throws IOException {
+        for (int i = 0; i < 2 * LogOnce.MAX_TEXTS; i++) {
+            answer(Integer.toString(1000 + i).getBytes(StandardCharsets.US_ASCII));
+        }
+        answer(hello(hello(1, 1, 78, 2, 1)));
+
+        Await.that("a line of the log", () -> log.count("cluster ids differ") == 1);
     }
 
     @Test
@@ -276,8 +289,10 @@ class HandshakeTest {
     void the_report_of_a_lost_connection_does_not_wait_for_the_logger() throws IOException {
         Await.that("the report of the first attempt", () -> host.unreachable.size() == 1);
         log.warnings.acquireUninterruptibly();
-        try {
-            connectAndLeave(123, 5);
+        try (Socket socket = new Socket()) {
+            assertThat(connect(socket, 123, 5)).isEqualTo(FrameType.HELLO);
+            // A malformed frame, which is worth a warning.
+            socket.getOutputStream().write(new byte[FrameOutput.HEADER_BYTES]);
             Await.that("the report of the loss", () -> host.unreachable.size() == 2);
         } finally {
             log.warnings.release();
@@ -321,6 +336,29 @@ class HandshakeTest {
                             () -> !host.unreachable.isEmpty() && !other.unreachable.isEmpty());
                 }
             }
+        }
+    }
+
+    @Test
+    void a_crowded_port_closes_a_silent_connection_and_none_that_it_works_on() throws IOException {
+        Handshakes handshakes = new Handshakes(2, Duration.ofMillis(100));
+        try (ServerSocketChannel other =
+                        ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+                Wire busy = new Wire(SocketChannel.open(other.getLocalAddress()));
+                Wire silent = new Wire(SocketChannel.open(other.getLocalAddress()))) {
+            handshakes.add(busy);
+            handshakes.add(silent);
+            new Thread(() -> {
+                        try {
+                            silent.peek();
+                        } catch (IOException e) {
+                            handshakes.remove(silent);
+                        }
+                    })
+                    .start();
+
+            Await.that("space for another connection", handshakes::makeSpace);
+            assertThat(busy.isOpen()).isTrue();
         }
     }
 }

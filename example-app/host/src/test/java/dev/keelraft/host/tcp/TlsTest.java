@@ -14,8 +14,10 @@ import dev.keelraft.model.MessageType;
 import dev.keelraft.testsupport.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
@@ -27,11 +29,15 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.logging.Level;
+import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -385,8 +391,8 @@ class TlsTest {
                 TestHost.CLUSTER, 1, "127.0.0.1:0", tls(() -> server).build());
         a = one;
         one.start(hostA);
-        long created = sessionAt(one.port(), client).getCreationTime();
-        SSLSession resumed = sessionAt(one.port(), client);
+        long created = sessionAt(one.port(), client, "TLSv1.2").getCreationTime();
+        SSLSession resumed = sessionAt(one.port(), client, "TLSv1.2");
         Instant end = ((X509Certificate) first.getCertificate("member-1"))
                 .getNotAfter()
                 .toInstant();
@@ -397,11 +403,59 @@ class TlsTest {
                 .hasMessageContaining("\"CN=member-1\" has expired");
     }
 
-    private static SSLSession sessionAt(int port, SSLContext context) throws IOException {
+    private static SSLSession sessionAt(int port, SSLContext context, String protocol) throws IOException {
         try (SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", port)) {
+            socket.setEnabledProtocols(new String[] {protocol});
             socket.getOutputStream().write("text".getBytes(StandardCharsets.US_ASCII));
             assertThat(socket.getInputStream().read()).isEqualTo('K');
             return socket.getSession();
+        }
+    }
+
+    @Test
+    void the_trust_manager_is_asked_for_each_connection() throws Exception {
+        AtomicInteger checks = new AtomicInteger();
+        TrustManager counting = (TrustManager) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {X509TrustManager.class}, (proxy, method, arguments) -> {
+                    checks.addAndGet(method.getName().equals("checkClientTrusted") ? 1 : 0);
+                    return new X509Certificate[0];
+                });
+        KeyManagerFactory keys = KeyManagerFactory.getInstance("PKIX");
+        keys.init(first, "changeit".toCharArray());
+        SSLContext server = SSLContext.getInstance("TLS");
+        server.init(keys.getKeyManagers(), new TrustManager[] {counting}, null);
+        TcpTransport one = new TcpTransport(
+                TestHost.CLUSTER, 1, "127.0.0.1:0", tls(() -> server).build());
+        a = one;
+        one.start(hostA);
+        SSLContext client = context(second, first);
+
+        sessionAt(one.port(), client, "TLSv1.3");
+        sessionAt(one.port(), client, "TLSv1.3");
+
+        assertThat(checks).hasValue(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"closes", "resets", "is silent"})
+    void a_proxy_without_a_target_is_no_refusal_of_a_certificate(String behaviour) throws IOException {
+        Tls tls = new Tls(() -> context(first, second), TcpOptions.defaults(), Buffers.forMembers());
+        try (ServerSocket proxy = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                Wire wire = new Wire(SocketChannel.open(proxy.getLocalSocketAddress()));
+                Socket accepted = proxy.accept()) {
+            switch (behaviour) {
+                case "closes" -> accepted.shutdownOutput();
+                case "resets" -> {
+                    accepted.setSoLinger(true, 0);
+                    accepted.getInputStream().close();
+                }
+                default -> wire.channel.socket().setSoTimeout(1);
+            }
+
+            assertThatThrownBy(() -> tls.client(wire, new Address("localhost", proxy.getLocalPort())))
+                    .isInstanceOf(IOException.class)
+                    .isNotInstanceOf(RefusedException.class)
+                    .hasMessageNotContaining("certificate");
         }
     }
 }

@@ -1,6 +1,7 @@
 package dev.keelraft.host.internal.net;
 
 import java.io.EOFException;
+import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.SocketException;
 import java.nio.channels.ClosedChannelException;
@@ -64,7 +65,9 @@ public final class PeerCertificates {
         return cause instanceof EOFException
                 || cause instanceof SocketException
                 || cause instanceof InterruptedIOException
-                || cause instanceof ClosedChannelException;
+                || cause instanceof ClosedChannelException
+                || cause.getClass() == IOException.class // a broken pipe
+                || String.valueOf(cause.getMessage()).contains("close_notify");
     }
 
     /** Returns whether TLS has failed because one of the processes has refused a certificate, or lacks one. */

@@ -1,0 +1,48 @@
+package dev.keelraft.host.tcp;
+
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.Set;
+
+/**
+ * The connections of a port that are not admitted yet. Each has a thread and a file descriptor, so they are few. If
+ * more arrive, the one that has kept the port waiting the longest is closed: otherwise a few silent connections would
+ * keep all members and clients out. Any thread.
+ */
+final class Handshakes {
+    private final int max;
+    private final long timeoutNanos;
+    private final Set<Wire> wires = new HashSet<>();
+
+    Handshakes(int max, Duration connectTimeout) {
+        this.max = max;
+        this.timeoutNanos = connectTimeout.toNanos();
+    }
+
+    /** Returns whether the port may accept a connection. If not, it should ask again soon. */
+    synchronized boolean makeSpace() {
+        if (wires.size() < max) {
+            return true;
+        }
+        // The thread of the closed connection removes it.
+        wires.stream()
+                .filter(wire -> overdueNanos(wire) > 0)
+                .max(Comparator.comparingLong(this::overdueNanos))
+                .ifPresent(Wire::close);
+        return false;
+    }
+
+    /* A process sends its first bytes at once. Only its reply in a TLS handshake needs a round trip. */
+    private long overdueNanos(Wire wire) {
+        return wire.waitedNanos() - timeoutNanos / (wire.expectsReply() ? 4 : 100);
+    }
+
+    synchronized void add(Wire wire) {
+        wires.add(wire);
+    }
+
+    synchronized void remove(Wire wire) {
+        wires.remove(wire);
+    }
+}

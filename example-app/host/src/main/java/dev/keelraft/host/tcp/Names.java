@@ -1,0 +1,127 @@
+package dev.keelraft.host.tcp;
+
+import dev.keelraft.host.internal.net.Address;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Finds the IP addresses of other processes, and the order in which to try them. The JDK's lookup has no timeout, so
+ * it runs on another thread, once at a time for each name. Any thread.
+ */
+final class Names {
+    private static final int MAX_REMEMBERED = 1024;
+
+    /** How long a caller waits for the name server if it can use an earlier result instead. */
+    private static final long REFRESH_MILLIS = 200;
+
+    /** Asks the name server, and blocks until it answers. */
+    interface Lookup {
+        InetAddress[] addressesOf(String host) throws UnknownHostException;
+    }
+
+    private final Lookup lookup;
+    private final Executor threads;
+
+    // These belong to the monitor of this object.
+    private final Map<String, CompletableFuture<List<InetAddress>>> running = new HashMap<>();
+    private final Map<String, List<InetAddress>> known = new LinkedHashMap<>();
+
+    /** The latest is at the end. */
+    private final List<InetSocketAddress> postponed = new ArrayList<>();
+
+    Names(Lookup lookup, Executor threads) {
+        this.lookup = lookup;
+        this.threads = threads;
+    }
+
+    /** Returns where to connect, the best first. While the name server is slow, its last result counts. */
+    List<InetSocketAddress> find(Address address, long timeoutMillis) throws IOException {
+        List<InetAddress> found = address.hasName()
+                ? await(address.host(), timeoutMillis)
+                : List.of(InetAddress.getByName(address.host()));
+        synchronized (this) {
+            return found.stream()
+                    .map(ip -> new InetSocketAddress(ip, address.port()))
+                    .sorted(Comparator.comparingInt(postponed::indexOf))
+                    .toList();
+        }
+    }
+
+    private List<InetAddress> await(String host, long timeoutMillis) throws IOException {
+        List<InetAddress> earlier = lastResult(host);
+        try {
+            return begin(host).get(earlier.isEmpty() ? timeoutMillis : REFRESH_MILLIS, TimeUnit.MILLISECONDS);
+        } catch (TimeoutException e) {
+            if (earlier.isEmpty()) {
+                throw new SocketTimeoutException("the name server has not answered within " + timeoutMillis + " ms");
+            }
+            return earlier;
+        } catch (ExecutionException e) {
+            throw new IOException("the host name is unknown", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("the lookup of the host name was interrupted");
+        }
+    }
+
+    private synchronized CompletableFuture<List<InetAddress>> begin(String host) {
+        running.values().removeIf(CompletableFuture::isDone);
+        return running.computeIfAbsent(host, any -> CompletableFuture.supplyAsync(() -> lookUp(host), threads));
+    }
+
+    private List<InetAddress> lookUp(String host) {
+        List<InetAddress> found;
+        try {
+            found = List.of(lookup.addressesOf(host));
+        } catch (UnknownHostException e) {
+            throw new UncheckedIOException(e);
+        }
+        synchronized (this) {
+            known.put(host, found);
+            if (known.size() > MAX_REMEMBERED) {
+                known.remove(known.keySet().iterator().next());
+            }
+        }
+        return found;
+    }
+
+    /** Returns the IP addresses that a name had at its last successful lookup; empty if there was none. */
+    synchronized List<InetAddress> lastResult(String host) {
+        return known.getOrDefault(host, List.of());
+    }
+
+    /** Lets the next attempt try the other IP addresses of the name first. */
+    synchronized void postpone(InetSocketAddress target) {
+        postponed.remove(target);
+        postponed.add(target);
+        if (postponed.size() > MAX_REMEMBERED) {
+            postponed.remove(0);
+        }
+    }
+
+    /** Undoes {@link #postpone}, because the right process has answered there. */
+    synchronized void confirm(InetSocketAddress target) {
+        postponed.remove(target);
+    }
+
+    /** Ends the wait of all callers. The lookups themselves cannot be interrupted. */
+    synchronized void close() {
+        running.values().forEach(result -> result.completeExceptionally(new IOException("the transport is closed")));
+    }
+}

@@ -1,0 +1,71 @@
+package dev.keelraft.host.tcp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.keelraft.host.internal.net.Address;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+class NamesTest {
+    private static final Address NAME = new Address("bank", 7000);
+
+    private static InetAddress[] loopback(int... ends) throws UnknownHostException {
+        InetAddress[] all = new InetAddress[ends.length];
+        for (int i = 0; i < ends.length; i++) {
+            all[i] = InetAddress.getByAddress(new byte[] {127, 0, 0, (byte) ends[i]});
+        }
+        return all;
+    }
+
+    @Test
+    void a_slow_lookup_runs_once_holds_up_no_caller_and_serves_later_ones() throws IOException {
+        Queue<Runnable> lookups = new ArrayDeque<>();
+        Names names = new Names(host -> loopback(1), lookups::add);
+        for (int i = 0; i < 3; i++) {
+            assertThatThrownBy(() -> names.find(NAME, 1)).isInstanceOf(SocketTimeoutException.class);
+        }
+        assertThat(lookups).hasSize(1);
+
+        lookups.remove().run();
+
+        assertThat(names.find(NAME, 1)).containsExactly(new InetSocketAddress(loopback(1)[0], 7000));
+        assertThat(lookups).as("the name may have changed").hasSize(1);
+    }
+
+    @Test
+    void each_ip_address_gets_its_turn_until_one_is_confirmed() throws IOException {
+        Names names = new Names(host -> loopback(1, 2, 3), Runnable::run);
+        List<InetSocketAddress> tried = new ArrayList<>();
+        for (int i = 0; i < 5; i++) {
+            tried.add(names.find(NAME, 1).get(0));
+            names.postpone(tried.get(i));
+        }
+        names.confirm(tried.get(4));
+        tried.add(names.find(NAME, 1).get(0));
+
+        assertThat(tried).map(InetSocketAddress::getAddress).containsExactly(loopback(1, 2, 3, 1, 2, 2));
+    }
+
+    @Test
+    void a_node_waits_until_its_name_leads_to_this_machine() throws IOException {
+        AtomicInteger lookups = new AtomicInteger();
+        Names.Lookup late = host -> switch (lookups.incrementAndGet()) {
+            case 1 -> throw new UnknownHostException(host);
+            case 2 -> loopback();
+            default -> loopback(1);
+        };
+        Context context = new Context(1, 0, TcpOptions.defaults(), new Network(Thread::new, Buffers.forClients()));
+
+        assertThat(OwnAddress.await(NAME, late, context)).hasToString("127.0.0.1:7000");
+    }
+}
