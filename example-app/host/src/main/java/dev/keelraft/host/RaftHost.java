@@ -386,6 +386,7 @@ public final class RaftHost implements AutoCloseable {
                 options.maxEntryBytes(),
                 options.holdsFormatsBack(),
                 options.raisesVersionOnRequest(),
+                options.requestTimeout(),
                 options.priority(),
                 new AtomicBoolean());
     }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /** The connection of a {@link RaftClient} to one address: connects, reads the answers, and connects again. */
 final class ClientLink implements FrameChannel.Receiver {
     /** A connection that is up: to which member, and where its requests wait. */
-    private record Up(long member, Outbox outbox, Connection connection) {}
+    private record Up(long member, Outbox outbox, Connection connection, boolean takesProbes) {}
 
     private final Context context;
     private final Address address;
@@ -96,8 +96,11 @@ final class ClientLink implements FrameChannel.Receiver {
         }
         return now != null
                 && isChosen
-                && now.outbox.bytes() <= context.options.queueBytes
-                && now.outbox.add(new Frame.OfClient(FrameType.REQUEST, request.bytes(), request::write));
+                && (request.kind() == Request.Kind.PROBE
+                        ? now.takesProbes
+                        : now.outbox.bytes() <= context.options.queueBytes)
+                && now.outbox.add(
+                        new Frame.OfClient(FrameType.REQUEST, request.group(), request.bytes(), request::write));
     }
 
     /** Closes the connection, so that the link opens another one. */
@@ -199,7 +202,7 @@ final class ClientLink implements FrameChannel.Receiver {
         Outbox outbox = new Outbox(new AtomicLong());
         FrameChannel channel = new FrameChannel(context, connection, hello, outbox, new ReentrantLock(), this);
         outbox.wakeUpWith(channel::wakeUp);
-        up = new Up(hello.from(), outbox, connection);
+        up = new Up(hello.from(), outbox, connection, hello.number() >= Hello.RECEIPTS);
         isRefused = false;
         refusals = 0;
         channel.start();

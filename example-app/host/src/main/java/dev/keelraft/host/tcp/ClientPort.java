@@ -40,6 +40,7 @@ public final class ClientPort implements AutoCloseable {
     private final Context context;
     private final Port port;
     private final Service service;
+    private final Duration requestTimeout;
     private final OwnIdentity identity;
     private final ServedClient.Load load;
     private final int maxClients;
@@ -49,6 +50,7 @@ public final class ClientPort implements AutoCloseable {
         Network network = new Network(options.threads, Buffers.forClients());
         this.context = new Context(host.cluster(), host.member(), options, network);
         this.service = new Service(host.member());
+        this.requestTimeout = HostAccess.partsOf(host).requestTimeout();
         this.identity = HostAccess.partsOf(host).greetings().identity();
         this.load = new ServedClient.Load(limits.clientBytes(options));
         this.maxClients = limits.clients(options);
@@ -112,7 +114,8 @@ public final class ClientPort implements AutoCloseable {
                             ? "the member's limit on open files (ulimit -n)"
                             : "TcpOptions.Builder.maxClients"));
         }
-        return new ServedClient(context, connection, hello, service, identity, load, places::release)::start;
+        return new ServedClient(context, connection, hello, service, identity, load, requestTimeout, places::release)
+                ::start;
     }
 
     private void stop() {

@@ -46,11 +46,7 @@ sealed interface Frame {
     }
 
     /** A request of a client, or its answer. */
-    record OfClient(byte type, int bytes, Consumer<ByteBuffer> writer) implements Frame {
-        @Override
-        public long group() {
-            return 0;
-        }
+    record OfClient(byte type, long group, int bytes, Consumer<ByteBuffer> writer) implements Frame {
 
         @Override
         public void write(ByteBuffer content) {

@@ -31,6 +31,9 @@ final class FrameChannel {
         /** Notes that more bytes of a frame have arrived, which has been incomplete for some time. */
         default void receiving(long nanos) {}
 
+        /** Lets a tick pass. */
+        default void tick() {}
+
         /** Handles the end of the connection, after the last frame. Called once, unless the network is closed. */
         void ended(Throwable cause);
     }
@@ -95,6 +98,7 @@ final class FrameChannel {
     }
 
     private void tick() {
+        receiver.tick();
         boolean isSocketFull = writer.fullNanos() > 0;
         if (isSocketFull || writer.isSignDue()) {
             write();

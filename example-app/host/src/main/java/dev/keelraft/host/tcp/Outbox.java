@@ -1,11 +1,10 @@
 package dev.keelraft.host.tcp;
 
-import java.util.ArrayDeque;
-import java.util.Queue;
+import dev.keelraft.host.transport.SendQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** The frames that wait for a connection between a client and a member. Any thread. */
+/** The frames that wait for a connection between a client and a member. Groups take turns. Any thread. */
 final class Outbox implements Writer.Source {
     /** The bytes in all outboxes that share a limit. */
     private final AtomicLong allBytes;
@@ -13,7 +12,8 @@ final class Outbox implements Writer.Source {
     private volatile Runnable wakeUp = () -> {};
 
     // These belong to the monitor of this object.
-    private final Queue<Frame> frames = new ArrayDeque<>();
+    private final SendQueue<Frame> frames = new SendQueue<>(Integer.MAX_VALUE, Long.MAX_VALUE);
+    private int size;
     private long bytes;
     private long removedBytes;
     private boolean isIdle;
@@ -35,7 +35,8 @@ final class Outbox implements Writer.Source {
             if (isClosed) {
                 return false;
             }
-            frames.add(frame);
+            frames.offer(frame, frame.group(), frame.bytes());
+            size++;
             count(frame.bytes());
             wasIdle = isIdle;
             isIdle = false;
@@ -58,12 +59,13 @@ final class Outbox implements Writer.Source {
 
     /** Returns how many frames wait for the writer. */
     synchronized int size() {
-        return frames.size();
+        return size;
     }
 
     @Override
     public synchronized @Nullable Frame poll() {
-        Frame frame = frames.poll();
+        Frame frame = frames.poll().orElse(null);
+        size -= frame == null ? 0 : 1;
         isIdle = frame == null;
         removedBytes += frame == null ? 0 : frame.bytes();
         return frame;
@@ -85,6 +87,6 @@ final class Outbox implements Writer.Source {
         isClosed = true;
         count(-bytes);
         removedBytes = 0;
-        frames.clear();
+        size -= frames.close().size();
     }
 }

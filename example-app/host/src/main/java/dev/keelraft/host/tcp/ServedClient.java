@@ -3,12 +3,15 @@ package dev.keelraft.host.tcp;
 import dev.keelraft.host.RequestFailure;
 import dev.keelraft.host.internal.client.Answer;
 import dev.keelraft.host.internal.client.Request;
+import dev.keelraft.host.internal.client.ServedReads;
 import dev.keelraft.host.internal.client.Service;
 import dev.keelraft.host.internal.member.OwnIdentity;
 import dev.keelraft.host.internal.protocol.ClusterIdentity;
 import dev.keelraft.host.internal.protocol.Greeting;
+import dev.keelraft.host.internal.threads.Clock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -61,6 +64,7 @@ final class ServedClient implements FrameChannel.Receiver {
     private final Load load;
     private final Outbox outbox;
     private final Hello hello;
+    private final ServedReads reads;
     private final Runnable whenEnded;
 
     // For the request that is arriving, one of these two is set.
@@ -82,6 +86,7 @@ final class ServedClient implements FrameChannel.Receiver {
             Service service,
             OwnIdentity identity,
             Load load,
+            Duration requestTimeout,
             Runnable whenEnded) {
         this.context = context;
         this.options = context.options;
@@ -92,6 +97,7 @@ final class ServedClient implements FrameChannel.Receiver {
         this.load = load;
         this.outbox = new Outbox(load.answerBytes);
         this.hello = hello;
+        this.reads = new ServedReads(Clock.SYSTEM, requestTimeout, this::send);
         this.whenEnded = whenEnded;
     }
 
@@ -100,7 +106,7 @@ final class ServedClient implements FrameChannel.Receiver {
         FrameChannel channel;
         try {
             connection.greet(context.identity.hello(
-                    0, Hello.CLIENT, 0, Greeting.of(told, 0).encode()));
+                    0, Hello.CLIENT, Hello.RECEIPTS, Greeting.of(told, 0).encode()));
             channel = new FrameChannel(context, connection, hello, outbox, new ReentrantLock(), this);
         } catch (IOException | RuntimeException | Error e) {
             connection.close();
@@ -133,6 +139,11 @@ final class ServedClient implements FrameChannel.Receiver {
             reserve(in.nextBytes());
         }
         return refusal == null ? serve(in) : refuse(in, refusal);
+    }
+
+    @Override
+    public void tick() {
+        reads.tick();
     }
 
     @Override
@@ -194,9 +205,10 @@ final class ServedClient implements FrameChannel.Receiver {
         Optional<Request> read = body.get() == FrameType.REQUEST ? Request.read(body) : Optional.empty();
         Request request = read.orElseThrow(() -> new MalformedFrameException("a frame is not a valid request"));
         reservedBytes = 0;
-        service.answer(request, answer -> {
+        long group = request.group();
+        service.answer(request, reads, answer -> {
             freeRoom(bytes);
-            send(withinLimits(answer));
+            send(group, withinLimits(answer));
         });
         return true;
     }
@@ -222,13 +234,18 @@ final class ServedClient implements FrameChannel.Receiver {
     }
 
     private void send(Answer answer) {
-        outbox.add(new Frame.OfClient(FrameType.ANSWER, answer.bytes(), answer::write));
+        send(0, answer);
+    }
+
+    private void send(long group, Answer answer) {
+        outbox.add(new Frame.OfClient(FrameType.ANSWER, group, answer.bytes(), answer::write));
     }
 
     /* The client connects again, if it is still there. */
     @Override
     public void ended(Throwable cause) {
         outbox.close();
+        reads.close();
         if (reservedBytes > 0) {
             freeRoom(reservedBytes);
         }

@@ -1,6 +1,8 @@
 package dev.keelraft.host.tcp;
 
+import dev.keelraft.host.internal.net.BusyException;
 import dev.keelraft.host.transport.IncomingSnapshot;
+import dev.keelraft.host.transport.Progress;
 import dev.keelraft.host.transport.Throttle;
 import dev.keelraft.host.transport.Traffic.Drop;
 import java.io.IOException;
@@ -38,15 +40,17 @@ final class SnapshotReceiver {
     private final LongPredicate isMember;
     private final IncomingSnapshot snapshot;
     private final Hello sender;
+    private final Progress progress;
 
     // These fields belong to the thread that runs.
     /** The result, once there is one: null while the file is incomplete, otherwise empty or the text of the refusal. */
     private @Nullable String result;
 
     private boolean senderWrites;
+    private long receiptNanos = System.nanoTime();
 
     private final Object signLock = new Object();
-    private boolean signing;
+    private volatile boolean signing;
 
     // These two belong to the monitor of this object.
     private @Nullable Connection connection;
@@ -59,6 +63,7 @@ final class SnapshotReceiver {
         this.throttle = throttle;
         this.snapshot = snapshot;
         this.sender = sender;
+        this.progress = new Progress(context.options.snapshotSilence(), System::nanoTime);
     }
 
     /** Receives the snapshot. Returns when the transfer is over. */
@@ -85,7 +90,17 @@ final class SnapshotReceiver {
             connection.close();
         }
         connection = next;
+        progress.made();
         notifyAll();
+    }
+
+    /** Any thread: gives the transfer up if its sender is silent. Returns whether it has done so now. */
+    synchronized boolean endIfSilent() {
+        if (ended || signing || !progress.isStalled()) {
+            return false;
+        }
+        end();
+        return true;
     }
 
     /** Waits until the sender connects again. Returns null if it does not. */
@@ -94,7 +109,7 @@ final class SnapshotReceiver {
         try {
             while (connection == null || connection == last) {
                 long millis = (end - System.nanoTime()) / 1_000_000;
-                if (millis <= 0 || context.isClosed()) {
+                if (millis <= 0 || ended || context.isClosed()) {
                     return null;
                 }
                 wait(Math.min(millis, 100));
@@ -108,6 +123,7 @@ final class SnapshotReceiver {
 
     private synchronized void end() {
         ended = true;
+        notifyAll();
         if (connection != null) {
             connection.close();
         }
@@ -156,19 +172,42 @@ final class SnapshotReceiver {
             current.out.flush();
             senderWrites = true;
             while (!snapshot.isComplete()) {
-                write(current.in.next(1 + CHUNK_BYTES_MAX));
+                ByteBuffer chunk = current.in.poll(1 + CHUNK_BYTES_MAX);
+                if (chunk == null) {
+                    current.in.receive();
+                    confirmProgress(current);
+                } else {
+                    write(chunk, current);
+                }
             }
             senderWrites = false;
             host(current, snapshot::finish);
             return "";
         } catch (RejectedException e) {
-            context.log.warn("Refused a snapshot of member " + Hello.name(sender.from()) + ": " + e.getMessage());
+            String text = "Refused a snapshot of member " + Hello.name(sender.from()) + ": " + e.getMessage();
+            if (e.getCause() instanceof BusyException || context.isClosed() || !isMember.test(sender.from())) {
+                context.log.info(text);
+            } else {
+                context.log.warn(text);
+            }
             abort();
             return e.getMessage() == null || e.getMessage().isEmpty() ? "refused" : e.getMessage();
         }
     }
 
-    private void write(ByteBuffer chunk) throws IOException, RejectedException {
+    /* A sender before release 0.5.0 does not read while it writes, so receipts would fill the socket. */
+    private void confirmProgress(Connection current) throws IOException {
+        progress.made();
+        long now = System.nanoTime();
+        if (sender.number() >= Hello.RECEIPTS
+                && now - receiptNanos >= TimeUnit.MILLISECONDS.toNanos(sender.signMillis()) / 4) {
+            receiptNanos = now;
+            current.out.empty(FrameType.ALIVE);
+            current.out.flush();
+        }
+    }
+
+    private void write(ByteBuffer chunk, Connection current) throws IOException, RejectedException {
         byte type = chunk.get();
         int bytes = chunk.remaining();
         if (type != FrameType.CHUNK || bytes == 0) {
@@ -188,7 +227,11 @@ final class SnapshotReceiver {
         } catch (IOException | RuntimeException | Error e) {
             throw new RejectedException(e);
         }
-        throttle.pass(bytes);
+        int step = throttle.chunkBytes(bytes);
+        for (int left = bytes; left > 0; left -= step) {
+            throttle.pass(Math.min(left, step));
+            confirmProgress(current);
+        }
     }
 
     /** Calls the host, and tells the sender all the time that this process is alive, because files can take long. */
@@ -207,6 +250,7 @@ final class SnapshotReceiver {
             throw new RejectedException(e);
         } finally {
             signs.cancel(false);
+            progress.made();
             setSigning(false);
         }
     }

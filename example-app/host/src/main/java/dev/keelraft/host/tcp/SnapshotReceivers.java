@@ -36,7 +36,7 @@ final class SnapshotReceivers {
     void accepted(Connection connection, Hello hello) {
         try {
             connection.timeout(context.options.snapshotTimeout.toMillis());
-            connection.greet(context.hello(hello.from(), Hello.SNAPSHOT, 0));
+            connection.greet(context.hello(hello.from(), Hello.SNAPSHOT, Hello.RECEIPTS));
             SnapshotOffer offer = SnapshotOffer.read(context, connection.in);
             Key key = new Key(hello.from(), hello.process(), offer.transfer());
             SnapshotReceiver begun =
@@ -71,7 +71,12 @@ final class SnapshotReceivers {
         if (existing != null) {
             return existing;
         }
-        if (receivers.size() >= context.options.maxSnapshotsReceived) {
+        // The host may take only one snapshot at a time, and the sender of an interrupted one may never return.
+        boolean isMakingSpace = false;
+        for (SnapshotReceiver other : receivers.values()) {
+            isMakingSpace |= other.endIfSilent();
+        }
+        if (isMakingSpace || receivers.size() >= context.options.maxSnapshotsReceived) {
             return null;
         }
         receivers.put(key, begun);

@@ -7,19 +7,26 @@ import dev.keelraft.host.transport.Throttle;
 import dev.keelraft.model.Message;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
+import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
+import java.nio.channels.CancelledKeyException;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends one snapshot. If the connection breaks, connects again and continues where the receiver wants it, as long as
- * there is progress.
+ * Sends one snapshot. If the connection breaks or falls silent, connects again and continues where the receiver wants
+ * it. Only the receiver's frames count as progress: sockets and proxies take megabytes that may never arrive.
  */
 final class SnapshotSender implements Runnable {
     private static final System.Logger LOG = System.getLogger(TcpTransport.class.getName());
+
+    /** A receiver that fails again and again at the same position is given up after so many connections. */
+    private static final int MAX_FRUITLESS = 10;
 
     /** Another attempt would fail too. */
     private static final class FinalException extends IOException {
@@ -37,23 +44,36 @@ final class SnapshotSender implements Runnable {
     private final OutgoingSnapshot snapshot;
     private final Message message;
     private final Progress progress;
-    private long positionMax = -1;
+    private final BooleanSupplier othersWait;
+
+    /** Stalls when the transfer should no longer hold up others. */
+    private final Progress recentProgress;
+
+    /** Where the receiver has last asked to continue, and how often in a row that was no further than before. */
+    private long resumedAt = -1;
+
+    private int fruitless;
+    private boolean isRejected;
 
     /**
      * Creates a sender.
      *
      * @param links returns the link to a member, or null for an unknown member
+     * @param othersWait returns whether other snapshots wait for the end of a transfer
      * @param transfer a number that this process uses for one transfer only
      */
     SnapshotSender(
             Context context,
             Throttle throttle,
             LongFunction<@Nullable Link> links,
+            BooleanSupplier othersWait,
             long transfer,
             OutgoingSnapshot snapshot) {
         this.context = context;
         this.throttle = throttle;
         this.links = links;
+        this.othersWait = othersWait;
+        this.recentProgress = new Progress(context.options.snapshotSilence().multipliedBy(2), System::nanoTime);
         this.transfer = transfer;
         this.snapshot = snapshot;
         this.message = snapshot.message();
@@ -67,8 +87,10 @@ final class SnapshotSender implements Runnable {
             send();
             arrived = true;
         } catch (IOException | RuntimeException | Error e) {
+            // The link reports a member that is away, and a receiver reports why it refuses.
+            Link link = links.apply(message.to());
             LOG.log(
-                    Level.WARNING,
+                    link != null && link.isUp() && !isRejected ? Level.WARNING : Level.INFO,
                     "Member {0} has not accepted a snapshot of group {1}: {2}",
                     Hello.name(message.to()),
                     Hello.name(snapshot.group()),
@@ -91,9 +113,11 @@ final class SnapshotSender implements Runnable {
             throw new IOException("it cannot be reached");
         }
         SnapshotOffer offer = new SnapshotOffer(transfer, snapshot.group(), snapshot.bytes(), message);
-        progress.made();
-        for (int failures = 0; ; failures++) {
+        noteProgress();
+        int failures = 0;
+        while (true) {
             String problem;
+            long resumedBefore = resumedAt;
             try {
                 if (isSent(offer)) {
                     return;
@@ -104,12 +128,15 @@ final class SnapshotSender implements Runnable {
             } catch (IOException e) {
                 problem = e.getMessage() == null ? e.toString() : e.getMessage();
             }
-            if (context.awaitClose(context.pauseMillis(failures))) {
+            failures = resumedAt > resumedBefore ? 0 : failures;
+            if (context.awaitClose(context.pauseMillis(failures++))) {
                 throw new IOException("the transport is closed");
             }
-            if (progress.isStalled()) {
-                throw new IOException("no progress for " + context.options.snapshotTimeout + " after "
-                        + Math.max(0, positionMax) + " of " + offer.fileBytes() + " bytes: " + problem);
+            if (progress.isStalled()
+                    || fruitless >= MAX_FRUITLESS
+                    || (recentProgress.isStalled() && othersWait.getAsBoolean())) {
+                throw new IOException("no progress; the last connection began at " + Math.max(0, resumedAt) + " of "
+                        + offer.fileBytes() + " bytes: " + problem);
             }
         }
     }
@@ -140,75 +167,120 @@ final class SnapshotSender implements Runnable {
     }
 
     private boolean isSent(SnapshotOffer offer, Connection connection) throws IOException {
-        long timeoutMillis = context.options.snapshotTimeout.toMillis();
-        // Writing to a socket has no timeout of its own.
-        Future<?> watchdog = context.timer.scheduleWithFixedDelay(
-                () -> {
-                    if (progress.isStalled()) {
-                        connection.close();
+        connection.greet(context.hello(message.to(), Hello.SNAPSHOT, Hello.RECEIPTS));
+        Hello hello = Link.answer(context, connection, message.to());
+        offer.write(connection.out);
+        ByteBuffer answer;
+        try (Selector selector = Selector.open()) {
+            SelectionKey key = connection.wire.channel.configureBlocking(false).register(selector, 0);
+            answer = new Attempt(connection, hello, offer.fileBytes()).run(key);
+        } catch (CancelledKeyException e) {
+            throw new IOException("the transport is closed", e);
+        }
+        byte type = answer.get();
+        if (type == FrameType.BUSY) {
+            return false;
+        }
+        String text = Frame.decodeText(answer);
+        connection.out.empty(FrameType.END);
+        connection.flush();
+        if (type == FrameType.ACCEPTED) {
+            return true;
+        }
+        isRejected = type == FrameType.REJECTED;
+        throw new FinalException(isRejected ? "it refuses the snapshot: " + text : "unexpected answer " + type);
+    }
+
+    private void noteProgress() {
+        progress.made();
+        recentProgress.made();
+    }
+
+    /** The transfer over one connection, which is non-blocking so that the receiver is heard while the socket is full. */
+    private final class Attempt {
+        private final Connection connection;
+        private final long fileBytes;
+        private final Progress heard;
+
+        /** Before release 0.5.0, a receiver says nothing while the file arrives. The socket is then the only witness. */
+        private final boolean hasReceipts;
+
+        /** The next byte to send; the end of the file until the receiver has named it. */
+        private long position;
+
+        Attempt(Connection connection, Hello hello, long fileBytes) {
+            this.connection = connection;
+            this.fileBytes = fileBytes;
+            position = fileBytes;
+            hasReceipts = hello.number() >= Hello.RECEIPTS;
+            heard = new Progress(
+                    hasReceipts ? context.options.snapshotSilence() : Duration.ofMillis(hello.silenceMillis()),
+                    System::nanoTime);
+        }
+
+        /** Sends what the receiver lacks, and returns its answer. */
+        ByteBuffer run(SelectionKey key) throws IOException {
+            while (true) {
+                var unused = link(); // fails if the member has been removed
+                ByteBuffer answer = receive();
+                if (answer != null) {
+                    return answer;
+                }
+                if (heard.isStalled()) {
+                    throw new SocketTimeoutException("the receiver is silent");
+                }
+                boolean isFlushed = connection.flush();
+                if (isFlushed && position < fileBytes) {
+                    addChunk();
+                } else if (!connection.hasUnread()) {
+                    key.interestOps(SelectionKey.OP_READ | (isFlushed ? 0 : SelectionKey.OP_WRITE));
+                    key.selector().select(ready -> {}, Network.TICK_MILLIS);
+                }
+            }
+        }
+
+        /** Handles the frames that have arrived. Returns null unless one of them ends the transfer. */
+        private @Nullable ByteBuffer receive() throws IOException {
+            connection.in.receive();
+            while (true) {
+                ByteBuffer body = connection.in.poll(1 + Frame.TEXT_BYTES_MAX);
+                if (body == null) {
+                    return null;
+                }
+                switch (body.get(0)) {
+                    case FrameType.ALIVE -> noteProgress();
+                    case FrameType.CONTINUE_AT -> continueAt(body.remaining() == 1 + Long.BYTES ? body.getLong(1) : -1);
+                    default -> {
+                        return body;
                     }
-                },
-                timeoutMillis,
-                progress.pause().toMillis(),
-                TimeUnit.MILLISECONDS);
-        try {
-            connection.greet(context.hello(message.to(), Hello.SNAPSHOT, 0));
-            Hello hello = Link.answer(context, connection, message.to());
-            connection.timeout(Math.max(timeoutMillis, hello.silenceMillis()));
-            offer.write(connection.out);
-            connection.out.flush();
-            ByteBuffer answer = nextAnswer(connection);
-            if (answer.get(answer.position()) == FrameType.CONTINUE_AT) {
-                answer.get();
-                sendFrom(answer.remaining() == 8 ? answer.getLong() : -1, offer, connection);
-                answer = nextAnswer(connection);
+                }
+                heard.made();
             }
-            byte type = answer.get();
-            if (type == FrameType.BUSY) {
-                return false;
-            }
-            String text = Frame.decodeText(answer);
-            connection.out.empty(FrameType.END);
-            connection.out.flush();
-            if (type == FrameType.ACCEPTED) {
-                return true;
-            }
-            throw new FinalException(
-                    type == FrameType.REJECTED ? "it refuses the snapshot: " + text : "unexpected answer " + type);
-        } finally {
-            watchdog.cancel(false);
         }
-    }
 
-    /** Returns the next frame that is more than a sign of life. */
-    private ByteBuffer nextAnswer(Connection connection) throws IOException {
-        while (true) {
-            ByteBuffer body = connection.in.next(1 + Frame.TEXT_BYTES_MAX);
-            if (body.get(body.position()) != FrameType.ALIVE) {
-                return body;
+        private void continueAt(long start) throws MalformedFrameException {
+            if (start < 0 || start > fileBytes) {
+                throw new MalformedFrameException("invalid position in a file of " + fileBytes + " bytes: " + start);
             }
-            progress.made();
+            if (start > resumedAt) {
+                fruitless = 0;
+                noteProgress();
+            } else {
+                fruitless++;
+            }
+            resumedAt = start;
+            position = start;
         }
-    }
 
-    private void sendFrom(long start, SnapshotOffer offer, Connection connection) throws IOException {
-        long fileBytes = offer.fileBytes();
-        if (start < 0 || start > fileBytes) {
-            throw new MalformedFrameException("invalid position in a file of " + fileBytes + " bytes: " + start);
-        }
-        int chunkBytes = throttle.chunkBytes(SnapshotReceiver.CHUNK_BYTES_MAX);
-        for (long position = start; position < fileBytes; ) {
-            var unused = link(); // fails if the member has been removed
-            int bytes = (int) Math.min(chunkBytes, fileBytes - position);
+        private void addChunk() throws FinalException {
+            int bytes = (int) Math.min(throttle.chunkBytes(SnapshotReceiver.CHUNK_BYTES_MAX), fileBytes - position);
             throttle.pass(bytes);
             read(position, connection.out.begin(FrameType.CHUNK, bytes));
             connection.out.end();
-            connection.out.flush();
             position += bytes;
-            // Only new bytes are progress. Otherwise a receiver that fails again and again would never be given up.
-            if (position > positionMax) {
-                positionMax = position;
-                progress.made();
+            if (!hasReceipts) {
+                heard.made();
+                noteProgress();
             }
         }
     }

@@ -62,6 +62,12 @@ public final class TcpOptions {
         jitter = builder.jitter;
     }
 
+    /** Returns after how much silence a snapshot gets a new connection. That leaves time to resume the transfer. */
+    Duration snapshotSilence() {
+        // A receiver that waits for its host sends a frame only once a second.
+        return Duration.ofMillis(Math.min(snapshotTimeout.toMillis() / 2, Math.max(silenceTimeout.toMillis(), 3_000)));
+    }
+
     /** Returns the default options: no TLS, and limits that fit the kernel's defaults. */
     public static TcpOptions defaults() {
         return builder().build();
@@ -91,7 +97,7 @@ public final class TcpOptions {
         private int maxSnapshotsSent = 2;
         private int maxSnapshotsReceived = 4;
         private long maxSnapshotBytesPerSecond;
-        private Duration snapshotTimeout = Duration.ofSeconds(10);
+        private Duration snapshotTimeout = Duration.ofMinutes(1);
         private @Nullable Supplier<SSLContext> tls;
         private boolean clientCertificates = true;
         private boolean hostNameCheck = true;
@@ -180,7 +186,7 @@ public final class TcpOptions {
         /**
          * Sets how long a snapshot transfer may make no progress before it is aborted, from 100 ms to 1 hour. The
          * receiver keeps an incomplete file for this long, so that the sender can resume over a new connection.
-         * Default: 10 seconds.
+         * An interrupted transfer ends sooner if another snapshot waits for it. Default: 1 minute.
          */
         public Builder snapshotTimeout(Duration timeout) {
             snapshotTimeout = Objects.requireNonNull(timeout, "timeout");

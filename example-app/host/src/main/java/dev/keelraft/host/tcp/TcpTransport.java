@@ -319,6 +319,7 @@ public final class TcpTransport implements Transport {
                 context,
                 throttle,
                 links::get,
+                () -> !snapshots.getQueue().isEmpty(),
                 lastTransfer.incrementAndGet(),
                 new OutgoingSnapshot(group, message, file));
         synchronized (this) {

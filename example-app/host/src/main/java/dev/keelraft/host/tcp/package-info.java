@@ -18,7 +18,7 @@
  * Host names are resolved at each connection attempt, but the JVM may cache an old result: see the security property
  * {@code networkaddress.cache.ttl}.
  *
- * <p><b>Heartbeat latency.</b> Messages of one group keep their order, but small messages overtake the large messages
+ * <p><b>Heartbeat latency.</b> Messages of one group keep their order, but groups take turns, and small messages overtake the large messages
  * of other groups. So a heartbeat waits at most for the large message that is being written, for the socket buffer, and
  * for the appends of its own group, which tell a follower as much as a heartbeat does. While a large frame is arriving,
  * the host is notified: see {@link dev.keelraft.host.TransportHandler#receiving}.
@@ -26,7 +26,7 @@
  * <p><b>Failure detection.</b> If the other side closes a connection, the transport reconnects immediately. If that
  * fails too, it notifies the host that the member is {@linkplain dev.keelraft.host.TransportHandler#gone gone}.
  *
- * <p><b>Snapshots</b> use a separate connection for each transfer. If that connection breaks, the receiver keeps the
+ * <p><b>Snapshots</b> use a separate connection for each transfer. The receiver confirms that bytes arrive. If the connection breaks or falls silent, the receiver keeps the
  * incomplete file for {@link dev.keelraft.host.tcp.TcpOptions.Builder#snapshotTimeout}, and the sender resumes where it
  * stopped. If the receiver has restarted, the sender starts over. The sender aborts the transfer when it makes no
  * progress for that timeout.

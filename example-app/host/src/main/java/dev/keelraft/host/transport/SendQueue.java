@@ -15,20 +15,16 @@ import java.util.concurrent.TimeUnit;
  * may offer items, and a single sender takes them: it either blocks in {@link #take}, or {@linkplain #poll polls} after
  * an offer has returned {@link Offer#TAKEN_FIRST}.
  *
- * <p>Small items overtake the large items of other groups, so that a heartbeat does not wait for the appends of all
+ * <p>Groups take turns, so that a busy group does not hold up the others. Small items overtake the large items of other groups, so that a heartbeat does not wait for the appends of all
  * groups. The items of one group keep their order.
  *
  * @param <T> the type of an item: a message, or a frame of the transport
  * @since 0.3.0
  */
 /*
- * There are two queues. An item goes into the second one if it is large, or if the second one has items of the same
- * group. The first queue is served first. So a large item goes out after all earlier small items, and a small item can
- * only overtake items of other groups.
- *
- * If small items never end, large items would wait forever. So each item has a number, and a small item must not
- * overtake a large one whose number is lower by more than OVERTAKING_MAX. At that time, all small items with lower
- * numbers than the large one have gone out, and the order is right again.
+ * While few bytes wait, and only small items, they are in one queue, which is served first. Otherwise each group has
+ * a lane of its own. Lanes that begin with a small item take turns, and so do lanes that begin with a large one. The
+ * former go first, until they have sent as many bytes as the next large item has.
  */
 public final class SendQueue<T> {
     /** The result of {@link SendQueue#offer}. */
@@ -51,22 +47,36 @@ public final class SendQueue<T> {
     }
 
     static final int LARGE_BYTES = 16 << 10;
-    static final int OVERTAKING_MAX = 1000;
+
+    /** Items up to this size, such as heartbeats, may always use the reserve. */
+    private static final int TINY_BYTES = 1 << 10;
 
     /** The items that are taken at once: about as many as one system call should write. */
-    private static final int BATCH_BYTES = 64 << 10;
+    static final int BATCH_BYTES = 64 << 10;
 
-    private record Waiting<T>(long number, T item, long group, int bytes) {}
+    private record Waiting<T>(T item, int bytes) {}
+
+    /** The items of one group; never empty. */
+    private record Lane<T>(long group, ArrayDeque<Waiting<T>> items) {
+        int nextBytes() {
+            return items.element().bytes;
+        }
+    }
 
     private final int itemsMax;
     private final long bytesMax;
     private final ArrayDeque<Waiting<T>> first = new ArrayDeque<>();
-    private final ArrayDeque<Waiting<T>> second = new ArrayDeque<>();
+    private final Map<Long, Lane<T>> lanes = new HashMap<>();
+    private final ArrayDeque<Lane<T>> smallTurns = new ArrayDeque<>();
+    private final ArrayDeque<Lane<T>> largeTurns = new ArrayDeque<>();
 
-    /** How many items of each group are in {@code second}. */
-    private final Map<Long, Integer> secondByGroup = new HashMap<>();
+    /** What the first lane of {@code smallTurns} has sent in its turn. */
+    private int turnBytes;
 
-    private long lastNumber;
+    /** What has overtaken the first lane of {@code largeTurns}. */
+    private long overtakingBytes;
+
+    private int size;
     private long bytes;
     private boolean isFull;
     private boolean isClosed;
@@ -93,18 +103,25 @@ public final class SendQueue<T> {
             return Offer.CLOSED;
         }
         boolean isLarge = itemBytes >= LARGE_BYTES;
-        if (size() > 0 && (size() >= itemsMax || bytes + itemBytes > (isLarge ? bytesMax - bytesMax / 8 : bytesMax))) {
+        Lane<T> lane = lanes.isEmpty() ? null : lanes.get(group);
+        boolean isBulk = isLarge || (lane != null && itemBytes > TINY_BYTES);
+        if (size > 0 && (size >= itemsMax || bytes + itemBytes > (isBulk ? bytesMax - bytesMax / 8 : bytesMax))) {
             boolean wasFull = isFull;
             isFull = true;
             return wasFull ? Offer.FULL : Offer.FULL_FIRST;
         }
-        Waiting<T> waiting = new Waiting<>(++lastNumber, item, group, itemBytes);
-        if (isLarge || (!second.isEmpty() && secondByGroup.containsKey(group))) {
-            second.add(waiting);
-            secondByGroup.merge(group, 1, Integer::sum);
-        } else {
+        Waiting<T> waiting = new Waiting<>(item, itemBytes);
+        if (lane != null) {
+            lane.items.add(waiting);
+        } else if (lanes.isEmpty() && !isLarge && bytes < BATCH_BYTES) {
             first.add(waiting);
+        } else {
+            lane = new Lane<>(group, new ArrayDeque<>(2));
+            lane.items.add(waiting);
+            lanes.put(group, lane);
+            awaitTurn(lane);
         }
+        size++;
         bytes += itemBytes;
         if (!isSenderIdle) {
             return Offer.TAKEN;
@@ -116,7 +133,7 @@ public final class SendQueue<T> {
 
     /** Removes and returns the next item. If there is none, the sender is idle until {@link Offer#TAKEN_FIRST}. */
     public synchronized Optional<T> poll() {
-        isSenderIdle = size() == 0;
+        isSenderIdle = size == 0;
         return isSenderIdle ? Optional.empty() : Optional.of(remove().item);
     }
 
@@ -128,7 +145,7 @@ public final class SendQueue<T> {
      */
     public synchronized boolean take(List<T> batch, long waitMillis) throws InterruptedException {
         long start = System.nanoTime();
-        while (!isClosed && size() == 0) {
+        while (!isClosed && size == 0) {
             long left = waitMillis - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
             if (left <= 0) {
                 return true;
@@ -136,7 +153,7 @@ public final class SendQueue<T> {
             isSenderIdle = true;
             wait(left);
         }
-        for (long taken = 0; taken < BATCH_BYTES && size() > 0; ) {
+        for (long taken = 0; taken < BATCH_BYTES && size > 0; ) {
             Waiting<T> next = remove();
             taken += next.bytes;
             batch.add(next.item);
@@ -150,20 +167,41 @@ public final class SendQueue<T> {
     }
 
     private Waiting<T> remove() {
-        Waiting<T> next;
-        if (second.isEmpty()
-                || (!first.isEmpty() && first.element().number <= second.element().number + OVERTAKING_MAX)) {
-            next = first.remove();
-        } else {
-            next = second.remove();
-            secondByGroup.computeIfPresent(next.group, (group, items) -> items == 1 ? null : items - 1);
-        }
+        Waiting<T> next = first.isEmpty() ? removeFromLane() : first.remove();
+        size--;
         bytes -= next.bytes;
         // Half, so that a queue that stays near its limit is reported once, and not thousands of times.
-        if (size() <= itemsMax / 2 && bytes <= bytesMax / 2) {
+        if (size <= itemsMax / 2 && bytes <= bytesMax / 2) {
             isFull = false;
         }
         return next;
+    }
+
+    private Waiting<T> removeFromLane() {
+        boolean isLargeDue = !largeTurns.isEmpty()
+                && (smallTurns.isEmpty()
+                        || overtakingBytes
+                                >= Math.max(BATCH_BYTES, largeTurns.element().nextBytes()));
+        Lane<T> lane = isLargeDue ? largeTurns.remove() : smallTurns.remove();
+        Waiting<T> next = lane.items.remove();
+        int cost = Math.max(1, next.bytes);
+        overtakingBytes = isLargeDue || largeTurns.isEmpty() ? 0 : overtakingBytes + cost;
+        if (!isLargeDue && !lane.items.isEmpty() && (long) turnBytes + cost + lane.nextBytes() < LARGE_BYTES) {
+            turnBytes += cost;
+            smallTurns.addFirst(lane);
+        } else {
+            turnBytes = 0;
+            awaitTurn(lane);
+        }
+        return next;
+    }
+
+    private void awaitTurn(Lane<T> lane) {
+        if (lane.items.isEmpty()) {
+            lanes.remove(lane.group);
+        } else {
+            (lane.nextBytes() < LARGE_BYTES ? smallTurns : largeTurns).add(lane);
+        }
     }
 
     /**
@@ -171,7 +209,7 @@ public final class SendQueue<T> {
      */
     public synchronized List<T> close() {
         List<T> dropped = new ArrayList<>();
-        while (size() > 0) {
+        while (size > 0) {
             dropped.add(remove().item);
         }
         isClosed = true;
@@ -183,9 +221,5 @@ public final class SendQueue<T> {
     /** Reopens the queue, so that it accepts items again. */
     public synchronized void open() {
         isClosed = false;
-    }
-
-    private int size() {
-        return first.size() + second.size();
     }
 }

@@ -14,6 +14,8 @@ import dev.keelraft.host.fixtures.Diary;
 import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.internal.client.Answer;
 import dev.keelraft.host.internal.client.Request;
+import dev.keelraft.host.internal.client.ServedReads;
+import dev.keelraft.host.internal.client.Service;
 import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
@@ -28,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -114,7 +117,10 @@ class ClientPortTest {
     }
 
     private static void read(Connection connection, long id, String query) throws IOException {
-        Request request = new Request(id, Request.Kind.READ, 1, 0, 0, bytes(query));
+        send(connection, new Request(id, Request.Kind.READ, 1, 0, 0, bytes(query)));
+    }
+
+    private static void send(Connection connection, Request request) throws IOException {
         request.write(connection.out.begin(FrameType.REQUEST, request.bytes()));
         connection.out.end();
         connection.out.flush();
@@ -391,5 +397,43 @@ class ClientPortTest {
         read(modest, 1, "x");
         read(modest, 2, "x");
         assertThat(answer(modest).id()).as("only the second one is refused").isEqualTo(2);
+    }
+
+    @Test
+    void a_port_reports_a_running_query_and_answers_a_probe_meanwhile() throws IOException {
+        Await.that("a leader", () -> group.health().join().isReady());
+        Connection connection = raw(port(TcpOptions.builder().silenceTimeout(Await.PATIENCE)));
+
+        send(connection, new Request(1, Request.Kind.READ, 1, 0, Long.MAX_VALUE, bytes("wait")));
+        assertThat(answer(connection).data()).as("the notice").isEmpty();
+        send(connection, new Request(-1, Request.Kind.PROBE, 1, 0, 0, new byte[0]));
+        assertThat(answer(connection).id()).isEqualTo(-1);
+        mayAnswer.release();
+        assertThat(text(answer(connection).data())).isEqualTo("wait");
+    }
+
+    @Test
+    void a_read_waits_for_the_timeout_of_the_member_and_runs_for_that_of_the_client() {
+        Await.that("a leader", () -> group.health().join().isReady());
+        List<String> begun = new CopyOnWriteArrayList<>();
+        Service service = new Service(1);
+        service.serve(group.withTimeout(Duration.ofNanos(1)), (diary, query) -> {
+            begun.add(text(query));
+            mayAnswer.acquireUninterruptibly();
+            return query;
+        });
+        ServedReads reads = new ServedReads(() -> 0, Duration.ZERO, notice -> {});
+        CompletableFuture<Answer> running = new CompletableFuture<>();
+        CompletableFuture<Answer> waiting = new CompletableFuture<>();
+        service.answer(new Request(1, Request.Kind.READ, 1, 0, 3_600_000, bytes("a")), reads, running::complete);
+        Await.that("the first query", mayAnswer::hasQueuedThreads);
+        service.answer(new Request(2, Request.Kind.READ, 1, 0, 3_600_000, bytes("b")), reads, waiting::complete);
+
+        reads.tick();
+        mayAnswer.release(2);
+
+        assertThat(text(waiting.join().data())).startsWith("TIMEOUT");
+        assertThat(text(running.join().data())).isEqualTo("a");
+        assertThat(group.read(diary -> List.copyOf(begun)).join()).containsExactly("a");
     }
 }

@@ -117,7 +117,7 @@ public class InterleavingsTest {
 
         @Operation
         public boolean add() {
-            return outbox.add(new Frame.OfClient(FrameType.ANSWER, 1, ByteBuffer::get));
+            return outbox.add(new Frame.OfClient(FrameType.ANSWER, 0, 1, ByteBuffer::get));
         }
 
         @Operation(nonParallelGroup = "writer")

@@ -1,16 +1,21 @@
 package dev.keelraft.host.tcp;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.keelraft.host.FaultyProxy;
+import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -121,5 +126,77 @@ class SnapshotsTest {
         assertThat(sender.snapshots).containsExactly(true);
         assertThat(receiver.sinks).hasSize(2);
         assertThat(receiver.sinks.get(1).bytes.toByteArray()).isEqualTo(content);
+    }
+
+    /** The proxy falls silent for the present connections when the receiver has its first chunk. */
+    private void startWithSilentBreak() throws IOException {
+        FaultyProxy proxy = start(
+                TcpTransportTest.options().snapshotTimeout(Duration.ofHours(1)).build());
+        AtomicBoolean isFirst = new AtomicBoolean(true);
+        receiver.beforeChunk = () -> {
+            if (isFirst.getAndSet(false)) {
+                proxy.pause();
+            }
+        };
+    }
+
+    @Test
+    @LongRun
+    void a_transfer_continues_when_its_connection_falls_silent() throws IOException {
+        startWithSilentBreak();
+        byte[] content = send(1 << 20);
+
+        Await.that("a report", () -> !sender.snapshots.isEmpty());
+        assertThat(sender.snapshots).containsExactly(true);
+        assertThat(receiver.sinks).hasSize(1);
+        assertThat(receiver.sinks.get(0).bytes.toByteArray()).isEqualTo(content);
+    }
+
+    /** Offers a snapshot as member 1, over a connection whose frames the test writes and reads. */
+    private Connection offer(long transfer) throws IOException {
+        Connection connection = new Sockets(TcpTransportTest.options().build(), Buffers.forMembers())
+                .connect(new Address("127.0.0.1", to.port()));
+        connection.greet(new Identity(1, 1, 1, 100, 100).hello(2, Hello.SNAPSHOT, Hello.RECEIPTS, new byte[0]));
+        connection.expectStart();
+        connection.hello();
+        new SnapshotOffer(transfer, TestHost.GROUP, 1 << 20, TestHost.snapshot(1, 2)).write(connection.out);
+        connection.flush();
+        return connection;
+    }
+
+    @Test
+    void a_receiver_confirms_even_single_bytes() throws IOException {
+        start(TcpOptions.defaults());
+        try (Connection connection = offer(1)) {
+            while (connection.in.next(9).get() != FrameType.CONTINUE_AT) {
+                // The host has been slow.
+            }
+            connection.wire.write(ByteBuffer.allocate(8).putInt(0, SnapshotReceiver.CHUNK_BYTES_MAX));
+            connection.timeout(1);
+
+            Await.that(
+                    "a receipt",
+                    () -> catchThrowable(() -> {
+                                connection.wire.write(ByteBuffer.allocate(1));
+                                connection.in.expectEmpty(FrameType.ALIVE);
+                            })
+                            == null);
+        }
+    }
+
+    @Test
+    @LongRun
+    void an_interrupted_transfer_makes_way_for_another() throws IOException {
+        start(TcpTransportTest.options()
+                .snapshotTimeout(Duration.ofHours(1))
+                .maxSnapshotsReceived(1)
+                .build());
+        offer(1).close();
+        Await.that("the first transfer", () -> !receiver.sinks.isEmpty());
+        send(100);
+
+        Await.that("a report", () -> !sender.snapshots.isEmpty());
+        assertThat(sender.snapshots).containsExactly(true);
+        assertThat(receiver.sinks.get(0).aborted).isTrue();
     }
 }

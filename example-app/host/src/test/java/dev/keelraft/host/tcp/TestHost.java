@@ -23,13 +23,14 @@ final class TestHost implements TransportHandler {
     static final long GROUP = 5;
 
     /** The file of a snapshot. */
-    static final class Sink implements SnapshotSink {
+    final class Sink implements SnapshotSink {
         final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         volatile boolean finished;
         volatile boolean aborted;
 
         @Override
         public void write(ByteBuffer chunk) {
+            beforeChunk.run();
             byte[] read = new byte[chunk.remaining()];
             chunk.get(read);
             bytes.writeBytes(read);
@@ -51,6 +52,7 @@ final class TestHost implements TransportHandler {
     final List<Boolean> snapshots = new CopyOnWriteArrayList<>();
     final List<Sink> sinks = new CopyOnWriteArrayList<>();
     volatile boolean admitsAll;
+    volatile Runnable beforeChunk = () -> {};
     volatile Consumer<Message> beforeReceiving = message -> {};
 
     @Override

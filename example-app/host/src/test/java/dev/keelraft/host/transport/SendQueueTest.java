@@ -50,11 +50,11 @@ class SendQueueTest {
     @Test
     void a_large_item_is_overtaken_by_a_bounded_number() throws InterruptedException {
         offer(queue, 1, 1, LARGE);
-        for (int i = 0; i < 2 * SendQueue.OVERTAKING_MAX; i++) {
-            offer(queue, 2, 2, 0);
+        for (int i = 0; i < 200; i++) {
+            offer(queue, 2, 2, 1000);
         }
         takeAll();
-        assertThat(numbers().indexOf(1L)).isEqualTo(SendQueue.OVERTAKING_MAX);
+        assertThat(numbers().indexOf(1L)).isEqualTo(SendQueue.BATCH_BYTES / 1024);
     }
 
     @ParameterizedTest
@@ -116,5 +116,25 @@ class SendQueueTest {
         }
         closer.join();
         assertThat(offer(queue, 1, 1, 0)).isEqualTo(Offer.CLOSED);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {10_000, LARGE})
+    void a_group_that_fills_the_queue_neither_holds_up_nor_shuts_out_another(int bytes) throws InterruptedException {
+        for (int i = 0; i < 200; i++) {
+            offer(queue, 1, 1, bytes);
+        }
+        offer(queue, 2, 2, 10_000);
+        takeAll();
+
+        assertThat(numbers().indexOf(2L)).isBetween(0, 8);
+    }
+
+    @Test
+    void groups_with_large_items_take_turns() throws InterruptedException {
+        List.of(1L, 1L, 1L, 2L, 2L).forEach(group -> offer(queue, group, group, LARGE));
+        takeAll();
+
+        assertThat(numbers()).containsExactly(1L, 2L, 1L, 2L, 1L);
     }
 }

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 /**
  * What a member answers to one copy of a {@link Request}.
  *
- * @param status {@link #DONE}, {@link #FAILED} or {@link #REJECTED}
+ * @param status {@link #DONE}, {@link #FAILED} or {@link #REJECTED}; or one of the notices {@link #RUNNING} and {@link #RECEIPT}
  * @param leader the leader of the group, as far as the member knows; or 0
  */
 public record Answer(long id, byte status, long leader, byte[] data) {
@@ -32,7 +32,17 @@ public record Answer(long id, byte status, long leader, byte[] data) {
     /** The data is a text that says why no other copy will have a result. */
     static final byte REJECTED = 2;
 
+    /** The query has begun, and its answer follows. Only for a read that has a timeout. */
+    static final byte RUNNING = 3;
+
+    /** All earlier requests of the group have arrived over this connection. */
+    static final byte RECEIPT = 4;
+
     private static final int MAX_TEXT_CHARS = 200;
+
+    static Answer notice(long id, byte status) {
+        return new Answer(id, status, 0, new byte[0]);
+    }
 
     public static Answer failed(long id, RequestFailure failure, String detail) {
         return new Answer(id, FAILED, 0, encode(failure.name() + " " + detail));

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * may have executed it in the old one.
  *
  * <p>The {@link Route} of a group chooses the member. A request that has failed goes to the next member at once. When
- * all have failed it, it waits, and longer each time.
+ * all have failed it, it waits, and longer each time. A request is not repeated while it is on a line that carries other requests, nor while its member runs the query.
  */
 public final class Calls {
     /** How many requests may wait. A member takes twice as many commands for one group. */
@@ -88,7 +88,13 @@ public final class Calls {
             this.route = route;
         }
 
+        /** Returns the oldest request, but a running query only if there is no other: it says nothing about the group. */
         Call oldest() {
+            for (Call call : calls.values()) {
+                if (!call.isRunning) {
+                    return call;
+                }
+            }
             return calls.values().iterator().next();
         }
     }
@@ -105,6 +111,9 @@ public final class Calls {
 
         /** Where the last copy waits for its answer. */
         int connection = NOWHERE;
+
+        /** Whether the member there has said that it runs the query. */
+        boolean isRunning;
 
         /** How many copies were sent, and not refused without an effect. */
         int copies;
@@ -127,6 +136,11 @@ public final class Calls {
             this.future = future;
         }
 
+        void withdraw() {
+            connection = NOWHERE;
+            isRunning = false;
+        }
+
         boolean isCommand() {
             return request.kind() == Request.Kind.COMMAND;
         }
@@ -145,6 +159,7 @@ public final class Calls {
     private final Map<Integer, Long> servedNanos = new HashMap<>();
 
     private long lastId;
+    private long lastProbe;
     private long bytes;
     private boolean isStopped;
 
@@ -245,6 +260,14 @@ public final class Calls {
             // Each request with a lower id has its answer, or no caller waits for it.
             long lowest = group.oldest().request.id();
             request = new Request(request.id(), request.kind(), group.id, group.session, lowest, request.data());
+        } else if (request.kind() == Request.Kind.READ) {
+            long leftNanos = call.deadlineNanos - clock.nanos();
+            if (leftNanos <= 0 && call.copies > 0) {
+                return;
+            }
+            // Rounded up, so that the member does not give up before this client does.
+            long millis = Math.max(0, TimeUnit.NANOSECONDS.toMillis(leftNanos)) + 1;
+            request = new Request(request.id(), request.kind(), group.id, 0, millis, request.data());
         }
         if (wire.send(connection, request)) {
             call.connection = connection;
@@ -263,11 +286,20 @@ public final class Calls {
     /** Takes an answer that has come over a connection. */
     public void answered(int connection, Answer answer) {
         locked(() -> {
+            long now = clock.nanos();
+            // A port that is overloaded may refuse a probe, which proves its arrival too.
+            if (answer.id() < 0) {
+                groups.values().forEach(group -> group.route.received(answer.id(), now));
+                return;
+            }
             Call call = calls.get(answer.id());
             if (call == null) {
                 return;
             }
-            long now = clock.nanos();
+            if (answer.status() == Answer.RUNNING) {
+                call.isRunning |= call.connection == connection;
+                return;
+            }
             call.group.route.heard(now);
             if (answer.status() == Answer.DONE) {
                 servedNanos.put(connection, now);
@@ -311,7 +343,7 @@ public final class Calls {
         } else if (failure == RequestFailure.TOO_LARGE && call.copies == 0) {
             end(call, why);
         } else if (call.connection == connection) {
-            call.connection = NOWHERE;
+            call.withdraw();
             repeat(call, connection, failure);
         }
     }
@@ -340,7 +372,7 @@ public final class Calls {
             groups.values().forEach(group -> group.route.lost(connection));
             calls.values().stream()
                     .filter(call -> call.connection == connection)
-                    .forEach(call -> call.connection = NOWHERE);
+                    .forEach(Call::withdraw);
             sendWaiting(calls.values());
         });
     }
@@ -370,13 +402,16 @@ public final class Calls {
             return;
         }
         group.pace.tick(now);
-        boolean wasSilent =
-                group.route.leaveIfSilent(now, group.oldest().request.data().length);
+        if (group.oldest().isRunning) {
+            group.route.heard(now);
+        }
+        boolean wasSilent = !isOnItsWay(group, now)
+                && group.route.leaveIfSilent(now, group.oldest().request.data().length);
         int connection = group.route.connection(now);
         if (wasSilent) {
             group.calls.values().stream()
-                    .filter(call -> call.connection != connection)
-                    .forEach(call -> call.connection = NOWHERE);
+                    .filter(call -> call.connection != connection && !call.isRunning)
+                    .forEach(Call::withdraw);
         }
         if (group.route.wantsNewConnection(now)
                 && !isUseful(connection, wasSilent || group.route.hasFailedLong(now), now)) {
@@ -384,11 +419,30 @@ public final class Calls {
         }
     }
 
+    /** Returns whether a group is silent only because the line is busy with other groups. Sends a probe to find out. */
+    private boolean isOnItsWay(Group group, long now) {
+        int connection = group.route.connection(now);
+        if (groups.size() == 1 || !hasServedLately(connection, now)) {
+            return false;
+        }
+        // Negative, so that a probe takes no number from the commands.
+        if (group.route.wantsProbe(now)
+                && wire.send(connection, new Request(--lastProbe, Request.Kind.PROBE, group.id, 0, 0, new byte[0]))) {
+            group.route.probed(lastProbe, now);
+        }
+        return group.route.awaitsReceipt();
+    }
+
+    private boolean hasServedLately(int connection, long now) {
+        Long last = servedNanos.get(connection);
+        return last != null && now - last < USEFUL_NANOS;
+    }
+
     /* A command that loses its connection may have been executed, even if the member was about to refuse it. */
     private boolean isUseful(int connection, boolean isHopeless, long now) {
-        Long served = servedNanos.get(connection);
-        return (served != null && now - served < USEFUL_NANOS)
-                || (!isHopeless && calls.values().stream().anyMatch(call -> call.connection == connection));
+        return hasServedLately(connection, now)
+                || calls.values().stream()
+                        .anyMatch(call -> call.connection == connection && (call.isRunning || !isHopeless));
     }
 
     private RequestFailedException whyLate(Call call) {

@@ -11,7 +11,7 @@ import java.util.Optional;
  * @param id the same for each copy of the request, and higher for each later request of the client. It is the number of
  *     a command
  * @param session 0 for {@link Kind#OPEN} and {@link Kind#READ}
- * @param acknowledgedBelow see {@link CommandName}
+ * @param acknowledgedBelow see {@link CommandName}. A read has its {@link #timeoutMillis} here
  */
 public record Request(long id, Kind kind, long group, long session, long acknowledgedBelow, byte[] data) {
     /** The bytes before the data. */
@@ -22,7 +22,9 @@ public record Request(long id, Kind kind, long group, long session, long acknowl
         OPEN(1),
         COMMAND(2),
         READ(3),
-        CLOSE(4);
+        CLOSE(4),
+        /** Asks for a {@link Answer#RECEIPT}. Ports before release 0.5.0 do not know it. */
+        PROBE(5);
 
         private final byte number;
 
@@ -32,6 +34,11 @@ public record Request(long id, Kind kind, long group, long session, long acknowl
     }
 
     private static final List<Kind> KINDS = List.of(Kind.values());
+
+    /** Returns how long the client waits for a read; 0 from a client before release 0.5.0. */
+    long timeoutMillis() {
+        return acknowledgedBelow;
+    }
 
     public int bytes() {
         return HEAD_BYTES + data.length;

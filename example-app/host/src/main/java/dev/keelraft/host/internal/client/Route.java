@@ -19,6 +19,9 @@ final class Route {
     /** How long the first member may be silent. The next ones get more time, since the group may only be slow. */
     private static final long SILENT_NANOS = 2 * SECOND;
 
+    /** After this much silence, the client asks whether its requests have arrived at all. */
+    private static final long PROBE_NANOS = SECOND;
+
     /** A line of 2 Mbit/s. */
     private static final long NANOS_PER_BYTE = 4_000;
 
@@ -38,6 +41,12 @@ final class Route {
     private final Calls.Wire wire;
     private final Map<Integer, Avoided> avoided = new TreeMap<>();
     private int connection;
+
+    /** Whether the present silence has had its probe, when that was sent, and its id until the receipt comes. */
+    private boolean hasProbed;
+
+    private long probedNanos;
+    private long probe;
 
     /** When the group has last answered, or has got a request after a pause. */
     private long heardNanos;
@@ -79,6 +88,32 @@ final class Route {
     /** Notes that the silence of the group begins now. */
     void heard(long now) {
         heardNanos = now;
+        hasProbed = false;
+        probe = 0;
+    }
+
+    /** Returns whether to send a probe, which follows the requests of the group and returns after their answers. */
+    boolean wantsProbe(long now) {
+        return !hasProbed && now - heardNanos >= PROBE_NANOS;
+    }
+
+    void probed(long id, long now) {
+        hasProbed = true;
+        probe = id;
+        probedNanos = now;
+    }
+
+    /** Notes the receipt for a probe. The time on the line is not the member's silence. */
+    void received(long id, long now) {
+        if (id == probe) {
+            probe = 0;
+            heardNanos = now - Math.max(0, probedNanos - heardNanos);
+        }
+    }
+
+    /** Returns whether the requests or their answers may still be on the line. */
+    boolean awaitsReceipt() {
+        return probe != 0;
     }
 
     /** Notes that bytes of a request or an answer are still moving over a connection. */
@@ -121,6 +156,10 @@ final class Route {
 
     /** Notes that a connection has ended. The next one may lead to another process. */
     void lost(int over) {
+        if (over == connection) {
+            hasProbed = false;
+            probe = 0;
+        }
         avoided.remove(over);
     }
 
@@ -133,7 +172,7 @@ final class Route {
         if (now - heardNanos <= doubled(SILENT_NANOS, silences) + bytes * NANOS_PER_BYTE) {
             return false;
         }
-        heardNanos = now;
+        heard(now);
         // A new connection loses the answers that are still to come, so the only member gets a second chance.
         if (silences++ > 0) {
             countFailure(now);
@@ -198,7 +237,7 @@ final class Route {
 
     private void use(int next, long now) {
         connection = next;
-        heardNanos = now;
+        heard(now);
         isRefusing = false;
     }
 }

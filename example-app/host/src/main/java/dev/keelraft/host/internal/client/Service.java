@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  */
 public final class Service {
     private record Served<M extends StateMachine>(RaftGroup<M> group, BiFunction<M, byte[], byte[]> queries) {
-        CompletableFuture<byte[]> run(Request request) {
+        CompletableFuture<byte[]> run(Request request, ServedReads reads) {
             return switch (request.kind()) {
                 case OPEN ->
                     group.openSession()
@@ -32,9 +32,13 @@ public final class Service {
                             request.data());
                 // The array may be a part of the state, and the answer leaves later.
                 case READ ->
-                    group.read(state -> Objects.requireNonNullElse(queries.apply(state, request.data()), new byte[0])
-                            .clone());
+                    reads.run(
+                            group,
+                            request,
+                            (state, query) -> Objects.requireNonNullElse(queries.apply(state, query), new byte[0])
+                                    .clone());
                 case CLOSE -> group.closeSession(request.session()).thenApply(nothing -> new byte[0]);
+                case PROBE -> throw new IllegalArgumentException("a probe is not for the group");
             };
         }
     }
@@ -55,7 +59,11 @@ public final class Service {
     }
 
     /** Gives a request its answer, now or later, and exactly once. */
-    public void answer(Request request, Consumer<Answer> client) {
+    public void answer(Request request, ServedReads reads, Consumer<Answer> client) {
+        if (request.kind() == Request.Kind.PROBE) {
+            client.accept(Answer.notice(request.id(), Answer.RECEIPT));
+            return;
+        }
         Served<?> served = groups.get(request.group());
         if (served == null) {
             client.accept(Answer.failed(
@@ -66,7 +74,7 @@ public final class Service {
         }
         CompletableFuture<byte[]> result;
         try {
-            result = served.run(request);
+            result = served.run(request, reads);
         } catch (IllegalArgumentException e) {
             result = CompletableFuture.failedFuture(e);
         }

@@ -48,8 +48,8 @@ final class SnapshotTransfers {
     /** The pause after a snapshot could not be written, in election timeouts. */
     private static final int PAUSE_TIMEOUTS = 10;
 
-    /** 20 kB a second. */
-    private static final long NANOS_PER_BYTE = 50_000;
+    /** 1 kB a second, the lowest limit of a transport. */
+    private static final long NANOS_PER_BYTE = 1_000_000;
 
     private enum Phase {
         AWAITS_FILE,

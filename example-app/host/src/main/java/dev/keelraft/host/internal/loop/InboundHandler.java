@@ -12,6 +12,7 @@ import dev.keelraft.host.internal.disk.SnapshotFiles;
 import dev.keelraft.host.internal.disk.SnapshotFiles.Preparation;
 import dev.keelraft.host.internal.guard.RequestValidator;
 import dev.keelraft.host.internal.member.Greetings;
+import dev.keelraft.host.internal.net.BusyException;
 import dev.keelraft.host.internal.protocol.BootstrapAnswer;
 import dev.keelraft.host.internal.protocol.BootstrapQuestion;
 import dev.keelraft.host.internal.protocol.Greeting;
@@ -231,7 +232,7 @@ public final class InboundHandler implements TransportHandler {
             throw new IOException("this member has no group " + group);
         }
         if (stuck.contains(group) || !receiving.compareAndSet(null, receiver)) {
-            throw new IOException("the member is receiving another snapshot");
+            throw new BusyException("the member is receiving another snapshot");
         }
         try {
             return receive(receiver, message, bytes);

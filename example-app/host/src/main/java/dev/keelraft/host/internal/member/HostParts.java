@@ -9,6 +9,7 @@ import dev.keelraft.host.internal.disk.LostMembers;
 import dev.keelraft.host.internal.disk.NewGroups;
 import dev.keelraft.host.internal.disk.SnapshotFiles;
 import dev.keelraft.host.internal.threads.Clock;
+import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.random.RandomGenerator;
@@ -33,6 +34,7 @@ import java.util.random.RandomGenerator;
  * @param comparisonNanos the time between two comparisons of digests
  * @param maxEntryBytes how large an entry may be
  * @param holdsFormatsBack see {@link HostOptions.Builder#holdBackNewFormats}
+ * @param requestTimeout see {@link HostOptions.Builder#requestTimeout}
  * @param priority see {@link HostOptions.Builder#priority}
  * @param hasHandedOver whether the host is about to stop, so that its priority counts no more
  */
@@ -60,6 +62,7 @@ public record HostParts(
         int maxEntryBytes,
         boolean holdsFormatsBack,
         boolean raisesVersionOnRequest,
+        Duration requestTimeout,
         int priority,
         AtomicBoolean hasHandedOver) {
 

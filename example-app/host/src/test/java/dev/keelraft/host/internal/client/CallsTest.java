@@ -575,4 +575,50 @@ class CallsTest {
         pass(5_000);
         assertThat(sent).hasSize(1);
     }
+
+    private void serveOtherGroupFor(int seconds) {
+        for (int i = 0; i < seconds; i++) {
+            calls.add(2, Request.Kind.READ, new byte[1], TIMEOUT, new CompletableFuture<>());
+            answer(sent.removeLast(), 1);
+            pass(1_000);
+        }
+    }
+
+    @Test
+    void a_request_on_a_busy_line_is_repeated_only_after_it_has_arrived() {
+        Sent first = read();
+        serveOtherGroupFor(5);
+        assertThat(sent).extracting(copy -> copy.request.kind()).containsExactly(Request.Kind.PROBE);
+
+        calls.answered(0, Answer.notice(sent.remove().request.id(), Answer.RECEIPT));
+        serveOtherGroupFor(1);
+        assertThat(sent).isEmpty();
+        serveOtherGroupFor(1);
+        assertThat(sent).extracting(copy -> copy.request.id()).containsExactly(first.request.id());
+    }
+
+    @Test
+    void a_line_that_carries_nothing_is_left_without_a_receipt() {
+        read();
+        serveOtherGroupFor(1);
+        pass(1_100);
+
+        assertThat(sent.getLast().connection).isOne();
+    }
+
+    @Test
+    void a_running_query_stays_with_its_member_until_the_connection_ends() {
+        Sent query = read();
+        calls.answered(0, Answer.notice(query.request.id(), Answer.RUNNING));
+        pass(3_000);
+        var unused = propose();
+        pass(3_000);
+        assertThat(sent)
+                .extracting(copy -> copy.request.kind() + " " + copy.connection)
+                .containsExactly("COMMAND 0", "COMMAND 1");
+        assertThat(sent.getLast().request.acknowledgedBelow()).isGreaterThan(query.request.id());
+
+        calls.lost(0);
+        assertThat(sent.getLast().request.timeoutMillis()).as("what is left").isEqualTo(4_001);
+    }
 }

@@ -32,6 +32,7 @@ import dev.keelraft.wal.MemoryLogDisk;
 import dev.keelraft.wal.WalIdentity;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -97,6 +98,7 @@ final class GroupParts implements Scheduler, NoTransport {
                 shared.maxEntryBytes(),
                 holdsFormatsBack,
                 false,
+                Duration.ZERO,
                 priority,
                 new AtomicBoolean());
         AppliedState applied =
