@@ -77,7 +77,7 @@ public final class RaftClient implements AutoCloseable {
      * @throws IllegalArgumentException if there is no address or more than 256, or if an address is malformed
      */
     public static RaftClient connect(long cluster, List<String> addresses, TcpOptions options) {
-        List<Address> parsed = Address.ofList(List.copyOf(requireNonNull(addresses, "addresses")));
+        List<Address> parsed = Address.ofList(requireNonNull(addresses, "addresses"));
         if (parsed.isEmpty() || parsed.size() > ADDRESSES_MAX) {
             throw new IllegalArgumentException(
                     "a client needs 1 to " + ADDRESSES_MAX + " addresses, and has " + parsed.size());

@@ -2,6 +2,7 @@ package dev.keelraft.host.internal.net;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.regex.Pattern;
 
 /**
@@ -55,7 +56,7 @@ public record Address(String host, int port) {
     /** Splits each element at commas and white space, and leaves out empty parts. */
     public static List<String> split(List<String> list) {
         return list.stream()
-                .flatMap(SEPARATORS::splitAsStream)
+                .flatMap(text -> SEPARATORS.splitAsStream(Objects.requireNonNull(text, "an address")))
                 .filter(part -> !part.isEmpty())
                 .toList();
     }
