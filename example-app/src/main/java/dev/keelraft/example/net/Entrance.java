@@ -15,15 +15,19 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelPipeline;
 import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpServerCodec;
+import io.grpc.netty.shaded.io.netty.handler.ssl.NotSslRecordException;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandshakeTimeoutException;
 import io.grpc.netty.shaded.io.netty.util.AsciiString;
+import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,6 +47,9 @@ public final class Entrance implements InternalProtocolNegotiator.ProtocolNegoti
     private final Optional<Tls> tls;
     private final Pages pages;
     private final AtomicLong nextWarning = new AtomicLong(System.nanoTime());
+
+    /** For callers without TLS, so that stray text does not hide a refused certificate. */
+    private final AtomicLong nextPlainWarning = new AtomicLong(System.nanoTime());
 
     /** Creates the entrance of a port. */
     public Entrance(Optional<Tls> tls, Pages pages) {
@@ -78,17 +85,24 @@ public final class Entrance implements InternalProtocolNegotiator.ProtocolNegoti
         while (cause.getCause() != null) {
             cause = cause.getCause();
         }
+        // A probe of the port, or a proxy, connects and then goes away or stays silent.
+        if (cause instanceof ClosedChannelException
+                || cause instanceof SslHandshakeTimeoutException
+                || (cause instanceof IOException && !(failure instanceof SSLException))) {
+            return;
+        }
+        AtomicLong next = cause instanceof NotSslRecordException ? nextPlainWarning : nextWarning;
         long now = System.nanoTime();
-        long due = nextWarning.get();
-        // A probe of the port connects, and goes away.
-        if (!(cause instanceof ClosedChannelException)
-                && now - due >= 0
-                && nextWarning.compareAndSet(due, now + NANOS_BETWEEN_WARNINGS)) {
+        long due = next.get();
+        if (now - due >= 0 && next.compareAndSet(due, now + NANOS_BETWEEN_WARNINGS)) {
             String reason = String.valueOf(cause.getMessage()).replaceAll("\\p{Cntrl}", "?");
             LOG.warn(
-                    "TLS with {} has failed: {}. A caller's key must be of type RSA, P-256 or P-384",
+                    "TLS with {} has failed: {}. {}",
                     context.channel().remoteAddress(),
-                    reason.substring(0, Math.min(reason.length(), 300)));
+                    reason.substring(0, Math.min(reason.length(), 300)),
+                    cause instanceof NotSslRecordException
+                            ? "The caller must use https"
+                            : "A caller's key must be of type RSA, P-256 or P-384");
         }
     }
 

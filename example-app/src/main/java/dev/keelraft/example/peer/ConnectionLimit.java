@@ -6,6 +6,8 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelHandler.Sharable;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,6 +26,11 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     private final AtomicInteger open = new AtomicInteger();
     private volatile boolean isRefusing;
 
+    /** The connections that have not sent a byte, the oldest first; only if they make way for new ones. */
+    private final Queue<Channel> silent = new ConcurrentLinkedQueue<>();
+
+    private final boolean closesSilent;
+
     /**
      * Creates a limit; no connection is counted yet.
      *
@@ -31,6 +38,16 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
      * @param max the maximum number of open connections
      */
     public ConnectionLimit(String whose, int max) {
+        this(whose, max, false);
+    }
+
+    /** Returns a limit that closes a silent connection instead of a new one, so that a few strangers cannot keep the peers out. */
+    static ConnectionLimit ofPeers(int max) {
+        return new ConnectionLimit("peers", max, true);
+    }
+
+    private ConnectionLimit(String whose, int max, boolean closesSilent) {
+        this.closesSilent = closesSilent;
         this.whose = whose;
         this.max = max;
     }
@@ -62,19 +79,48 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object accepted) {
         Channel connection = (Channel) accepted;
-        if (open.incrementAndGet() > max) {
+        if (open.incrementAndGet() > max && !closeOldestSilent()) {
             open.decrementAndGet();
             connection.unsafe().closeForcibly();
             warn();
             return;
         }
         var unused = connection.closeFuture().addListener(closed -> {
+            silent.remove(connection);
             if (open.decrementAndGet() <= max / 2) {
                 isRefusing = false;
             }
         });
         connection.pipeline().addFirst(memory.forConnection());
+        if (closesSilent) {
+            watchSilence(connection);
+        }
         context.fireChannelRead(connection);
+    }
+
+    private boolean closeOldestSilent() {
+        Channel oldest = silent.poll();
+        if (oldest != null) {
+            var unused = oldest.close();
+        }
+        return oldest != null;
+    }
+
+    private void watchSilence(Channel connection) {
+        connection.pipeline().addFirst(new ChannelInboundHandlerAdapter() {
+            @Override
+            public void channelActive(ChannelHandlerContext context) {
+                silent.add(connection);
+                context.fireChannelActive();
+            }
+
+            @Override
+            public void channelRead(ChannelHandlerContext context, Object bytes) {
+                silent.remove(connection);
+                context.pipeline().remove(this);
+                context.fireChannelRead(bytes);
+            }
+        });
     }
 
     /* Logs only the first refusal until half of the connections have closed: refused processes reconnect at once. */

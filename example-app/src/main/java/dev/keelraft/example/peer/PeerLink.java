@@ -6,6 +6,7 @@ import dev.keelraft.example.peer.wire.ClusterDescription;
 import dev.keelraft.host.TransportHandler;
 import dev.keelraft.host.transport.Backoff;
 import dev.keelraft.host.transport.OutgoingSnapshot;
+import dev.keelraft.host.transport.Progress;
 import dev.keelraft.host.transport.SendQueue;
 import dev.keelraft.host.transport.Traffic;
 import dev.keelraft.host.transport.Traffic.Drop;
@@ -27,9 +28,11 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /** The connection to one peer: its channel, its stream of messages, and the messages that wait for the peer. */
 /*
@@ -58,6 +61,9 @@ final class PeerLink {
 
     /** When the peer calls, an attempt that is older than this is given up: it may go to the peer's former address. */
     private static final Duration ATTEMPT_OLD = Duration.ofMillis(250);
+
+    /** Starts and restarts cause short outages, which are no warning. */
+    private static final Duration QUIET_OUTAGE = Duration.ofSeconds(30);
 
     /** The number of messages that a link sends before it gives its thread to another link. */
     private static final int MESSAGES_PER_TURN = 64;
@@ -98,6 +104,11 @@ final class PeerLink {
     private long attemptSinceNanos;
     private int failures;
     private long upSinceNanos;
+
+    /** The time since the last good stream, and whether the log has a warning with the present reason. */
+    private final Progress outage = new Progress(QUIET_OUTAGE, System::nanoTime);
+
+    private boolean hasWarned;
 
     /** Whether a stream has ended, and no attempt has shown yet that the peer is gone. */
     private boolean wasClosed;
@@ -375,6 +386,7 @@ final class PeerLink {
         boolean news = state != State.DOWN;
         boolean wasGood = state == State.UP && System.nanoTime() - upSinceNanos >= Backoff.LONGEST.toNanos();
         if (wasGood) {
+            outage.made();
             failures = 0;
         }
         if (state != State.UP) {
@@ -386,8 +398,11 @@ final class PeerLink {
         reason = why;
         state = State.DOWN;
         traffic.drop(Drop.UNREACHABLE, queue.close().size());
-        if (newReason) {
-            log.warn("{} cannot reach its peer {}: {}", self, peer.described(), why);
+        boolean warns = outage.isStalled() || isRefusal(status);
+        if (newReason || (warns && !hasWarned)) {
+            hasWarned = warns;
+            log.atLevel(warns ? Level.WARN : Level.INFO)
+                    .log("{} cannot reach its peer {}: {}", self, peer.described(), why);
         }
         if (news) {
             handler.unreachable(peer.id());
@@ -403,6 +418,12 @@ final class PeerLink {
                     }
                 }));
         failures++;
+    }
+
+    private static boolean isRefusal(Status status) {
+        return status.getCode() == Status.Code.FAILED_PRECONDITION
+                || status.getCode() == Status.Code.UNAUTHENTICATED
+                || status.getCause() instanceof SSLHandshakeException;
     }
 
     /** Sends the waiting messages while the network accepts them; gRPC calls {@code onReady} when it accepts more. */

@@ -89,7 +89,7 @@ final class PeerService {
                 .addMethod(PeerMethods.MESSAGES, this::messages)
                 .addMethod(PeerMethods.PROPOSALS, this::proposals)
                 .addMethod(PeerMethods.PROPOSE, ServerCalls.asyncUnaryCall(this::propose))
-                .addMethod(PeerMethods.SNAPSHOT, (call, headers) -> snapshot(call))
+                .addMethod(PeerMethods.SNAPSHOT, (call, headers) -> snapshot(call, headers))
                 .build();
         return ServerInterceptors.intercept(service, new ServerHandshake(handshake, handler));
     }
@@ -245,7 +245,7 @@ final class PeerService {
         return Status.INTERNAL.withDescription("keel: the proposal failed: " + cause);
     }
 
-    private ServerCall.Listener<SnapshotFrame> snapshot(ServerCall<SnapshotFrame, byte[]> call) {
+    private ServerCall.Listener<SnapshotFrame> snapshot(ServerCall<SnapshotFrame, byte[]> call, Metadata headers) {
         Peer caller = ServerHandshake.CALLER.get();
         if (!handshake.isMember(caller.id()) && !strangers.mayBeHeard(MessageType.INSTALL_SNAPSHOT)) {
             call.close(STRANGER, new Metadata());
@@ -267,7 +267,7 @@ final class PeerService {
             call.close(CLOSING, new Metadata());
             return new ServerCall.Listener<>() {};
         }
-        receiver.start();
+        receiver.start(headers.containsKey(SnapshotSender.READS_RECEIPTS));
         endCallsIfRemoved(caller.id());
         return receiver;
     }

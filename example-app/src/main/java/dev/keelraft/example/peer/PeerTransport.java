@@ -162,7 +162,7 @@ public final class PeerTransport implements Transport {
         this.tls = tls;
         handshake = new Handshake(clusterId, self, others, handler);
         int names = others.stream().mapToInt(peer -> peer.urls().size()).sum();
-        connections = new ConnectionLimit("peers", CONNECTIONS_PER_PEER_MAX * (1 + others.size()));
+        connections = ConnectionLimit.ofPeers(CONNECTIONS_PER_PEER_MAX * (1 + others.size()));
         workers = new Workers(
                 "keel-peer-" + Long.toHexString(self.id()),
                 Math.max(MIN_THREADS, 2 * others.size()),

@@ -43,6 +43,7 @@ final class SnapshotReceiver extends ServerCall.Listener<SnapshotFrame> {
     private final Progress progress;
     private @Nullable IncomingSnapshot snapshot;
     private boolean done;
+    private boolean sendsReceipts;
 
     SnapshotReceiver(
             ServerCall<SnapshotFrame, byte[]> call,
@@ -65,7 +66,8 @@ final class SnapshotReceiver extends ServerCall.Listener<SnapshotFrame> {
         this.progress = new Progress(options.snapshotStallTimeout(), System::nanoTime);
     }
 
-    void start() {
+    void start(boolean senderReadsReceipts) {
+        sendsReceipts = senderReadsReceipts;
         call.sendHeaders(new Metadata());
         call.request(1);
         watch();
@@ -172,6 +174,9 @@ final class SnapshotReceiver extends ServerCall.Listener<SnapshotFrame> {
         }
         if (!frame.getChunk().isEmpty()) {
             to.write(frame.getChunk().asReadOnlyByteBuffer());
+            if (sendsReceipts && call.isReady()) {
+                call.sendMessage(new byte[1]);
+            }
             progress.made();
         }
     }

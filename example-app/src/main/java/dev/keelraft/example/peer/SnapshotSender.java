@@ -32,6 +32,13 @@ final class SnapshotSender {
     /** Long enough that the cost of a frame is negligible, and short enough that the stream of messages gets its turn. */
     static final int CHUNK_BYTES = 128 * 1024;
 
+    /**
+     * Asks the receiver for a receipt, a message of one byte, after each chunk. The network takes megabytes at once, so
+     * on a thin line only the receipts show progress. The final answer is empty.
+     */
+    static final Metadata.Key<String> READS_RECEIPTS =
+            Metadata.Key.of("keel-receipts", Metadata.ASCII_STRING_MARSHALLER);
+
     private static final Logger log = LoggerFactory.getLogger(PeerTransport.class);
 
     private final Peer peer;
@@ -87,8 +94,10 @@ final class SnapshotSender {
         ClientCall<SnapshotFrame, byte[]> next =
                 channel.newCall(PeerMethods.SNAPSHOT, CallOptions.DEFAULT.withExecutor(serial));
         call = next;
-        next.start(new Listener(), new Metadata());
-        next.request(2);
+        Metadata headers = new Metadata();
+        headers.put(READS_RECEIPTS, "1");
+        next.start(new Listener(), headers);
+        next.request(Integer.MAX_VALUE);
         watch();
     }
 
@@ -106,8 +115,9 @@ final class SnapshotSender {
         }
 
         @Override
-        public void onMessage(byte[] nothing) {
-            answered = true;
+        public void onMessage(byte[] message) {
+            answered = message.length == 0;
+            progress.made();
         }
 
         @Override

@@ -105,6 +105,9 @@ class PeerAddressesTest {
             Await.that("reached at its last URL", () -> atA.isReachable(b.id()));
             assertThat(net.logged("cannot reach its peer member-12", "the name no-such-name has no address"))
                     .isEqualTo(1);
+            assertThat(net.levelOf("cannot reach its peer member-12"))
+                    .as("a name may be late")
+                    .hasToString("INFO");
         }
     }
 

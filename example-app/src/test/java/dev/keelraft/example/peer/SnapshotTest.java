@@ -27,6 +27,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -42,6 +43,8 @@ class SnapshotTest {
     private final Recorder hostA = new Recorder();
     private final Recorder hostB = new Recorder();
     private final Sink sink = new Sink();
+    private final List<Integer> answerBytes = new CopyOnWriteArrayList<>();
+    private boolean readsReceipts;
 
     /** Keeps the received bytes, and counts the results. */
     private static final class Sink implements SnapshotSink {
@@ -277,10 +280,18 @@ class SnapshotTest {
                             .setVersion(1)
                             .build()
                             .toByteArray());
+            if (readsReceipts) {
+                headers.put(SnapshotSender.READS_RECEIPTS, "1");
+            }
             CompletableFuture<Status> end = new CompletableFuture<>();
             ClientCall<SnapshotFrame, byte[]> call = net.dial(port).newCall(PeerMethods.SNAPSHOT, CallOptions.DEFAULT);
             call.start(
                     new ClientCall.Listener<>() {
+                        @Override
+                        public void onMessage(byte[] answer) {
+                            answerBytes.add(answer.length);
+                        }
+
                         @Override
                         public void onClose(Status status, Metadata trailers) {
                             end.complete(status);
@@ -399,5 +410,15 @@ class SnapshotTest {
                         .build()
                         .toByteArray());
         return answer;
+    }
+
+    @Test
+    void only_a_sender_that_asks_gets_a_receipt_for_each_chunk() throws Exception {
+        SnapshotFrame head = head(TestNet.snapshot(TestNet.B, TestNet.A), 6);
+        frames(true, head, chunk(6));
+        readsReceipts = true;
+        frames(true, head, chunk(6));
+
+        assertThat(answerBytes).containsExactly(0, 1, 0);
     }
 }

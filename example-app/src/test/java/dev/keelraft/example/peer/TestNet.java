@@ -56,11 +56,24 @@ final class TestNet implements AutoCloseable {
     TestNet() {
         log.start();
         logger().addAppender(log);
+        logger().setLevel(Level.INFO);
+        open.push(() -> logger().setLevel(null));
         open.push(() -> logger().detachAppender(log));
     }
 
     private static Logger logger() {
         return (Logger) LoggerFactory.getLogger(PeerTransport.class);
+    }
+
+    /** Returns the level of the first line with this text. */
+    Level levelOf(String text) {
+        synchronized (log) {
+            return log.list.stream()
+                    .filter(line -> line.getFormattedMessage().contains(text))
+                    .findFirst()
+                    .orElseThrow()
+                    .getLevel();
+        }
     }
 
     /** Returns how many lines of the transports' log have all these words. */
@@ -86,11 +99,7 @@ final class TestNet implements AutoCloseable {
         };
         appender.start();
         logger().addAppender(appender);
-        logger().setLevel(Level.INFO);
-        open.push(() -> {
-            logger().setLevel(null);
-            logger().detachAppender(appender);
-        });
+        open.push(() -> logger().detachAppender(appender));
     }
 
     static Peer peer(long id, int port) {
