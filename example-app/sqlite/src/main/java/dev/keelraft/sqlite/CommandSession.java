@@ -37,9 +37,6 @@ final class CommandSession extends Session {
     /** What all statements so far can have done. */
     private final Program all = new Program();
 
-    /** Whether {@code changes()} no longer shows an earlier command, or a commit of this member. */
-    private boolean hasOwnChanges;
-
     private @Nullable GuardedStatement lastInsert;
 
     /** Why the command is refused, even if it catches the exception. */
@@ -153,10 +150,7 @@ final class CommandSession extends Session {
     void starts(GuardedStatement statement) throws SQLException {
         Program program = statement.program();
         all.effects.addAll(program.effects);
-        if (program.has(Effect.READS_CHANGES) && !hasOwnChanges) {
-            link.run("DELETE FROM keel_rowid WHERE 0");
-            hasOwnChanges = true;
-        }
+
         if (lastInsert != null
                 && (lastInsert == statement
                         || program.has(Effect.SETS_LAST_ROWID)
@@ -176,7 +170,7 @@ final class CommandSession extends Session {
     @Override
     void finished(GuardedStatement statement, boolean hasSucceeded) throws SQLException {
         Program program = statement.program();
-        hasOwnChanges |= hasSucceeded && program.has(Effect.CHANGES_ROWS);
+
         lastInsert = hasSucceeded && program.has(Effect.GENERATES_KEY) ? statement : lastInsert;
         if (program.has(Effect.CHANGES_SCHEMA)) {
             writer.forgetSchema();

@@ -55,9 +55,7 @@ final class Commands {
     }
 
     private CommandSession run(Command command, Budget.Limits limits, boolean isExact) throws SQLException {
-        if (!isLastRowidClear) {
-            writer.clearLastRowid();
-        }
+        writer.clearCounters(isLastRowidClear);
         writer.link.step("SAVEPOINT keel_command");
         writer.functions.useTime(command.time);
         CommandSession session = writer.newSession(limits, isExact);

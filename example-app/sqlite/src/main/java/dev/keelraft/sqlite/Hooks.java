@@ -3,6 +3,7 @@ package dev.keelraft.sqlite;
 import dev.keelraft.host.internal.state.StoreHooks;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -79,6 +80,11 @@ final class Hooks extends StoreHooks {
     public byte[] plan(int next) {
         int from = Math.min(version, next);
         return new Plan(schema.fingerprint(from), schema.between(from, next)).encode();
+    }
+
+    @Override
+    public byte[] gate(long fingerprint) {
+        return new Plan(fingerprint, List.of()).encode();
     }
 
     @Override

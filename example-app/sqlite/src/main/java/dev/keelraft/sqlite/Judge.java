@@ -84,16 +84,16 @@ final class Judge {
         Program program = new Program();
         switch (sql.verb()) {
             case "EXPLAIN" -> throw differs("EXPLAIN");
-            case "PRAGMA", "REINDEX" -> program.add(Effect.READS_CHANGES, true);
+            case "PRAGMA", "REINDEX" -> {}
             case "SAVEPOINT", "RELEASE", "ROLLBACK" -> {
                 checkNames(sql);
-                program.add(Effect.READS_CHANGES, true);
+
                 program.add(Effect.ROLLS_BACK, sql.at(0).is("ROLLBACK"));
             }
             case "CREATE", "ALTER", "DROP" -> {
                 checkNames(sql);
                 checkDefinition(sql);
-                program.effects.addAll(List.of(Effect.CHANGES_SCHEMA, Effect.READS_CHANGES, Effect.SETS_LAST_ROWID));
+                program.effects.addAll(List.of(Effect.CHANGES_SCHEMA, Effect.SETS_LAST_ROWID));
                 new Reading(sql, program).run();
             }
             default -> new Reading(sql, program).run();
@@ -183,9 +183,7 @@ final class Judge {
                     read(step);
                 }
             }
-            program.add(
-                    Effect.READS_CHANGES,
-                    program.otherCalls.contains("changes(0)") || program.pureCalls.contains("changes(0)"));
+
             program.add(
                     Effect.GENERATES_KEY,
                     program.has(Effect.CHANGES_ROWS)

@@ -107,7 +107,7 @@ final class Migration {
     /** Returns the session of the statement that has failed, or one without a failure. */
     private CommandSession runAll(boolean enforcesKeys) throws SQLException {
         writer.begin(enforcesKeys);
-        writer.clearLastRowid();
+        writer.clearCounters(false);
         Budget.Limits limits = limits();
         for (int i = 0; i < texts.size(); i++) {
             try {

@@ -8,13 +8,12 @@ import java.util.Set;
 final class Program {
     enum Effect {
         CHANGES_SCHEMA,
-        /** It is an INSERT, UPDATE or DELETE, and so sets {@code changes()}. */
+        /** It is an INSERT, UPDATE or DELETE. */
         CHANGES_ROWS,
         /** It is an INSERT, for which JDBC has a generated key. */
         GENERATES_KEY,
         SETS_LAST_ROWID,
-        /** Its result or its update count can show what an earlier statement has changed. */
-        READS_CHANGES,
+
         DEFERS_KEYS,
         USES_AUTOINCREMENT,
         WRITES_VIRTUAL_TABLE,

@@ -119,9 +119,12 @@ final class Writer implements AutoCloseable {
         return Optional.ofNullable(session).filter(last -> !last.hasEnded());
     }
 
-    /** Makes {@code last_insert_rowid()} 0, whatever this member has executed and committed before. */
-    void clearLastRowid() throws SQLException {
-        link.step("REPLACE INTO keel_rowid VALUES (0)");
+    /** Makes {@code changes()} and {@code last_insert_rowid()} 0, whatever this member has executed and committed. */
+    void clearCounters(boolean isLastRowidClear) throws SQLException {
+        if (!isLastRowidClear) {
+            link.step("REPLACE INTO keel_rowid VALUES (0)");
+        }
+        link.step("DELETE FROM keel_rowid WHERE 0");
     }
 
     /** Returns the error that a commit would now get for a deferred foreign key. */

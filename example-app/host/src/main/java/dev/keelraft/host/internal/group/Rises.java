@@ -9,11 +9,13 @@ import dev.keelraft.host.internal.state.PlannedRise;
 import dev.keelraft.host.internal.state.Proposal;
 import dev.keelraft.host.internal.state.StoreHooks;
 import dev.keelraft.host.internal.state.TimedEntry;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -71,11 +73,16 @@ final class Rises {
             return Optional.empty();
         }
         // The gate stops the members with other migrations, so it needs the word of a majority.
-        List<Long> differing = differingAt(applied.version(), reports);
         List<Long> voters = applied.confState().voters();
-        return 2 * differing.stream().filter(voters::contains).count() < voters.size()
-                ? proposePlan(applied.version())
-                : Optional.of("the members " + differing + " have other SQL for their schema, or do not answer");
+        List<Long> all = voters.stream()
+                .flatMap(id -> fingerprintOf(id, applied.version(), reports).stream())
+                .toList();
+        Optional<Long> agreed = all.stream()
+                .filter(each -> 2 * Collections.frequency(all, each) > voters.size())
+                .findAny();
+        return agreed.isPresent()
+                ? proposePlan(applied.version(), hooks -> hooks.gate(agreed.get()))
+                : Optional.of("no majority of the voters has answered with the same SQL for its schema");
     }
 
     /** Proposes the next entry on the way to a version that the code of all members knows. Returns why it cannot. */
@@ -88,9 +95,11 @@ final class Rises {
             }
         }
         if (hooks.isPresent() && applied.format() >= TimedEntry.FORMAT) {
-            List<Long> differing = differingAt(version, reports);
+            Optional<Long> own = fingerprintOf(context.member(), version, reports);
+            List<Long> differing =
+                    others(id -> !fingerprintOf(id, version, reports).equals(own));
             return differing.isEmpty()
-                    ? proposePlan(version)
+                    ? proposePlan(version, store -> store.plan(version))
                     : Optional.of("the members " + differing + " have other SQL up to version " + version
                             + " than member " + context.member());
         }
@@ -103,10 +112,10 @@ final class Rises {
         return Optional.empty();
     }
 
-    private List<Long> differingAt(int version, Map<Long, Report> reports) {
-        long own = applied.state().hooks().orElseThrow().fingerprint(version);
-        return others(id ->
-                !reports.containsKey(id) || !reports.get(id).fingerprints().contains(own));
+    private Optional<Long> fingerprintOf(long member, int version, Map<Long, Report> reports) {
+        return member == context.member()
+                ? applied.state().hooks().map(hooks -> hooks.fingerprint(version))
+                : Optional.ofNullable(reports.get(member)).flatMap(report -> report.fingerprint(version));
     }
 
     private List<Long> others(Predicate<Long> condition) {
@@ -116,13 +125,13 @@ final class Rises {
                 .toList();
     }
 
-    private Optional<String> proposePlan(int version) {
+    private Optional<String> proposePlan(int version, Function<StoreHooks, byte[]> planner) {
         if (!isFree()) {
             return Optional.empty();
         }
         Set<Long> asked = new TreeSet<>(applied.members().keySet());
         view.members().forEach(member -> asked.add(member.id()));
-        byte[] plan = applied.state().hooks().orElseThrow().plan(version);
+        byte[] plan = planner.apply(applied.state().hooks().orElseThrow());
         byte[] data = new PlannedRise(applied.version(), version, asked, plan).encode();
         if (data.length + TimedEntry.HEAD_BYTES > context.host().maxEntryBytes()) {
             return Optional.of(

@@ -2,6 +2,7 @@ package dev.keelraft.host.internal.protocol;
 
 import dev.keelraft.model.Message;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -50,6 +51,14 @@ public record Report(
     /** Returns whether a format may begin, as far as this member is concerned. */
     public boolean agreesToFormat(int format) {
         return highestFormat >= format && !holdsFormatsBack;
+    }
+
+    /** Returns the fingerprint of a version; empty if the member lacks that version, or is past it. */
+    public Optional<Long> fingerprint(int version) {
+        long position = fingerprints.size() - 1L - highestVersion + version;
+        return position >= 0 && position < fingerprints.size()
+                ? Optional.of(fingerprints.get((int) position))
+                : Optional.empty();
     }
 
     public Message encode() {

@@ -63,8 +63,11 @@ public abstract class StoreHooks {
     /** Returns whether release 0.4.0 could not migrate to a version. */
     public abstract boolean needsPlan(int version);
 
-    /** Returns what all members need to migrate to a version, or with the present version to pass the gate. */
+    /** Returns what all members need to migrate to a version. */
     public abstract byte[] plan(int version);
+
+    /** Returns the plan that opens the gate, and stops the members with another fingerprint. */
+    public abstract byte[] gate(long fingerprint);
 
     /**
      * Follows the plan of any member, between two commits. Returns why that has failed and has changed nothing.

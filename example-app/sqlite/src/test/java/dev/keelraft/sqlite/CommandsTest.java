@@ -1,0 +1,201 @@
+package dev.keelraft.sqlite;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.sql.Statement;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class CommandsTest extends Stores {
+    private static final String TABLE = "CREATE TABLE t (a UNIQUE)";
+    private static final String ENDLESS = "WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) ";
+
+    @ParameterizedTest
+    @CsvSource(delimiterString = " -> ", quoteCharacter = '~', textBlock = """
+            SELECT CURRENT_DATE, CURRENT_TIME, "datetime"() -> 2031-02-03|12:13:14|2031-02-03 12:13:14
+            SELECT time('subsec'), strftime('%Y'), time(x'6e6f77'), time('now', 'utc') -> 12:13:14.156|2031|12:13:14|12:13:14
+            SELECT time(?, '+1 hour'), time('now' || char(0, 65)), time(''), strftime() <- Now -> 13:13:14|12:13:14|null|null
+            SELECT time('12:00', 'utc') -> the modifier 'utc' would differ
+            SELECT time('now', ?) <- LocalTime -> the modifier 'LocalTime' would differ
+            SELECT * FROM chance -> random would differ
+            SELECT * FROM size -> pragma_page_count would differ
+            SELECT * FROM sqlite_schema -> the column rootpage of sqlite_schema would differ
+            CREATE TABLE u AS SELECT * FROM [keel_host] -> keel_host is not allowed
+            CREATE TRIGGER g AFTER INSERT ON 'keel_host' BEGIN SELECT 1; END -> keel_host is not allowed
+            CREATE VIRTUAL TABLE v USING dbstat -> dbstat would differ
+            CREATE TABLE temp.u (a) -> a temporary table is not allowed
+            INSERT INTO days (day) VALUES (?) <- now -> non-deterministic use of date()
+            INSERT INTO days VALUES ('n' || 'ow', 1) -> non-deterministic use of date()
+            INSERT INTO days (day) VALUES ('2020-01-01') RETURNING made -> 2031-02-03
+            INSERT INTO children VALUES (7) -> FOREIGN KEY constraint failed
+            INSERT INTO children VALUES (NULL) -> changed 1
+            """)
+    void sql_gets_the_time_of_its_entry_and_nothing_of_its_member(String sql, String expected) throws IOException {
+        Store store = open("""
+                CREATE VIEW chance AS SELECT random(); CREATE VIEW size AS SELECT * FROM pragma_page_count;
+                CREATE TABLE days (day UNIQUE, made DEFAULT (date('now'))); CREATE INDEX by_day ON days (date(day));
+                CREATE TABLE children (day REFERENCES days (day) DEFERRABLE INITIALLY DEFERRED)""");
+        assertThat(store.run(sql)).contains(expected);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "INSERT INTO t SELECT max(i) FROM n",
+                "SELECT max(i) FROM n",
+                "SELECT i FROM n",
+                "SELECT max(date(i)) FROM n"
+            })
+    void runaway_sql_costs_its_command_even_if_that_catches_the_failure(String sql) throws IOException {
+        Store store = open(TABLE);
+        store.run("INSERT INTO t VALUES (CURRENT_DATE)");
+        store.useTime(Optional.of(Instant.EPOCH));
+        assertThat(store.run(db -> {
+                    Store.rows(db, "INSERT INTO t VALUES ('half')");
+                    assertThatThrownBy(() -> Store.rows(db, ENDLESS + sql)).isInstanceOf(SQLException.class);
+                    return "caught";
+                }))
+                .contains("has run for too long");
+        store.run("INSERT INTO t VALUES ('later')");
+        store.save();
+        assertThat(store.ask("SELECT a FROM t")).isEqualTo("2031-02-03,later");
+    }
+
+    @Test
+    void slow_steps_and_large_writes_have_limits_too() throws IOException {
+        long endless = Long.MAX_VALUE / 4;
+        assertThat(open(new Budget.Limits(endless, 1, endless), false, TABLE).run(ENDLESS + "SELECT max(i) FROM n"))
+                .contains("too long");
+        assertThat(open(new Budget.Limits(endless, endless, 1 << 20), false, "CREATE TABLE t (a)")
+                        .run(ENDLESS + "INSERT INTO t SELECT zeroblob(1000) FROM n"))
+                .contains("written too much");
+    }
+
+    @Test
+    void the_limit_is_the_same_whatever_a_cached_statement_has_counted_before() throws IOException {
+        Budget.Limits limits = new Budget.Limits(3L * Link.STEPS_PER_CHECK + 1_000, Long.MAX_VALUE / 2, 1L << 30);
+        Store warm = open(limits, false, TABLE);
+        Store cold = open(limits, false, TABLE);
+        String sql = "WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT ?) SELECT min(i) FROM n <- ";
+        Set<String> results = new HashSet<>();
+        for (int rows = 1_000; rows < 4_000; rows += 70) {
+            String result = cold.run("/* " + rows + " */" + sql + rows);
+            assertThat(warm.run(sql + rows)).isEqualTo(result);
+            results.add(result);
+        }
+        assertThat(results).hasSize(2).contains("1");
+    }
+
+    @Test
+    void the_end_of_an_autoincrement_is_no_full_disk() throws IOException {
+        Store store = open("CREATE TABLE t (id INTEGER PRIMARY KEY AUTOINCREMENT, a UNIQUE)");
+        store.run("INSERT INTO t VALUES (1, 1)");
+        assertThat(store.run("INSERT OR IGNORE INTO t VALUES (" + Long.MAX_VALUE + ", 1), (NULL, 2)"))
+                .contains("AUTOINCREMENT has reached");
+        assertThat(store.run("INSERT INTO t (a) VALUES (3) RETURNING id")).isEqualTo("2");
+    }
+
+    @Test
+    void an_inconsistent_search_index_costs_its_command() throws IOException {
+        Store store =
+                open(TABLE + "; INSERT INTO t VALUES ('old'); CREATE VIRTUAL TABLE words USING fts5(a, content=t)");
+        assertThat(store.run("DELETE FROM words")).contains("SQLITE_CORRUPT_VTAB");
+        assertThat(store.run("DELETE FROM t")).isEqualTo("changed 1");
+    }
+
+    @Test
+    void any_exception_is_a_refusal_without_identity_hashes() throws IOException {
+        assertThat(open(TABLE)
+                        .run(db -> undeclared(new IOException("[B@1b6d3586, java.lang.Object@4f, a.Lee@cafe.org"))))
+                .isEqualTo("error: [B, java.lang.Object, a.Lee@cafe.org");
+    }
+
+    @SuppressWarnings("unchecked")
+    private static <E extends Exception> String undeclared(Exception thrown) throws E {
+        throw (E) thrown;
+    }
+
+    @Test
+    void a_transaction_of_the_user_is_a_part_of_its_command() throws IOException {
+        Store store = open(TABLE);
+        SqliteStateMachine.Query<String> wrapped = db -> {
+            Store.rows(db, "INSERT INTO t VALUES (1)");
+            db.setAutoCommit(false);
+            Store.rows(db, "INSERT INTO t VALUES (2)");
+            db.rollback();
+            Store.rows(db, "INSERT INTO t VALUES (3)");
+            Savepoint point = db.setSavepoint();
+            Store.rows(db, "INSERT INTO t VALUES (4)");
+            db.rollback(point);
+            db.commit();
+            db.rollback();
+            db.setAutoCommit(true);
+            return store.ask("SELECT a FROM t");
+        };
+        assertThat(store.run(db -> wrapped.run(db) + Store.rows(db, "nonsense")))
+                .contains("syntax error");
+        assertThat(store.run(wrapped)).isEqualTo("1,3");
+    }
+
+    @Test
+    void a_cached_statement_behaves_like_a_new_one() throws IOException {
+        Store store = open(TABLE);
+        for (int round = 0; round < 4; round++) {
+            boolean limitsRows = round == 2;
+            assertThat(store.run(db -> {
+                        PreparedStatement select = db.prepareStatement("SELECT ? AS named UNION ALL SELECT 2");
+                        String seen = select.getMetaData().getColumnName(1) + " " + Store.rows(select, "");
+                        if (limitsRows) {
+                            select.setMaxRows(1);
+                        }
+                        select.setInt(1, 7);
+                        select.execute();
+                        select.close();
+                        assertThatThrownBy(select::execute).hasMessageContaining("closed");
+                        return seen + " " + List.of(db, select).indexOf(select);
+                    }))
+                    .isEqualTo("named null,2 1");
+        }
+    }
+
+    @Test
+    void each_statement_keeps_its_generated_key_and_no_cursor_outlives_its_command() throws IOException {
+        Store store = open(TABLE);
+        assertThat(store.run(db -> {
+                    PreparedStatement first =
+                            db.prepareStatement("INSERT INTO t VALUES ('a')", Statement.RETURN_GENERATED_KEYS);
+                    first.executeUpdate();
+                    Statement second = db.createStatement();
+                    second.executeUpdate("INSERT INTO t VALUES ('b')");
+                    db.prepareStatement("SELECT * FROM t").execute();
+                    db.getMetaData().getTables(null, null, "%", null);
+                    return first.getGeneratedKeys().getLong(1) + " "
+                            + second.getGeneratedKeys().getLong(1);
+                }))
+                .isEqualTo("1 2");
+        store.save();
+        assertThat(store.run("DROP TABLE t")).isEqualTo("changed 0");
+    }
+
+    @Test
+    void a_prepared_statement_is_judged_again_after_a_change_of_the_schema() throws IOException {
+        assertThat(open(TABLE).run(db -> {
+                    PreparedStatement insert = db.prepareStatement("INSERT INTO t VALUES (1)");
+                    Store.rows(db, "CREATE TRIGGER g AFTER INSERT ON t BEGIN DELETE FROM keel_host; END");
+                    return insert.executeUpdate();
+                }))
+                .contains("keel_host is not allowed");
+    }
+}

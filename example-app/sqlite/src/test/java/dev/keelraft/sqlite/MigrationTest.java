@@ -1,0 +1,143 @@
+package dev.keelraft.sqlite;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class MigrationTest extends Stores {
+    private static final String SHOP = """
+            CREATE TABLE customers (id INTEGER PRIMARY KEY, name);
+            CREATE TABLE orders (customer REFERENCES customers ON DELETE CASCADE)""";
+
+    private Store shop(String... later) throws IOException {
+        Store store = open(Stream.concat(Stream.of(SHOP), Stream.of(later)).toArray(String[]::new));
+        store.run("INSERT INTO customers VALUES (1, 'Ada'), (2, 'Ada')");
+        store.run("INSERT INTO orders VALUES (1), (2)");
+        return store;
+    }
+
+    @Test
+    void a_rebuilt_table_keeps_the_rows_that_refer_to_it_and_keys_are_on_afterwards() throws IOException {
+        Store store = shop("""
+                CREATE TEMP TABLE kept AS SELECT * FROM customers; DROP TABLE customers;
+                CREATE TABLE customers (id INTEGER PRIMARY KEY, name NOT NULL); INSERT INTO customers SELECT * FROM kept""");
+        assertThat(store.raise(2)).isEmpty();
+        assertThat(store.run("SELECT * FROM kept")).contains("no such table");
+        store.run("DELETE FROM customers WHERE id = 1");
+        assertThat(store.ask("SELECT * FROM orders")).isEqualTo("2");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiterString = " -> ", textBlock = """
+            DELETE FROM customers WHERE id = 1 -> 2
+            INSERT INTO orders VALUES (3); INSERT INTO customers VALUES (3, 3) -> 1,2,3
+            """)
+    void a_migration_that_drops_no_table_cascades_and_may_fill_tables_in_any_order(String sql, String orders)
+            throws IOException {
+        Store store = shop(sql);
+        assertThat(store.raise(2)).isEmpty();
+        assertThat(store.ask("SELECT * FROM orders")).isEqualTo(orders);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiterString = " -> ", textBlock = """
+            CREATE UNIQUE INDEX names ON customers (name) -> UNIQUE constraint failed
+            DROP TABLE customers -> the row 1 of orders refers to no row of customers
+            UPDATE customers SET name = random() -> random would differ
+            WITH n(i) AS (SELECT id FROM customers UNION ALL SELECT i FROM n) INSERT INTO orders SELECT max(i) FROM n -> too long
+            """)
+    void a_rise_that_fails_on_the_data_changes_nothing(String sql, String reason) throws IOException {
+        Store store = shop("BEGIN; ALTER TABLE customers ADD COLUMN mail; COMMIT", sql);
+        long before = store.digest();
+        assertThat(store.raise(3).orElseThrow()).contains("version 3", reason);
+        assertThat(store.digest()).isEqualTo(before);
+        assertThat(store.run("INSERT INTO orders VALUES (9)")).contains("FOREIGN KEY");
+        assertThat(store.raise(2)).isEmpty();
+    }
+
+    @Test
+    void code_with_other_sql_neither_opens_a_store_nor_takes_its_snapshot_or_plan() throws IOException {
+        String edited = SHOP.replace("name", "name UNIQUE");
+        Store store = shop("DELETE FROM orders");
+        byte[] snapshot = store.bytes();
+        byte[] plan = store.hooks.plan(2);
+        store.close();
+        assertThatThrownBy(() -> new Store(store.directory, edited))
+                .hasMessageContaining("version 1 of the schema differs");
+        assertThatThrownBy(() -> open(edited).restore(new ByteArrayInputStream(snapshot)))
+                .hasMessageContaining("differs");
+        assertThatThrownBy(() -> shop("SELECT 1").follow(2, plan))
+                .hasMessageContaining("version 2 of the schema differs");
+        new Store(store.directory, "\uFEFF-- formatted\r\n" + SHOP.replace(" (", "\r\n(") + ";").close();
+    }
+
+    @Test
+    void the_rules_of_release_0_4_0_hold_until_the_gate() throws IOException {
+        Store store = beforeGate(SHOP);
+        assertThat(store.run("SELECT CURRENT_DATE"))
+                .isEqualTo("error: CURRENT_DATE would differ between the members: put the value into the command");
+        assertThat(store.run("CREATE TABLE temp.orders (a)")).startsWith("changed");
+        assertThat(store.bytes()).startsWith(Dump.FORMAT);
+        assertThat(store.run("DROP TABLE customers")).startsWith("changed");
+        assertThat(store.raise(1)).isEmpty();
+        store.useTime(Optional.empty());
+        assertThat(store.run("SELECT CURRENT_DATE, count(customer) FROM orders"))
+                .isEqualTo("2031-02-03|0");
+        assertThat(store.bytes()).startsWith(Pages.FORMAT);
+    }
+
+    @Test
+    void after_the_gate_a_member_with_a_snapshot_of_rows_equals_the_others() throws IOException {
+        String schema = """
+                CREATE TABLE z (a UNIQUE); CREATE INDEX i ON z (a); CREATE VIEW v AS SELECT 1; CREATE VIRTUAL TABLE w USING fts5(a);
+                CREATE TABLE gone (id INTEGER PRIMARY KEY AUTOINCREMENT); CREATE TABLE a (a PRIMARY KEY) WITHOUT ROWID; DROP TABLE gone;
+                INSERT INTO w VALUES ('word'); INSERT INTO z VALUES (1), (0.1), (''), (x''), (NULL), (CAST(x'ff0041' AS TEXT))""";
+        Store original = beforeGate(schema);
+        Store restored = beforeGate(schema);
+        restored.restore(new ByteArrayInputStream(original.bytes()));
+        String names = "SELECT rowid, name FROM sqlite_schema";
+        assertThat(restored.run(names)).isNotEqualTo(original.run(names));
+        assertThat(original.raise(1)).isEqualTo(restored.raise(1)).isEmpty();
+        assertThat(restored.run(names)).isEqualTo(original.run(names));
+        assertThat(restored.digest()).isEqualTo(original.digest());
+        assertThat(restored.ask("SELECT * FROM pragma_integrity_check, w('word')"))
+                .isEqualTo("ok|word");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"CURRENT_DATE", "(date())"})
+    void the_rows_of_version_1_get_the_time_of_the_gate(String today) throws IOException {
+        Store store = beforeGate("CREATE TABLE t (id INTEGER PRIMARY KEY AUTOINCREMENT, a DEFAULT " + today
+                + "); INSERT INTO t DEFAULT VALUES");
+        assertThat(store.raise(1)).isEmpty();
+        assertThat(store.ask("SELECT * FROM t")).isEqualTo("1|2031-02-03");
+    }
+
+    @Test
+    void the_gate_drops_no_acknowledged_row() throws IOException {
+        Store old = beforeGate("CREATE TABLE t AS SELECT date() AS a");
+        old.run("UPDATE t SET a = 'kept'");
+        assertThat(old.raise(1)).isEmpty();
+        assertThat(old.ask("SELECT * FROM t")).isEqualTo("kept");
+        assertThat(beforeGate("CREATE TABLE t AS SELECT CURRENT_DATE").run("DELETE FROM t"))
+                .contains("waits for the time");
+    }
+
+    @Test
+    void the_highest_rowid_of_an_old_schema_leads_to_no_random_one() throws IOException {
+        Store store =
+                beforeGate("CREATE TABLE t (id INTEGER PRIMARY KEY); INSERT INTO t VALUES (" + Long.MAX_VALUE + ")");
+        assertThat(store.raise(1)).isEmpty();
+        assertThat(store.run("INSERT INTO t VALUES (NULL)")).contains("would draw random rowids");
+        store.run("UPDATE t SET id = 1");
+        assertThat(store.run("INSERT INTO t VALUES (NULL) RETURNING id")).isEqualTo("2");
+    }
+}
