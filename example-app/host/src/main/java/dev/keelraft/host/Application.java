@@ -3,6 +3,7 @@ package dev.keelraft.host;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -35,6 +36,18 @@ public interface Application<S, C, R> {
      *     sessions must refuse a registration that is older than the last session it evicted
      */
     byte[] encodeRegistration(CommandName name, long appliedIndex);
+
+    /**
+     * Encodes commands that acknowledge the results in the sessions of processes that have ended. Without them, each
+     * restart leaves its last results in the state. The leader proposes these commands after a registration. Give them
+     * the sequence 0, for which no process waits.
+     *
+     * @param recent how many of the most recently used sessions must keep their results
+     * @since 0.5.0
+     */
+    default List<byte[]> encodeAcknowledgements(S state, int recent) {
+        return List.of();
+    }
 
     /**
      * Returns a defensive copy of a command. The host calls this method on the caller's thread, and encodes the copy

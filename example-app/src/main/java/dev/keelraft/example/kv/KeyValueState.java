@@ -142,6 +142,11 @@ public final class KeyValueState {
         return state.execute(command, session, index);
     }
 
+    /** Returns commands that only drop the results of sessions, except for so many of the most recently used. */
+    public List<Command> acknowledgements(int recent) {
+        return sessions.acknowledgements(recent);
+    }
+
     private KeyValueState with(SessionTable table) {
         return new KeyValueState(store, members, table, alarms);
     }

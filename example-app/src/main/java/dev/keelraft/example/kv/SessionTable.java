@@ -1,5 +1,8 @@
 package dev.keelraft.example.kv;
 
+import dev.keelraft.example.kv.wire.Command;
+import java.util.Comparator;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 
@@ -18,6 +21,9 @@ record SessionTable(TreePMap<Long, Session> sessions, long evictedAt, long bytes
 
     /** The memory of a session without its results. */
     private static final long SESSION_OVERHEAD_BYTES = 150;
+
+    /** Fewer bytes of abandoned results are not worth an entry. */
+    private static final long MIN_ABANDONED_BYTES = 512;
 
     @Nullable
     Session find(long id) {
@@ -51,5 +57,18 @@ record SessionTable(TreePMap<Long, Session> sessions, long evictedAt, long bytes
                 ? this
                 : new SessionTable(
                         sessions.minus(oldest.id()), index, bytes - SESSION_OVERHEAD_BYTES - oldest.resultBytes());
+    }
+
+    /** See {@link KeyValueState#acknowledgements}. */
+    List<Command> acknowledgements(int recent) {
+        return sessions.values().stream()
+                .sorted(Comparator.comparingLong(Session::lastUsed).reversed())
+                .skip(recent)
+                .filter(session -> session.resultBytes() >= MIN_ABANDONED_BYTES)
+                .map(session -> Command.newBuilder()
+                        .setSession(session.id())
+                        .setAcknowledgedBelow(session.results().lastKey() + 1)
+                        .build())
+                .toList();
     }
 }

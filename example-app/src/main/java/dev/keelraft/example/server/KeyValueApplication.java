@@ -21,6 +21,7 @@ import dev.keelraft.proto.ConfStateCodec;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -73,6 +74,11 @@ final class KeyValueApplication implements Application<KeyValueState, Command.Bu
                 .setAppliedIndex(appliedIndex)
                 .build();
         return encode(Command.newBuilder().setRegister(registration), name);
+    }
+
+    @Override
+    public List<byte[]> encodeAcknowledgements(KeyValueState state, int recent) {
+        return state.acknowledgements(recent).stream().map(CommandCodec::encode).toList();
     }
 
     @Override

@@ -102,4 +102,26 @@ class KeyValueApplicationTest {
         }
         assertThat(application.read(new ByteArrayInputStream(bytes), POINT)).isEqualTo(state);
     }
+
+    @Test
+    void the_results_of_an_earlier_process_are_dropped_and_its_commands_are_not_executed_again() {
+        KeyValueState state = registered();
+        for (int sequence = 2; sequence <= 5; sequence++) {
+            state = application
+                    .apply(state, sequence, put(new CommandName(3, sequence, 2)))
+                    .state();
+        }
+        state = application
+                .apply(state, 6, application.encodeRegistration(new CommandName(4, 1, 1), 5))
+                .state();
+        assertThat(application.encodeAcknowledgements(state, 2)).isEmpty();
+
+        state = application
+                .apply(state, 7, application.encodeAcknowledgements(state, 1).get(0))
+                .state();
+
+        assertThat(application.encodeAcknowledgements(state, 1)).isEmpty();
+        assertThat(application.apply(state, 8, put(5)).kind()).isEqualTo(Kind.NOT_EXECUTED);
+        assertThat(application.apply(state, 8, put(6)).kind()).isEqualTo(Kind.EXECUTED);
+    }
 }

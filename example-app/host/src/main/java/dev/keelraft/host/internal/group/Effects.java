@@ -2,6 +2,7 @@ package dev.keelraft.host.internal.group;
 
 import dev.keelraft.ConfChangeResult;
 import dev.keelraft.Ready;
+import dev.keelraft.host.Outcome;
 import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.host.SplitOff;
 import dev.keelraft.host.internal.disk.NewGroups;
@@ -48,6 +49,9 @@ final class Effects implements Applier.Group {
 
     private volatile long installedSnapshots;
 
+    /** Whether a process has registered in this member's term as leader. An earlier process has then probably ended. */
+    private boolean hasNewProcess;
+
     Effects(
             GroupContext context,
             GroupView view,
@@ -82,6 +86,7 @@ final class Effects implements Applier.Group {
                 split(entry, outcome.splitOff());
             }
             writes.applied(outcome);
+            hasNewProcess |= outcome.kind() == Outcome.Kind.REGISTERED && forwarding.leadsIn(entry.term());
             if (probes != null && probes.applied(entry, outcome)) {
                 // The commands that are out fail now, or the next entries would answer them.
                 writes.tick(context.host().clock().nanos());
@@ -131,7 +136,18 @@ final class Effects implements Applier.Group {
         context.storage().trim(context.node().safeCompactIndex());
         members.applied();
         callIfDue();
+        dropAbandonedResults();
         takeSnapshotIfDue();
+    }
+
+    /* If a proposal is lost, the next registration makes up for it. */
+    private void dropAbandonedResults() {
+        if (hasNewProcess) {
+            hasNewProcess = false;
+            applied.state()
+                    .encodeAcknowledgements(2 * view.members().size())
+                    .forEach(data -> forwarding.propose(data, attempt -> {}));
+        }
     }
 
     /**

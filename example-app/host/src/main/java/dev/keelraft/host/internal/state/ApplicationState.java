@@ -11,6 +11,7 @@ import dev.keelraft.host.internal.protocol.Protocol;
 import dev.keelraft.model.Entry;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +70,13 @@ public final class ApplicationState<S> implements ReplicatedState {
     @Override
     public byte[] encodeRegistration(CommandName name, long appliedIndex) {
         return checked(application, application.encodeRegistration(name, appliedIndex), "encodeRegistration");
+    }
+
+    @Override
+    public List<byte[]> encodeAcknowledgements(int recent) {
+        return returned(application.encodeAcknowledgements(state, recent), "encodeAcknowledgements").stream()
+                .map(data -> checked(application, data, "encodeAcknowledgements"))
+                .toList();
     }
 
     @Override

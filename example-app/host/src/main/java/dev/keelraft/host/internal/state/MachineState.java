@@ -21,6 +21,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -108,6 +109,13 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
     @Override
     public final byte[] encodeRegistration(CommandName name, long appliedIndex) {
         return Proposal.registration(self, appliedIndex).encode(name);
+    }
+
+    @Override
+    public final List<byte[]> encodeAcknowledgements(int recent) {
+        return sessions.abandoned(recent).stream()
+                .map(name -> Proposal.of(new byte[0]).encode(name))
+                .toList();
     }
 
     @Override

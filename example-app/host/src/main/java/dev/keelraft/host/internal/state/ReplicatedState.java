@@ -14,6 +14,7 @@ import dev.keelraft.model.Message;
 import dev.keelraft.model.Snapshot;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -52,6 +53,11 @@ public interface ReplicatedState {
 
     /** Encodes the command that opens the session of this process: see {@link Application#encodeRegistration}. */
     byte[] encodeRegistration(CommandName name, long appliedIndex);
+
+    /** See {@link Application#encodeAcknowledgements}. */
+    default List<byte[]> encodeAcknowledgements(int recent) {
+        return List.of();
+    }
 
     /** Returns how many commands an entry has that has any. Any thread. */
     default int commandsIn(Entry entry) {

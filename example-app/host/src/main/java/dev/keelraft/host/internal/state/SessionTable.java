@@ -51,6 +51,9 @@ public final class SessionTable {
     /** How many bytes of results a session keeps before it refuses commands. */
     static final long MAX_RESULT_BYTES = 64L << 20;
 
+    /** Fewer bytes of abandoned results are not worth an entry. */
+    private static final int MIN_ABANDONED_BYTES = 256;
+
     private static final long FINGERPRINT = -1;
 
     private static final class Session {
@@ -75,6 +78,10 @@ public final class SessionTable {
         void keep(long sequence, byte[] result) {
             results.put(sequence, result);
             resultBytes += result.length;
+        }
+
+        long storedBytes() {
+            return resultBytes + (long) results.size() * (Long.BYTES + Integer.BYTES);
         }
 
         /* There is always room for the lowest sequence: until that is executed, no result can be acknowledged. */
@@ -228,6 +235,24 @@ public final class SessionTable {
                 return use.session;
             }
         }
+    }
+
+    /**
+     * Returns names that acknowledge the results of processes that have probably ended: of all sessions but the most
+     * recently used. Their sequence is 0, so a command with such a name is never executed.
+     */
+    /*
+     * A wrong guess is safe by rule 1. The session stays open, and its process gets the results when it applies their
+     * entries. At worst, a command that has waited through all the restarts since fails with an unknown outcome.
+     */
+    List<CommandName> abandoned(int recent) {
+        return sessions.entrySet().stream()
+                .sorted(Comparator.comparingLong(each -> -each.getValue().lastUsed))
+                .skip(recent)
+                .filter(each -> each.getValue().storedBytes() >= MIN_ABANDONED_BYTES)
+                .map(each -> new CommandName(
+                        each.getKey(), 0, each.getValue().results.highest() + 1))
+                .toList();
     }
 
     /** Returns another table with the same sessions. */
