@@ -34,6 +34,7 @@ import dev.keelraft.host.internal.member.Timing;
 import dev.keelraft.host.internal.protocol.PeerHeartbeat;
 import dev.keelraft.host.internal.quiescence.Quiescence;
 import dev.keelraft.host.internal.threads.Background;
+import dev.keelraft.host.internal.threads.EndFutures;
 import dev.keelraft.host.internal.threads.HostThreads;
 import dev.keelraft.host.internal.threads.HostThreads.Job;
 import dev.keelraft.host.internal.threads.Inbox;
@@ -194,6 +195,7 @@ public final class RaftHost implements AutoCloseable {
 
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     private final CompletableFuture<Optional<Throwable>> ended = new CompletableFuture<>();
+    private final EndFutures<Optional<Throwable>> ends;
     private final AtomicReference<@Nullable Thread> closer = new AtomicReference<>();
     private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
 
@@ -302,6 +304,7 @@ public final class RaftHost implements AutoCloseable {
         timing = Timing.of(options.tick(), settings.configOf(0, transport));
         HostListener listener = Listeners.guarded(options.listener(), code);
         validator = new RequestValidator(threads, deadlines, transport, options.clock(), timing.election());
+        this.ends = validator.futuresOf(ended);
         watchdog = new Watchdog(
                 threads,
                 deadlines,
@@ -672,9 +675,12 @@ public final class RaftHost implements AutoCloseable {
     /**
      * Returns a future that completes when the host has stopped. Its value is empty if the host was {@linkplain #close
      * closed}, and otherwise the cause of the failure. After a failure, the application must still call {@link #close}.
+     *
+     * <p>Polling keeps no memory: while 64 of these futures are incomplete, further calls share one future, which the
+     * caller cannot cancel or complete. Groups and nodes do the same.
      */
     public CompletableFuture<Optional<Throwable>> ended() {
-        return validator.copyOf(ended);
+        return ends.next();
     }
 
     /**

@@ -11,6 +11,7 @@ import dev.keelraft.host.internal.member.OwnIdentity;
 import dev.keelraft.host.internal.net.Address;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.function.BiFunction;
 
@@ -41,6 +42,7 @@ public final class ClientPort implements AutoCloseable {
     private final Port port;
     private final Service service;
     private final Duration requestTimeout;
+    private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
     private final OwnIdentity identity;
     private final ServedClient.Load load;
     private final int maxClients;
@@ -71,7 +73,8 @@ public final class ClientPort implements AutoCloseable {
         requireNonNull(options, "options");
         ClientPort opened = new ClientPort(
                 host, Address.toListenAt(requireNonNull(listen, "listen")), options, ProcessLimits.now());
-        var unused = host.ended().thenRun(opened::stop);
+        // An action on the host's future alone would keep a closed port on the heap.
+        var unused = CompletableFuture.anyOf(host.ended(), opened.closed).thenRun(opened::stop);
         return opened;
     }
 
@@ -119,6 +122,7 @@ public final class ClientPort implements AutoCloseable {
     }
 
     private void stop() {
+        service.close();
         port.close();
         context.close();
         context.network.close();
@@ -129,6 +133,7 @@ public final class ClientPort implements AutoCloseable {
     @Override
     public void close() {
         stop();
+        closed.complete(true);
         context.network.join(CLOSE_PATIENCE);
     }
 }

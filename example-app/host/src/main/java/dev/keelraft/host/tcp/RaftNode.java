@@ -12,6 +12,8 @@ import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.host.internal.node.CommandLine;
 import dev.keelraft.host.internal.node.InitialMembers;
 import dev.keelraft.host.internal.node.Node;
+import dev.keelraft.host.internal.threads.EndFutures;
+import dev.keelraft.host.internal.threads.HostFuture;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
@@ -66,11 +68,19 @@ public final class RaftNode<M extends StateMachine> implements AutoCloseable {
     private final NodeProcess<M> process;
     private final RaftHost host;
     private final RaftGroup<M> group;
+    private final EndFutures<Void> ends;
 
     private RaftNode(NodeProcess<M> process) {
         this.process = process;
         this.host = process.host();
         this.group = process.group();
+        HostFuture<Optional<Throwable>> ofHost = (HostFuture<Optional<Throwable>>) host.ended();
+        CompletableFuture<Void> end = ofHost.applyToEither(
+                        process.node.failed().thenApply(Optional::of), failure -> failure)
+                .thenAccept(failure -> failure.ifPresent(cause -> {
+                    throw new CompletionException(cause);
+                }));
+        this.ends = new EndFutures<>(end, ofHost.threads());
     }
 
     /**
@@ -117,11 +127,7 @@ public final class RaftNode<M extends StateMachine> implements AutoCloseable {
      * group does not complete the future, so that an operator can still take a backup.
      */
     public CompletableFuture<Void> ended() {
-        return host.ended()
-                .applyToEither(process.node.failed().thenApply(Optional::of), failure -> failure)
-                .thenAccept(failure -> failure.ifPresent(cause -> {
-                    throw new CompletionException(cause);
-                }));
+        return ends.next();
     }
 
     /** Closes the host: see {@link RaftHost#close}. The member stays in the cluster. */

@@ -18,7 +18,8 @@ import java.util.function.Consumer;
  * Answers the requests of clients at one member. It remembers no client: the sessions are in the groups. Any thread.
  */
 public final class Service {
-    private record Served<M extends StateMachine>(RaftGroup<M> group, BiFunction<M, byte[], byte[]> queries) {
+    private record Served<M extends StateMachine>(
+            RaftGroup<M> group, BiFunction<M, byte[], byte[]> queries, CompletableFuture<Boolean> withdrawn) {
         CompletableFuture<byte[]> run(Request request, ServedReads reads) {
             return switch (request.kind()) {
                 case OPEN ->
@@ -52,10 +53,19 @@ public final class Service {
 
     /** Serves a group until it ends, in place of an earlier one with its id. */
     public <M extends StateMachine> void serve(RaftGroup<M> group, BiFunction<M, byte[], byte[]> queries) {
-        Served<M> served = new Served<>(group, queries);
-        groups.put(group.id(), served);
+        Served<M> served = new Served<>(group, queries, new CompletableFuture<>());
+        Served<?> earlier = groups.put(group.id(), served);
+        if (earlier != null) {
+            earlier.withdrawn.complete(true);
+        }
         // Otherwise the state of a deleted group would stay on the heap.
-        var unused = group.ended().thenRun(() -> groups.remove(group.id(), served));
+        var unused = CompletableFuture.anyOf(group.ended(), served.withdrawn)
+                .thenRun(() -> groups.remove(group.id(), served));
+    }
+
+    /** Stops serving, so that no group refers to this service any more. */
+    public void close() {
+        groups.values().forEach(served -> served.withdrawn.complete(true));
     }
 
     /** Gives a request its answer, now or later, and exactly once. */

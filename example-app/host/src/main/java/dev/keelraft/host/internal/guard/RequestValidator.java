@@ -6,6 +6,7 @@ import dev.keelraft.host.Transport;
 import dev.keelraft.host.internal.member.NodeMembers;
 import dev.keelraft.host.internal.protocol.PeerHeartbeat;
 import dev.keelraft.host.internal.threads.Clock;
+import dev.keelraft.host.internal.threads.EndFutures;
 import dev.keelraft.host.internal.threads.HostFuture;
 import dev.keelraft.host.internal.threads.HostThreads;
 import dev.keelraft.model.NodeId;
@@ -76,22 +77,9 @@ public final class RequestValidator {
         return new HostFuture<>(threads);
     }
 
-    /** Returns a future for the user that completes as one of the host's own does. */
-    public <T> CompletableFuture<T> copyOf(CompletableFuture<T> own) {
-        CompletableFuture<T> future = endlessFuture();
-        forward(own, future);
-        return future;
-    }
-
-    /** Completes one future as another one does, with the same exception. */
-    public static <T> void forward(CompletableFuture<T> from, CompletableFuture<T> to) {
-        var unused = from.whenComplete((value, failure) -> {
-            if (failure == null) {
-                to.complete(value);
-            } else {
-                to.completeExceptionally(failure);
-            }
-        });
+    /** Returns the source of futures for the user that complete as one of the host's own does. */
+    public <T> EndFutures<T> futuresOf(CompletableFuture<T> end) {
+        return new EndFutures<>(end, threads);
     }
 
     /** Throws if no group may have this id. */

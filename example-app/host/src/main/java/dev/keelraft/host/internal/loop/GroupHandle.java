@@ -26,6 +26,7 @@ import dev.keelraft.host.internal.protocol.Report;
 import dev.keelraft.host.internal.state.AppliedState;
 import dev.keelraft.host.internal.state.Command;
 import dev.keelraft.host.internal.state.ReplicatedState;
+import dev.keelraft.host.internal.threads.EndFutures;
 import dev.keelraft.host.internal.threads.Ids;
 import dev.keelraft.host.internal.threads.Worker;
 import dev.keelraft.model.NodeId;
@@ -57,6 +58,9 @@ public final class GroupHandle {
 
     /** Null if queries run on the loop thread. */
     private final @Nullable ConcurrentQueries concurrent;
+
+    /** Null until a caller asks for the end. */
+    private @Nullable EndFutures<Optional<Throwable>> ends;
 
     public GroupHandle(ScheduledGroup group, RequestValidator validator, int maxEntryBytes) {
         this.group = group;
@@ -302,8 +306,9 @@ public final class GroupHandle {
         return driver.installedSnapshots();
     }
 
-    public CompletableFuture<Optional<Throwable>> ended() {
-        return validator.copyOf(driver.ended());
+    public synchronized CompletableFuture<Optional<Throwable>> ended() {
+        ends = ends == null ? validator.futuresOf(driver.ended()) : ends;
+        return ends.next();
     }
 
     ScheduledGroup scheduled() {

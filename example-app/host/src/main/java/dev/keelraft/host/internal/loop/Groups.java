@@ -26,6 +26,7 @@ import dev.keelraft.host.internal.state.HeapState;
 import dev.keelraft.host.internal.state.Proposal;
 import dev.keelraft.host.internal.state.Self;
 import dev.keelraft.host.internal.state.StateSource;
+import dev.keelraft.host.internal.threads.HostFuture;
 import dev.keelraft.host.internal.threads.HostThreads;
 import dev.keelraft.host.internal.threads.Inbox;
 import dev.keelraft.wal.Recovered;
@@ -386,7 +387,7 @@ public final class Groups {
         CompletableFuture<Void> deleted = new CompletableFuture<>();
         CompletableFuture<Void> running = deletions.putIfAbsent(id, deleted);
         CompletableFuture<Void> done = shared.validator.future(shared.validator.deadline(DELETE_TIMEOUT));
-        RequestValidator.forward(running == null ? deleted : running, done);
+        HostFuture.forward(running == null ? deleted : running, done);
         if (running == null) {
             beginToDelete(id, deleted);
         }
@@ -409,7 +410,7 @@ public final class Groups {
             }
             host.newGroups().release(id);
             deletions.remove(id);
-            RequestValidator.forward(removed, deleted);
+            HostFuture.forward(removed, deleted);
         });
         ScheduledGroup group = groups.get(id);
         Runnable stopped = () -> removed.completeExceptionally(new IllegalStateException("the member is stopping"));
@@ -448,7 +449,7 @@ public final class Groups {
             if (failure == null && stores.exist()) {
                 host.stores().execute(() -> deleteStores(stores, done));
             } else {
-                RequestValidator.forward(removed, done);
+                HostFuture.forward(removed, done);
             }
         });
         host.log().delete(id, removed);

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <T> the result
  */
-public final class HostFuture<T> extends CompletableFuture<T> {
+public class HostFuture<T> extends CompletableFuture<T> {
     private final HostThreads threads;
 
     /** For {@code Deadlines}: when the future is overdue, the future that was added before, and how many were. */
@@ -26,6 +26,22 @@ public final class HostFuture<T> extends CompletableFuture<T> {
 
     public HostFuture(HostThreads threads) {
         this.threads = threads;
+    }
+
+    /** Completes one future as another one does, with the same exception. */
+    public static <T> void forward(CompletableFuture<T> from, CompletableFuture<T> to) {
+        var unused = from.whenComplete((value, failure) -> {
+            if (failure == null) {
+                to.complete(value);
+            } else {
+                to.completeExceptionally(failure);
+            }
+        });
+    }
+
+    /** Returns the threads that must not wait for this future. */
+    public HostThreads threads() {
+        return threads;
     }
 
     @Override
