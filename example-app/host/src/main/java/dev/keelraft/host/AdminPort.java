@@ -2,22 +2,16 @@ package dev.keelraft.host;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.keelraft.host.internal.admin.AdminConnection;
-import dev.keelraft.host.internal.admin.AdminWire;
+import dev.keelraft.host.internal.admin.AdminServer;
 import dev.keelraft.host.internal.admin.Administration;
+import dev.keelraft.host.internal.net.Address;
+import dev.keelraft.host.internal.threads.Clock;
 import java.io.IOException;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLException;
 
 /**
  * The admin port of a host, through which operators use keel-tool on all of its groups: to list and change the members,
@@ -31,21 +25,17 @@ import javax.net.ssl.SSLException;
  * listens only on a loopback address, which every user of the machine can still reach. The port closes when the host
  * stops.
  *
+ * <p>The port serves 32 requests at a time. A new connection has five seconds to show its certificate and send its
+ * request. Beyond 64 such connections, a new one displaces an old one.
+ *
  * @since 0.4.0
  */
 public final class AdminPort implements AutoCloseable {
-    private static final Logger LOG = System.getLogger(AdminPort.class.getName());
-    private static final int CONNECTIONS_MAX = 32;
+    private final AdminServer server;
+    private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
 
-    private final ServerSocket server;
-    private final Administration administration;
-    private final Optional<Supplier<SSLContext>> tls;
-    private final Set<AdminConnection> connections = ConcurrentHashMap.newKeySet();
-
-    private AdminPort(ServerSocket server, Administration administration, Optional<Supplier<SSLContext>> tls) {
+    private AdminPort(AdminServer server) {
         this.server = server;
-        this.administration = administration;
-        this.tls = tls;
     }
 
     /**
@@ -73,73 +63,32 @@ public final class AdminPort implements AutoCloseable {
 
     private static AdminPort open(RaftHost host, String listen, Optional<Supplier<SSLContext>> tls) throws IOException {
         Administration administration = requireNonNull(host, "host").administration();
-        InetSocketAddress address = AdminWire.address(requireNonNull(listen, "listen"));
+        Address parsed = Address.toListenAt(requireNonNull(listen, "listen"));
+        InetSocketAddress address = new InetSocketAddress(parsed.host(), parsed.port());
         if (tls.isEmpty() && !address.isUnresolved() && !address.getAddress().isLoopbackAddress()) {
             throw new IllegalArgumentException(
                     "without TLS, the admin port listens only on a loopback address, such as 127.0.0.1: " + listen);
         }
-        ServerSocket server = new ServerSocket();
+        AdminPort port;
         try {
-            server.setReuseAddress(true);
-            server.bind(address);
+            port = new AdminPort(new AdminServer(address, administration, tls, Clock.SYSTEM));
         } catch (IOException e) {
-            server.close();
             throw new IOException("cannot listen at " + listen + ": " + e.getMessage(), e);
         }
-        AdminPort port = new AdminPort(server, administration, tls);
-        start(port::accept);
-        var unused = host.ended().thenRun(port::close);
+        // An action on the host's future alone would keep a closed port on the heap.
+        var unused = CompletableFuture.anyOf(host.ended(), port.closed).thenRun(port.server::close);
         return port;
-    }
-
-    private static void start(Runnable task) {
-        Thread thread = new Thread(task, "keel-admin");
-        thread.setDaemon(true);
-        thread.start();
-    }
-
-    private void accept() {
-        while (!server.isClosed()) {
-            try {
-                AdminConnection connection = new AdminConnection(server.accept(), administration);
-                if (connections.size() < CONNECTIONS_MAX && connections.add(connection) && !server.isClosed()) {
-                    start(() -> serve(connection));
-                } else {
-                    connection.close();
-                }
-            } catch (IOException | OutOfMemoryError e) {
-                // The port is closed, or the process has too many files or threads.
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(server.isClosed() ? 0 : 100));
-            }
-        }
-    }
-
-    private void serve(AdminConnection connection) {
-        try {
-            connection.serve(tls);
-        } catch (SSLException | RuntimeException e) {
-            LOG.log(Level.WARNING, "the admin port has refused a connection: " + e);
-        } catch (IOException e) {
-            // The tool has gone.
-        } finally {
-            connections.remove(connection);
-            connection.close();
-        }
     }
 
     /** Returns the local port number. */
     public int port() {
-        return server.getLocalPort();
+        return server.port();
     }
 
     /** Closes the port and its connections. A membership change in progress stops before its next step. */
     @Override
     public void close() {
-        try {
-            server.close();
-        } catch (IOException e) {
-            LOG.log(Level.WARNING, "cannot close the admin port: " + e);
-        }
-        connections.forEach(AdminConnection::close);
+        server.close();
+        closed.complete(true);
     }
 }

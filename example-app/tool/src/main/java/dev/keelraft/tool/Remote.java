@@ -1,56 +1,58 @@
 package dev.keelraft.tool;
 
+import dev.keelraft.host.RequestFailure;
 import dev.keelraft.host.internal.admin.AdminWire;
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.EOFException;
+import dev.keelraft.host.internal.net.Address;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.net.ConnectException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
-import java.net.SocketException;
-import java.net.SocketTimeoutException;
-import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLException;
-import javax.net.ssl.SSLParameters;
-import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options that say how to reach a member, and the requests to it. */
 final class Remote {
-    private static final int CONNECT_MILLIS = 3_000;
+    private static final long USUAL_SECONDS = 60;
 
-    /** A member that works sends a sign each second. */
-    private static final int SILENCE_MILLIS = 10_000;
+    /** For the requests that transfer a whole state. */
+    private static final long LONG_SECONDS = 3600;
 
-    /** How the ports for members and for clients begin: "KEEL". */
-    private static final int OTHER_PORT = 0x4b45454c;
+    /** Unless it is the last one, a member that sends no part of its backup for so long is left for the next. */
+    private static final long BACKUP_IDLE_NANOS = TimeUnit.SECONDS.toNanos(60);
+
+    /** These say that the group has decided, so another member would say the same. */
+    private static final Set<RequestFailure> FINAL = Set.of(RequestFailure.CHANGE_REFUSED, RequestFailure.TOO_LARGE);
+
+    private static final Set<String> CHANGES = Set.of("add", "remove", "transfer", "raise");
 
     private static final String PASSWORD = "KEEL_STORE_PASSWORD";
 
     @Option(
             names = "--at",
-            split = ",",
             paramLabel = "HOST:PORT",
             defaultValue = "${env:KEEL_AT:-127.0.0.1:7200}",
             description =
-                    "Admin ports; the first one that responds is used. Default: the environment variable KEEL_AT, or 127.0.0.1:7200.")
+                    "Admin ports, with commas or spaces between them. If a member fails, the next one is tried. Default: the environment variable KEEL_AT, or 127.0.0.1:7200.")
     List<String> addresses = List.of();
+
+    @Option(
+            names = "--timeout",
+            paramLabel = "SECONDS",
+            description = "Time for the whole command, at all members together. Default: " + USUAL_SECONDS + ", and "
+                    + LONG_SECONDS + " for add and backup.")
+    @Nullable
+    Integer timeoutSeconds;
 
     @Option(names = "--group", paramLabel = "ID", description = "Id of the group, if the member runs several groups.")
     @Nullable
@@ -72,112 +74,103 @@ final class Remote {
     @Nullable
     Path truststore;
 
-    /** Sends a request to the first member that answers and takes it, and returns the rows of its reply. */
-    List<Map<String, String>> ask(OutputStream data, Runnable waiting, String verb, String... arguments)
-            throws IOException {
+    /** The time of the earlier requests of this command. A wait for the operator's confirmation does not count. */
+    private long spentNanos;
+
+    /** The members in the order in which they are tried; empty before the first request. */
+    private final List<Address> order = new ArrayList<>();
+
+    /** What a command does with one member. */
+    interface Attempt<T> {
+        T run(Exchange exchange) throws IOException;
+    }
+
+    /**
+     * Sends a request to one member after the other. Each change names its goal, so it is safe to repeat.
+     *
+     * @param isEnough whether a result ends the search. If none does, the last result is returned
+     */
+    <T> T ask(Attempt<T> attempt, Predicate<T> isEnough, String verb, String... arguments) throws IOException {
         List<String> request = Stream.concat(
                         Stream.of(verb, group == null ? "" : group.toString()), Stream.of(arguments))
                 .toList();
+        List<Address> members = members();
         SSLContext tls = tls();
         List<String> problems = new ArrayList<>();
         int exitCode = Failure.UNREACHABLE;
-        for (String address : addresses.stream().filter(text -> !text.isBlank()).toList()) {
-            try (Socket socket = new Socket()) {
-                DataInputStream in;
-                try {
-                    in = send(socket, address, tls, request);
-                } catch (IOException e) {
-                    problems.add(address + ": " + describe(e));
-                    continue;
+        T result = null;
+        for (int i = 0; i < members.size() && nanosLeft(verb) > 0; i++) {
+            long begin = System.nanoTime();
+            Exchange exchange =
+                    new Exchange(members.get(i), tls, request, idleNanos(verb, members.size() - i), nanosLeft(verb));
+            try {
+                result = attempt.run(exchange);
+                if (isEnough.test(result)) {
+                    Collections.rotate(order, -i);
+                    return result;
                 }
-                try {
-                    return receive(in, data, waiting, address);
-                } catch (Failure e) {
-                    if (!AdminWire.NOT_LEADER.equals(e.getMessage())) {
-                        throw e;
-                    }
-                    problems.add(address + ": " + e.getMessage() + "; add the leader's admin port to --at");
-                    exitCode = Failure.FAILED;
+            } catch (Failure e) {
+
+                problems.add(members.get(i) + ": " + e.getMessage() + advice(e, verb, exchange));
+                exitCode = e.exitCode == Failure.FAILED ? Failure.FAILED : exitCode;
+                if (FINAL.stream()
+                        .anyMatch(failure -> String.valueOf(e.getMessage()).startsWith(failure.text()))) {
+                    break;
                 }
+            } catch (IOException e) {
+                if (!exchange.hasBegun()) {
+                    throw e;
+                }
+                problems.add(members.get(i) + ": " + e.getMessage());
+                exitCode = Failure.FAILED;
+            } finally {
+                spentNanos += System.nanoTime() - begin;
             }
         }
-        throw new Failure(exitCode, "no member has accepted the request. " + String.join("; ", problems));
+        if (result != null) {
+            return result;
+        }
+        throw new Failure(
+                exitCode,
+                (nanosLeft(verb) > 0 ? "no member has accepted the request. " : "the time of --timeout is over. ")
+                        + String.join("; ", problems));
     }
 
-    private static String describe(IOException failure) {
-        if (failure instanceof UnknownHostException) {
-            return "the host name is unknown";
+    private static String advice(Failure failure, String verb, Exchange exchange) {
+        if (AdminWire.NOT_LEADER.equals(failure.getMessage())) {
+            return "; add the leader's admin port to --at";
         }
-        if (failure instanceof ConnectException) {
-            return "nothing listens there. Is the member running, and does it open an AdminPort?";
-        }
-        return failure instanceof SSLException
-                ? "TLS has failed, so the port has no TLS, or one side does not trust the other: "
-                        + failure.getMessage()
-                : failure instanceof EOFException
-                        ? "the port has closed the connection"
-                        : String.valueOf(failure.getMessage());
+        return failure.exitCode == Failure.UNREACHABLE && exchange.isSent() && CHANGES.contains(verb)
+                ? ", and the change may or may not have been made"
+                : "";
     }
 
-    private static DataInputStream send(Socket plain, String text, @Nullable SSLContext tls, List<String> request)
-            throws IOException {
-        InetSocketAddress address;
-        try {
-            address = AdminWire.address(text);
-        } catch (IllegalArgumentException e) {
-            throw new Failure(Failure.USAGE, "--at has an " + e.getMessage());
+    private List<Address> members() {
+        if (order.isEmpty()) {
+            try {
+                order.addAll(Address.ofList(addresses));
+            } catch (IllegalArgumentException e) {
+                throw new Failure(Failure.USAGE, "--at has an " + e.getMessage());
+            }
         }
-        plain.connect(address, CONNECT_MILLIS);
-        plain.setSoTimeout(SILENCE_MILLIS);
-        Socket socket = plain;
-        if (tls != null) {
-            SSLSocket secured = (SSLSocket)
-                    tls.getSocketFactory().createSocket(plain, address.getHostString(), address.getPort(), true);
-            SSLParameters parameters = secured.getSSLParameters();
-            parameters.setEndpointIdentificationAlgorithm("HTTPS");
-            secured.setSSLParameters(parameters);
-            socket = secured;
+        if (order.isEmpty()) {
+            throw new Failure(Failure.USAGE, "--at has no address");
         }
-        DataOutputStream out = new DataOutputStream(new BufferedOutputStream(socket.getOutputStream()));
-        out.writeInt(AdminWire.MAGIC);
-        AdminWire.write(request, out);
-        out.flush();
-        DataInputStream in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
-        int magic = in.readInt();
-        if (magic != AdminWire.MAGIC) {
-            throw new IOException(
-                    magic == OTHER_PORT
-                            ? "this is a port for members or clients, and not the admin port"
-                            : "this is not a port of Keel");
-        }
-        return in;
+        return List.copyOf(order);
     }
 
-    private static List<Map<String, String>> receive(
-            DataInputStream in, OutputStream data, Runnable waiting, String address) throws IOException {
-        byte[] buffer = new byte[64 << 10];
-        try {
-            byte tag;
-            while ((tag = in.readByte()) == AdminWire.WAITING || tag == AdminWire.DATA) {
-                for (int left = tag == AdminWire.DATA ? in.readInt() : 0; left > 0; left -= buffer.length) {
-                    in.readFully(buffer, 0, Math.min(left, buffer.length));
-                    data.write(buffer, 0, Math.min(left, buffer.length));
-                }
-                waiting.run();
-            }
-            if (tag != AdminWire.ROWS) {
-                throw new Failure(Failure.FAILED, in.readUTF());
-            }
-            List<Map<String, String>> rows = new ArrayList<>();
-            for (int left = in.readInt(); left > 0; left--) {
-                rows.add(Terminal.row(AdminWire.read(in)));
-            }
-            return rows;
-        } catch (EOFException | SocketException | SocketTimeoutException | SSLException e) {
-            throw new Failure(
-                    Failure.UNREACHABLE,
-                    address + " has stopped answering, and the change may or may not have been made: " + describe(e));
+    private long nanosLeft(String verb) {
+        if (timeoutSeconds != null && timeoutSeconds < 1) {
+            throw new Failure(Failure.USAGE, "--timeout must be at least 1: " + timeoutSeconds);
         }
+        long usual = verb.equals("add") || verb.equals("backup") ? LONG_SECONDS : USUAL_SECONDS;
+        return TimeUnit.SECONDS.toNanos(timeoutSeconds == null ? usual : timeoutSeconds) - spentNanos;
+    }
+
+    /* A stuck member must leave time for the others. */
+    private long idleNanos(String verb, int membersLeft) {
+        long share = nanosLeft(verb) / membersLeft;
+        return verb.equals("backup") && membersLeft > 1 ? Math.min(share, BACKUP_IDLE_NANOS) : share;
     }
 
     private @Nullable SSLContext tls() {

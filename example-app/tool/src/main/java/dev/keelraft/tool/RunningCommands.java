@@ -25,10 +25,13 @@ final class RunningCommands {
         final List<Map<String, String>> ask(String verb, String... arguments) throws IOException {
             long begin = System.nanoTime();
             return remote.ask(
-                    OutputStream.nullOutputStream(),
-                    () -> terminal()
-                            .progress(() -> "waiting for " + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begin)
-                                    + " s; the member's log says why"),
+                    exchange -> exchange.run(
+                            OutputStream.nullOutputStream(),
+                            () -> terminal()
+                                    .progress(() ->
+                                            "waiting for " + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begin)
+                                                    + " s; the member's log says why")),
+                    rows -> true,
                     verb,
                     arguments);
         }
@@ -107,6 +110,8 @@ final class RunningCommands {
 
         @Override
         public Integer call() throws IOException {
+            // This finds a member that is not stuck. A long wait at that member then has its reason in the new one.
+            var unused = ask("members");
             return print(ask("add", Long.toUnsignedString(id), address));
         }
     }
@@ -169,31 +174,22 @@ final class RunningCommands {
 
         @Override
         public Integer call() throws IOException {
-            Backup backup = BackupFile.receive(
-                    file,
-                    out -> remote.ask(
-                            counting(out),
-                            () -> terminal().progress(() -> "received " + bytes / 1_000_000 + " MB"),
-                            "backup"));
-            print(List.of(Terminal.row(List.of(
-                    "file",
-                    file,
-                    "cluster",
-                    backup.cluster(),
-                    "group",
-                    backup.group(),
-                    "index",
-                    backup.index(),
-                    "current",
-                    backup.isCurrent(),
-                    "sha256",
-                    backup.sha256()))));
+            Backup backup = remote.ask(this::receive, Backup::isCurrent, "backup");
+            print(backup);
             if (!backup.isCurrent()) {
                 terminal()
                         .note(
                                 "keel-tool: the backup is stored, but is not current. It may lack acknowledged commands, or come from a member whose state has diverged: see keel-tool health");
             }
             return backup.isCurrent() ? 0 : Failure.FAILED;
+        }
+
+        private Backup receive(Exchange exchange) throws IOException {
+            bytes = 0;
+            return BackupFile.receive(
+                    file,
+                    out -> exchange.run(
+                            counting(out), () -> terminal().progress(() -> "received " + bytes / 1_000_000 + " MB")));
         }
 
         private OutputStream counting(OutputStream stream) {

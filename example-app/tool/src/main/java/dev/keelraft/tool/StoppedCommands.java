@@ -4,8 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.keelraft.host.Rescue;
 import dev.keelraft.host.Restore;
-import dev.keelraft.host.internal.admin.AdminWire;
+import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.host.internal.node.InitialMembers;
+import dev.keelraft.host.internal.state.BackupFile;
 import dev.keelraft.host.internal.state.LogEnds;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalIdentity;
@@ -36,13 +37,12 @@ final class StoppedCommands {
         Path directory = Path.of("");
 
         final WalIdentity identity() throws IOException {
+            if (!Files.isDirectory(directory)) {
+                throw new Failure(Failure.FAILED, directory + " is not a directory");
+            }
             return Wal.identityIn(directory)
                     .orElseThrow(() -> new Failure(
-                            Failure.FAILED,
-                            directory
-                                    + (Files.isDirectory(directory)
-                                            ? " is not the directory of a member: it has no folder raft"
-                                            : " is not a directory")));
+                            Failure.FAILED, directory + " is not the directory of a member: it has no folder raft"));
         }
 
         final String report() throws Exception {
@@ -54,13 +54,17 @@ final class StoppedCommands {
 
     @Command(
             name = "inspect",
-            description = "Shows the ids, the logs and the members in the directory of a stopped member.")
+            description =
+                    "Shows the ids, the logs and the members in the directory of a stopped member. Given the file of a backup, checks and describes it.")
     static final class Inspect extends InDirectory {
         @Option(names = "--report", description = "Prints the report that the other members need for a rescue.")
         boolean asReport;
 
         @Override
         public Integer call() throws Exception {
+            if (Files.isRegularFile(directory) && !asReport) {
+                return print(terminal().during("checking the backup", () -> BackupFile.check(directory)));
+            }
             String report = report();
             if (asReport) {
                 terminal().print(report);
@@ -125,7 +129,6 @@ final class StoppedCommands {
         @Option(
                 names = "--members",
                 required = true,
-                split = ",",
                 paramLabel = "[ID=]ADDRESS",
                 description = "Initial members of the new cluster. Omit the ids for a RaftNode.")
         List<String> members = new ArrayList<>();
@@ -142,6 +145,11 @@ final class StoppedCommands {
 
         @Override
         public Integer call() throws Exception {
+            if (Files.isRegularFile(directory)) {
+                throw new Failure(
+                        Failure.USAGE,
+                        directory + " is a file: name the new directory, and pass the backup with --backup");
+            }
             Map<Long, String> founders = founders();
             long member = founders.entrySet().stream()
                     .filter(founder -> founder.getValue().equalsIgnoreCase(address.strip()))
@@ -169,7 +177,10 @@ final class StoppedCommands {
             try {
                 Map<Long, String> founders = new TreeMap<>(
                         members.stream().anyMatch(text -> text.contains("=")) ? Map.of() : InitialMembers.of(members));
-                for (String member : founders.isEmpty() ? members : List.<String>of()) {
+                List<String> pairs = Address.split(members.stream()
+                        .map(text -> text.replaceAll("\\s*=\\s*", "="))
+                        .toList());
+                for (String member : founders.isEmpty() ? pairs : List.<String>of()) {
                     String[] parts = member.split("=", 2);
                     if (parts.length < 2
                             || !parts[0].strip().matches("\\d+")
@@ -178,7 +189,7 @@ final class StoppedCommands {
                                 "give each member an id of its own, or give no ids: " + member);
                     }
                 }
-                founders.values().forEach(AdminWire::address);
+                founders.values().forEach(Address::ofMember);
                 return founders;
             } catch (IllegalArgumentException e) {
                 throw new Failure(Failure.USAGE, "--members: " + e.getMessage());

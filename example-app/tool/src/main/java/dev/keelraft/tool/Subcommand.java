@@ -2,6 +2,7 @@ package dev.keelraft.tool;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.keelraft.host.Backup;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -26,5 +27,21 @@ abstract class Subcommand implements Callable<Integer> {
     final int print(List<Map<String, String>> rows) {
         terminal().print(rows, asJson);
         return 0;
+    }
+
+    final int print(Backup backup) {
+        return print(List.of(Terminal.row(List.of(
+                "file",
+                backup.file(),
+                "cluster",
+                backup.cluster(),
+                "group",
+                backup.group(),
+                "index",
+                backup.index(),
+                "current",
+                backup.isCurrent(),
+                "sha256",
+                backup.sha256()))));
     }
 }

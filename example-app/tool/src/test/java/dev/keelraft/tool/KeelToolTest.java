@@ -76,6 +76,15 @@ class KeelToolTest {
     }
 
     @Test
+    void inspect_describes_a_backup() throws IOException {
+        start(Bank::new, "open a 5 Ada");
+        Path file = directory.resolve("backup");
+        String taken = Call.of("backup", at, file).succeeded().out();
+
+        assertThat(Call.of("inspect", file).succeeded().out()).isEqualTo(taken);
+    }
+
+    @Test
     void each_wrong_argument_is_named() throws IOException {
         RaftHost host = start(Bank::new, "open a 5 Ada");
         Path data = directory.resolve("data");
@@ -99,6 +108,10 @@ class KeelToolTest {
         Call.of("backup", at, directory.resolve("missing/backup")).failed(1, "does not exist");
         Call.of("backup", at, text).failed(1, "is not a backup");
         Call.of("inspect", directory).failed(1, "is not the directory of a member");
+        Call.of("inspect", text).failed(1, "not a backup of keel-host");
+        Call.of("rescue", text).failed(1, "is not a directory");
+        Call.of("members", at, "--timeout=0").failed(2, "at least 1");
+        Call.of("members", "--at= ,").failed(2, "no address");
         Call.of("inspect", data).failed(1, "is already open");
         Call.of("restore", directory.resolve("new"), "--backup", text, "--members", peer, "--address", peer)
                 .failed(2, "--new-cluster");
@@ -199,8 +212,21 @@ class KeelToolTest {
                         directory.resolve("stranger"),
                         "--truststore",
                         directory.resolve("operator"))
-                .failed(3, "no member has accepted the request");
-        Call.of("status", at, "--keystore", directory.resolve("operator"))
-                .failed(3, "no member has accepted the request");
+                .failed(3, "the member refuses the operator's certificate");
+        Call.of("status", secured, "--keystore", directory.resolve("stranger"))
+                .failed(3, "the tool refuses the member's certificate");
+        Call.of("status", at, "--keystore", directory.resolve("operator")).failed(3, "may have no TLS");
+
+        SSLContext misnamed = Certificates.context(Certificates.make(directory, "other", "other.example"), key);
+        Call.of(
+                        "status",
+                        "--at=127.0.0.1:"
+                                + AdminPort.open(host, "127.0.0.1:0", () -> misnamed)
+                                        .port(),
+                        "--keystore",
+                        directory.resolve("operator"),
+                        "--truststore",
+                        directory.resolve("other"))
+                .failed(3, "the certificate is for [other.example]");
     }
 }

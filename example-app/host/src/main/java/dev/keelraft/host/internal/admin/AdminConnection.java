@@ -1,5 +1,7 @@
 package dev.keelraft.host.internal.admin;
 
+import dev.keelraft.host.internal.net.PeerCertificates;
+import dev.keelraft.host.internal.threads.Clock;
 import java.io.BufferedOutputStream;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
@@ -7,7 +9,10 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PushbackInputStream;
+import java.net.InetAddress;
+import java.net.ProtocolException;
 import java.net.Socket;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -16,16 +21,21 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 
 /** Serves the one request of a connection to the admin port, on the caller's thread. */
-public final class AdminConnection {
+final class AdminConnection {
     private static final int TLS_HANDSHAKE = 0x16;
-    private static final int REQUEST_SECONDS = 10;
+    private static final int REQUEST_SECONDS = 5;
     private static final int TEXT_CHARS_MAX = 2000;
+
+    /** Enough for the longest address of a member. */
+    private static final int MAX_REQUEST_BYTES = 16 << 10;
+
+    private static final int MAX_LINGER_BYTES = 128 << 10;
 
     /** A tool that stops reading would hold up all later backups of the host. */
     private static final int STALLED_SECONDS = 60;
@@ -34,23 +44,31 @@ public final class AdminConnection {
     private final Administration administration;
     private final Object writing = new Object();
 
-    /** Counts the writes. */
-    private final AtomicLong progress = new AtomicLong();
+    private final Clock clock;
+    private volatile long deadlineNanos;
 
-    public AdminConnection(Socket socket, Administration administration) {
+    AdminConnection(Socket socket, Administration administration, Clock clock) {
         this.socket = socket;
         this.administration = administration;
+        this.clock = clock;
+        allow(REQUEST_SECONDS);
     }
 
-    /** Reads the request, and replies. With TLS, the other process must have a certificate. */
-    public void serve(Optional<Supplier<SSLContext>> tls) throws IOException {
-        CompletableFuture<Boolean> read = new CompletableFuture<>();
-        var unused = read.completeOnTimeout(false, REQUEST_SECONDS, TimeUnit.SECONDS)
-                .thenAccept(inTime -> {
-                    if (!inTime) {
-                        close();
-                    }
-                });
+    private void allow(int seconds) {
+        deadlineNanos = clock.nanos() + TimeUnit.SECONDS.toNanos(seconds);
+    }
+
+    InetAddress origin() {
+        return socket.getInetAddress();
+    }
+
+    /**
+     * Reads the request, and replies. With TLS, the other process must have a certificate.
+     *
+     * @param admission decides whether the port has capacity for a valid request
+     */
+    void serve(Optional<Supplier<SSLContext>> tls, BooleanSupplier admission) throws IOException {
+        socket.setTcpNoDelay(true);
         PushbackInputStream plain = new PushbackInputStream(socket.getInputStream());
         int first = plain.read();
         plain.unread(first);
@@ -63,20 +81,32 @@ public final class AdminConnection {
             fail("this is the admin port, which only keel-tool can use", out);
             return;
         }
-        List<String> request = AdminWire.read(in);
-        read.complete(true);
+
         if (tls.isPresent() && !isSecured) {
             fail("this port needs TLS and a certificate: see --keystore and --truststore", out);
             return;
         }
-        reply(request, out);
+        List<String> request;
+        try {
+            request = AdminWire.read(in, MAX_REQUEST_BYTES);
+        } catch (ProtocolException e) {
+            fail(String.valueOf(e.getMessage()), out);
+            return;
+        }
+        if (admission.getAsBoolean()) {
+            allow(STALLED_SECONDS);
+            reply(request, out);
+        } else {
+            fail(AdminWire.BUSY, out);
+        }
     }
 
     private Socket secure(SSLContext context, int first) throws IOException {
         SSLSocket secured = (SSLSocket) context.getSocketFactory()
-                .createSocket(socket, new ByteArrayInputStream(new byte[] {(byte) first}), true);
+                .createSocket(socket, new ByteArrayInputStream(new byte[] {(byte) first}), false);
         secured.setNeedClientAuth(true);
         secured.startHandshake();
+        PeerCertificates.checkDates(secured.getSession(), Instant.now());
         return secured;
     }
 
@@ -107,7 +137,6 @@ public final class AdminConnection {
 
     private <T> T await(Future<T> answer, DataOutputStream out)
             throws IOException, ExecutionException, InterruptedException {
-        closeIfStalled(-1);
         while (true) {
             try {
                 return answer.get(1, TimeUnit.SECONDS);
@@ -117,21 +146,11 @@ public final class AdminConnection {
         }
     }
 
-    /* On a timer, because each thread that writes can be the one that is blocked. */
-    private void closeIfStalled(long before) {
-        long now = progress.get();
-        if (now == before) {
-            close();
-        } else if (!socket.isClosed()) {
-            CompletableFuture.delayedExecutor(STALLED_SECONDS, TimeUnit.SECONDS).execute(() -> closeIfStalled(now));
-        }
-    }
-
     private void signWaiting(DataOutputStream out) throws IOException {
         synchronized (writing) {
             out.writeByte(AdminWire.WAITING);
             out.flush();
-            progress.incrementAndGet();
+            allow(STALLED_SECONDS);
         }
     }
 
@@ -148,7 +167,7 @@ public final class AdminConnection {
                     out.writeByte(AdminWire.DATA);
                     out.writeInt(length);
                     out.write(bytes, offset, length);
-                    progress.incrementAndGet();
+                    allow(STALLED_SECONDS);
                 }
             }
         };
@@ -164,8 +183,25 @@ public final class AdminConnection {
         return text.substring(0, Math.min(text.length(), TEXT_CHARS_MAX));
     }
 
+    /** Waits for the other side to close. A close with unread bytes could destroy the reason of a refusal on its way. */
+    void linger() {
+        try {
+            socket.shutdownOutput();
+            socket.getInputStream().skipNBytes(MAX_LINGER_BYTES);
+        } catch (IOException e) {
+            // The other side has closed, or its time is over.
+        }
+    }
+
+    /** Closes the connection if its time is over. Any thread, because each thread that uses it can be blocked. */
+    void closeIfOverdue() {
+        if (clock.nanos() - deadlineNanos > 0) {
+            close();
+        }
+    }
+
     /** Closes the connection. Any thread. */
-    public void close() {
+    void close() {
         try {
             socket.close();
         } catch (IOException e) {

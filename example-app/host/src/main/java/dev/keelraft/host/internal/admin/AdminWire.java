@@ -1,14 +1,13 @@
 package dev.keelraft.host.internal.admin;
 
+import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.net.InetSocketAddress;
+import java.net.ProtocolException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** The bytes between keel-tool and the admin port. A connection carries one request. */
 /*
@@ -33,21 +32,12 @@ public final class AdminWire {
     /** The failure of a request that only the leader takes. */
     public static final String NOT_LEADER = "this member does not lead";
 
+    /** The failure of a request for which the port has no capacity. */
+    public static final String BUSY = "the admin port has too many requests already";
+
     private static final int WORDS_MAX = 256;
-    private static final Pattern ADDRESS = Pattern.compile("(?:\\[([0-9a-fA-F:.%\\w]+)]|([^\\s:/\\[\\]]+)):(\\d{1,5})");
 
     private AdminWire() {}
-
-    /** Reads {@code host:port} or {@code [IPv6 address]:port}, and looks the name up. */
-    public static InetSocketAddress address(String text) {
-        Matcher parts = ADDRESS.matcher(text.strip());
-        if (!parts.matches() || Integer.parseInt(parts.group(3)) > 65_535) {
-            throw new IllegalArgumentException("invalid address \"" + text
-                    + "\": expected host:port or [IPv6 address]:port, such as 127.0.0.1:7200");
-        }
-        return new InetSocketAddress(
-                Objects.requireNonNullElse(parts.group(1), parts.group(2)), Integer.parseInt(parts.group(3)));
-    }
 
     public static void write(List<String> words, DataOutputStream out) throws IOException {
         out.writeInt(words.size());
@@ -56,14 +46,29 @@ public final class AdminWire {
         }
     }
 
-    public static List<String> read(DataInputStream in) throws IOException {
+    /**
+     * Reads a list.
+     *
+     * @throws ProtocolException if its words have more than {@code maxBytes}, before they take that memory
+     */
+    public static List<String> read(DataInputStream in, int maxBytes) throws IOException {
         int count = in.readInt();
         if (count < 0 || count > WORDS_MAX) {
-            throw new IOException("invalid number of words: " + count);
+            throw new ProtocolException("invalid number of words: " + count);
         }
         List<String> words = new ArrayList<>();
+        int left = maxBytes;
         while (words.size() < count) {
-            words.add(in.readUTF());
+            int length = in.readUnsignedShort();
+            left -= length;
+            if (left < 0) {
+                throw new ProtocolException("the request has more than " + maxBytes + " bytes");
+            }
+            byte[] word = ByteBuffer.allocate(Short.BYTES + length)
+                    .putShort((short) length)
+                    .array();
+            in.readFully(word, Short.BYTES, length);
+            words.add(new DataInputStream(new ByteArrayInputStream(word)).readUTF());
         }
         return words;
     }

@@ -1,6 +1,6 @@
 /**
- * The admin port. {@code AdminWire} has the bytes, which keel-tool uses too. {@code AdminConnection} serves one
- * request, and {@code Administration} carries it out.
+ * The admin port. {@code AdminWire} has the bytes, which keel-tool uses too. {@code AdminServer} limits the
+ * connections, {@code AdminConnection} serves one request, and {@code Administration} carries it out.
  */
 @NullMarked
 package dev.keelraft.host.internal.admin;

@@ -55,7 +55,7 @@ public final class Backups {
      */
     public CompletableFuture<Backup> take(GroupHandle handle, Path file, Duration readTimeout, Duration timeout) {
         CompletableFuture<Backup> done = validator.future(validator.deadline(timeout));
-        take(handle.scheduled(), readTimeout, done, (source, writer) -> {
+        var unused = take(handle.scheduled(), readTimeout, done, (source, writer) -> {
             deleteAbandoned(file);
             return BackupFile.write(file, source, writer, () -> !done.isDone());
         });
@@ -65,11 +65,19 @@ public final class Backups {
     /** Writes the same bytes to a stream. The caller must let the stream fail if its reader stops. */
     public CompletableFuture<?> take(GroupHandle handle, OutputStream out, Duration readTimeout, Duration timeout) {
         CompletableFuture<byte[]> done = validator.future(validator.deadline(timeout));
-        take(handle.scheduled(), readTimeout, done, (source, writer) -> BackupFile.write(out, source, writer));
+        CompletableFuture<?> read =
+                take(handle.scheduled(), readTimeout, done, (source, writer) -> BackupFile.write(out, source, writer));
+        // The timeouts of the reads run on the loop thread, which may be stuck. This one does not.
+        CompletableFuture<Boolean> begun =
+                validator.future(validator.deadline(readTimeout) + RequestValidator.nanosOf(readTimeout));
+        var unused = read.thenRun(() -> begun.complete(true));
+        var unusedToo = begun.exceptionally(done::completeExceptionally);
         return done;
     }
 
-    private <T> void take(ScheduledGroup group, Duration readTimeout, CompletableFuture<T> done, Target<T> target) {
+    /** Returns a future that completes when the reads have ended, in any way. */
+    private <T> CompletableFuture<?> take(
+            ScheduledGroup group, Duration readTimeout, CompletableFuture<T> done, Target<T> target) {
         CompletableFuture<Object> local = stateFor(group, false, done, target, failure -> {
             if (group.driver().ended().getNow(Optional.empty()).isEmpty() || group.isRemoved()) {
                 done.completeExceptionally(failure);
@@ -87,7 +95,10 @@ public final class Backups {
                 target,
                 failure -> group.submit(
                         local, 0, () -> group.driver().readLocal(0, validator.deadline(readTimeout), local)));
+        CompletableFuture<?> read =
+                current.exceptionallyCompose(failure -> local).handle((state, failure) -> true);
         group.submit(current, 0, () -> group.driver().reads().add(validator.deadline(readTimeout), current));
+        return read;
     }
 
     /**

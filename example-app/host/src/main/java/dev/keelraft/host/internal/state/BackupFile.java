@@ -103,12 +103,17 @@ public final class BackupFile {
             bytes.writeTo(Channels.newOutputStream(new SyncingChannel(unfinished.channel())));
             unfinished.channel().force(true);
             Path whole = unfinished.unlocked();
-            Backup read = read(whole, (point, snapshot) -> {});
+            Backup read = check(whole);
             checkReplaceable(file, sourceOf(whole).orElseThrow());
 
             unfinished.renameTo(file);
             return new Backup(file, read.cluster(), read.group(), read.index(), read.isCurrent(), read.sha256());
         }
+    }
+
+    /** Reads a whole backup, and describes it if it is intact. */
+    public static Backup check(Path file) throws IOException {
+        return read(file, (point, snapshot) -> {});
     }
 
     private static void checkPlace(Path file) throws IOException {
