@@ -9,15 +9,27 @@ import dev.keelraft.host.tcp.ClientPort;
 import dev.keelraft.host.tcp.RaftNode;
 import dev.keelraft.host.tcp.TcpOptions;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.Security;
 import java.util.List;
+import java.util.Optional;
 
-/** A member of the bank: {@code BankServer DIRECTORY ADDRESS INITIAL_MEMBERS CLIENT_ADDRESS ADMIN_ADDRESS}. */
+/**
+ * A member of the bank: {@code BankServer DIRECTORY ADDRESS INITIAL_MEMBERS CLIENT_ADDRESS ADMIN_ADDRESS}.
+ *
+ * <p>The environment variable {@code CLUSTER_ID} has the id of this deployment. {@code KEY_DIRECTORY} turns TLS on, with
+ * the files member.p12, members.p12 and clients.p12, and their password in {@code KEEL_STORE_PASSWORD}. The admin port
+ * has TLS if operators.p12 is there too, and otherwise needs a loopback address.
+ */
 public final class BankServer {
     public static final long CLUSTER = 78;
 
     /** The environment variable that forbids a bootstrap, unless it is missing or false. */
     private static final String CLUSTER_EXISTS = "CLUSTER_EXISTS";
+
+    private static final Optional<Path> KEY_DIRECTORY =
+            Optional.ofNullable(System.getenv("KEY_DIRECTORY")).map(Path::of);
 
     private BankServer() {}
 
@@ -27,8 +39,15 @@ public final class BankServer {
 
     /** Serves until the process is told to end. */
     public static void run(String[] arguments, DiskStateMachine.Opener<Bank> banks) throws IOException {
-        RaftNode<Bank> node = RaftNode.builder(CLUSTER, Path.of(arguments[0]), arguments[1], List.of(arguments[2]))
+        // A member may return at another IP address. By default, the JVM keeps a lookup for 30 s, or 10 s if it failed.
+        Security.setProperty("networkaddress.cache.ttl", "2");
+        Security.setProperty("networkaddress.cache.negative.ttl", "1");
+        long cluster = Long.parseLong(System.getenv()
+                .getOrDefault("CLUSTER_ID", Long.toString(CLUSTER))
+                .strip());
+        RaftNode<Bank> node = RaftNode.builder(cluster, Path.of(arguments[0]), arguments[1], List.of(arguments[2]))
                 .options(HostOptions.builder().raiseVersionOnRequest(true).build())
+                .tcp(trusting("members.p12"))
                 .clusterExists(!System.getenv()
                         .getOrDefault(CLUSTER_EXISTS, "false")
                         .strip()
@@ -36,13 +55,31 @@ public final class BankServer {
                 .startOnDisk(banks);
         Runtime.getRuntime().addShutdownHook(new Thread(node::close));
         try (node) {
-            ClientPort.open(node.host(), arguments[3], TcpOptions.defaults())
+            ClientPort.open(node.host(), arguments[3], trusting("clients.p12"))
                     .serve(
                             node.group(),
                             (bank, account) -> Long.toString(bank.balance(new String(account, UTF_8)))
                                     .getBytes(UTF_8));
-            AdminPort.open(node.host(), arguments[4]);
+            if (KEY_DIRECTORY.isPresent() && Files.exists(KEY_DIRECTORY.get().resolve("operators.p12"))) {
+                AdminPort.open(node.host(), arguments[4], keys("operators.p12"));
+            } else {
+                AdminPort.open(node.host(), arguments[4]);
+            }
             node.ended().join();
         }
+    }
+
+    private static TcpOptions trusting(String authority) throws IOException {
+        return KEY_DIRECTORY.isEmpty()
+                ? TcpOptions.defaults()
+                : TcpOptions.builder().tls(keys(authority)).build();
+    }
+
+    private static Keys keys(String authority) throws IOException {
+        Path directory = KEY_DIRECTORY.orElseThrow();
+        return new Keys(
+                directory.resolve("member.p12"),
+                directory.resolve(authority),
+                System.getenv().getOrDefault("KEEL_STORE_PASSWORD", ""));
     }
 }

@@ -68,7 +68,7 @@ final class ApiServer implements AutoCloseable {
     private HttpRequest request(String method, String path, String body) {
         return HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + port + path))
                 .header("Authorization", "Bearer " + token)
-                .header("Content-Type", "application/json")
+                .header("Content-Type", body.startsWith("apiVersion:") ? "application/yaml" : "application/json")
                 .method(method, BodyPublishers.ofString(body))
                 .build();
     }

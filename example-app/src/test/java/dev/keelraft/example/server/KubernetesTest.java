@@ -48,6 +48,30 @@ class KubernetesTest {
     }
 
     @Test
+    void an_api_server_accepts_the_manifest_of_keel_host() throws Exception {
+        need("kube-apiserver");
+        String page = Files.readString(Path.of("host/docs/how-to/kubernetes.md"));
+        String[] objects = page.replaceAll("(?s).*```yaml\\R(.*?)```.*", "$1").split("---\\R", -1);
+        List<String> paths = List.of(
+                "/api/v1/namespaces/default/services",
+                "/apis/policy/v1/namespaces/default/poddisruptionbudgets",
+                "/apis/apps/v1/namespaces/default/statefulsets");
+        assertThat(objects).hasSameSizeAs(paths);
+        try (TestCluster cluster = new TestCluster(directory, 1, 8 << 20).startAll();
+                ApiServer api = new ApiServer(directory, cluster.clientUrls())) {
+            Await.that(
+                    "Kubernetes",
+                    () -> api.codeOf("GET", "/readyz", "") == 200 && api.codeOf("POST", MAPS, map("first", "")) == 201);
+            for (int i = 0; i < objects.length; i++) {
+                String path = paths.get(i) + "?fieldValidation=Strict";
+                assertThat(api.codeOf("POST", path, objects[i].replace("selector:", "selektor:")))
+                        .isEqualTo(400);
+                assertThat(metadata(api.call("POST", path, objects[i]), "name")).isEqualTo("bank");
+            }
+        }
+    }
+
+    @Test
     void an_api_server_loses_no_write_and_no_event_when_the_leader_stops() throws Exception {
         need("kube-apiserver");
         try (TestCluster cluster = new TestCluster(directory, 3, 8 << 20).startAll();

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.ObjIntConsumer;
 import java.util.stream.Collectors;
 
 /** Plays Kubernetes for the bank: pods with one command line, stable addresses, and volumes that outlive them. */
@@ -33,6 +34,9 @@ final class StatefulSet implements AutoCloseable {
 
     /** The release of Keel in the image of later starts. */
     Release release = Release.THIS_BUILD;
+
+    /** Adjusts the process of a pod, by its number, before later starts. */
+    ObjIntConsumer<ProcessBuilder> template = (process, pod) -> {};
 
     /** The usual program of a pod. */
     public static final class Pod {
@@ -104,7 +108,12 @@ final class StatefulSet implements AutoCloseable {
         options.addAll(List.of("-Xmx128m", "-Dimage=" + image, "-Djava.io.tmpdir=" + directory));
         List<String> arguments =
                 List.of(volume(pod).toString(), address(pod), initialMembers(), forClients(pod), forOperators(pod));
-        pods.put(pod, JavaProcess.start(program, options, arguments, log(pod, release)));
+        ProcessBuilder process = JavaProcess.of(program, options, arguments)
+                .redirectErrorStream(true)
+                .redirectOutput(
+                        ProcessBuilder.Redirect.appendTo(log(pod, release).toFile()));
+        template.accept(process, pod);
+        pods.put(pod, process.start());
     }
 
     /** Returns the option that gives the tool the admin ports of all running pods. */
