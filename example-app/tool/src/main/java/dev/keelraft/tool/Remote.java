@@ -31,9 +31,6 @@ final class Remote {
     /** Unless it is the last one, a member that sends no part of its backup for so long is left for the next. */
     private static final long BACKUP_IDLE_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-    /** These say that the group has decided, so another member would say the same. */
-    private static final Set<RequestFailure> FINAL = Set.of(RequestFailure.CHANGE_REFUSED, RequestFailure.TOO_LARGE);
-
     private static final Set<String> CHANGES = Set.of("add", "remove", "transfer", "raise");
 
     private static final String PASSWORD = "KEEL_STORE_PASSWORD";
@@ -113,8 +110,7 @@ final class Remote {
 
                 problems.add(members.get(i) + ": " + e.getMessage() + advice(e, verb, exchange));
                 exitCode = e.exitCode == Failure.FAILED ? Failure.FAILED : exitCode;
-                if (FINAL.stream()
-                        .anyMatch(failure -> String.valueOf(e.getMessage()).startsWith(failure.text()))) {
+                if (isFinal(e, verb)) {
                     break;
                 }
             } catch (IOException e) {
@@ -134,6 +130,13 @@ final class Remote {
                 exitCode,
                 (nanosLeft(verb) > 0 ? "no member has accepted the request. " : "the time of --timeout is over. ")
                         + String.join("; ", problems));
+    }
+
+    /* Another member would give the same answer, and would run a failed migration once more for it. */
+    private static boolean isFinal(Failure failure, String verb) {
+        String text = String.valueOf(failure.getMessage());
+        return text.startsWith(RequestFailure.CHANGE_REFUSED.text())
+                || (verb.equals("raise") && text.startsWith(RequestFailure.NOT_READY.text()));
     }
 
     private static String advice(Failure failure, String verb, Exchange exchange) {

@@ -20,6 +20,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +41,20 @@ class KeelToolTest {
     private String peer = "";
     private String at = "";
 
+    private static final class DefectiveBank extends Bank {
+        DefectiveBank(Path store) throws IOException {
+            super(store, ACCOUNTS);
+        }
+
+        @Override
+        protected byte[] apply(Connection db, long index, byte[] command) throws SQLException {
+            if (new String(command, UTF_8).equals("defect")) {
+                throw new AssertionError("a defect");
+            }
+            return super.apply(db, index, command);
+        }
+    }
+
     @AfterEach
     void close() throws Exception {
         for (AutoCloseable each : open) {
@@ -56,10 +72,10 @@ class KeelToolTest {
                 HostOptions.builder().raiseVersionOnRequest(true).build());
         open.add(host);
         RaftGroup<Bank> group = host.groupOnDisk(1, banks, Map.of(1L, peer));
+        at = "--at=127.0.0.1:" + AdminPort.open(host, "127.0.0.1:0").port();
         for (String command : commands) {
             group.withTimeout(Await.PATIENCE).propose(command.getBytes(UTF_8)).join();
         }
-        at = "--at=127.0.0.1:" + AdminPort.open(host, "127.0.0.1:0").port();
         return host;
     }
 
@@ -144,21 +160,35 @@ class KeelToolTest {
     }
 
     @Test
-    void a_migration_that_ends_the_group_leaves_a_backup_for_the_old_code_and_a_way_forward() throws IOException {
+    void a_failed_migration_is_explained_and_not_repeated_at_the_next_member() throws IOException {
         start(store -> new Bank(store, Bank.ACCOUNTS), "open a 5 Ada", "open b 7 Ada")
                 .close();
-        RaftHost failing = start(
+        RaftHost host = start(
                 store -> new Bank(store, Bank.ACCOUNTS, "CREATE UNIQUE INDEX owners ON accounts (owner)"),
                 "open c 1 Bob");
+        String both = at + ",127.0.0.1:" + AdminPort.open(host, "127.0.0.1:0").port();
+
+        Call.typing("no\n", "raise-version", both, "2").failed(4, "nothing was changed");
+        Call raise = Call.of("raise-version", both, "2", "--yes");
+
+        raise.failed(1, "UNIQUE constraint failed");
+        assertThat(raise.err()).containsOnlyOnce("127.0.0.1");
+        Call.untilSuccess(() -> Call.of("health", at));
+    }
+
+    @Test
+    void a_command_that_ends_the_group_leaves_a_backup_and_a_way_forward() throws Exception {
+        RaftHost first = start(store -> new Bank(store, Bank.ACCOUNTS), "open a 5 Ada", "open b 7 Ada", "open c 1 Bob");
         Path current = directory.resolve("current");
         Call.of("backup", at, current).succeeded();
-        Call.typing("no\n", "raise-version", at, "2").failed(4, "nothing was changed");
-        Call.of("raise-version", at, "2", "--yes").failed(1, "UNIQUE constraint failed");
-        assertThat(Call.of("health", at).out()).contains("STOPPED", "UNIQUE constraint failed");
+        first.close();
+        assertThatThrownBy(() -> start(DefectiveBank::new, "defect")).hasMessageContaining("stopped");
+        Await.that("the end of the group", () -> Call.of("health", at).out().contains("a defect"));
+        assertThat(Call.of("health", at).out()).contains("STOPPED");
         Path backup = directory.resolve("backup");
         Call.of("backup", at, current).failed(1, "choose another name");
         Call.of("backup", at, backup).failed(1, "may lack acknowledged commands");
-        failing.close();
+        close();
 
         start(Bank::new, "transfer a c 1").close();
 
