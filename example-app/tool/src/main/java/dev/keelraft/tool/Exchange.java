@@ -119,9 +119,9 @@ final class Exchange {
         try {
             return lookup.get(millisLeft(SILENCE_MILLIS), TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
-            throw new IOException("the host name is unknown", e);
+            throw new Failure(Failure.UNREACHABLE, "the host name is unknown");
         } catch (TimeoutException e) {
-            throw new IOException("the lookup of the host name has timed out", e);
+            throw new Failure(Failure.UNREACHABLE, "the lookup of the host name has timed out");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the tool was interrupted");
@@ -163,7 +163,8 @@ final class Exchange {
         int magic = in.readInt();
         if (magic != AdminWire.MAGIC) {
             isSent = false;
-            throw new IOException(
+            throw new Failure(
+                    Failure.UNREACHABLE,
                     magic == OTHER_PORT
                             ? "this is a port for members or clients, and not the admin port"
                             : "this is not a port of Keel");
@@ -221,7 +222,9 @@ final class Exchange {
                     + failure.getMessage();
         }
         if (PeerCertificates.isBrokenConnection(failure)) {
-            return "the port has closed the connection";
+            return failure.getMessage() == null
+                    ? "the port has closed the connection"
+                    : "the connection has failed: " + failure.getMessage();
         }
         return (failure instanceof SSLException ? "the port may have no TLS: " : "") + failure.getMessage();
     }
