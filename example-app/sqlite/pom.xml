@@ -14,6 +14,10 @@
   <name>Keel for SQLite</name>
   <description>A replicated state machine whose state is an SQLite database.</description>
 
+  <properties>
+    <keel.mutants.skip>false</keel.mutants.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.keelraft</groupId>
@@ -70,6 +74,9 @@
               <reportsDirectory>${project.build.directory}/surefire-reports-oldest-driver</reportsDirectory>
               <includes>
                 <include>SqliteStateMachineTest</include>
+                <include>CommandsTest</include>
+                <include>MigrationTest</include>
+                <include>FilesTest</include>
               </includes>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>org.xerial:sqlite-jdbc</classpathDependencyExclude>

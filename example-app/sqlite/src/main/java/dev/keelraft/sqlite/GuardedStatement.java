@@ -21,8 +21,9 @@ import org.sqlite.core.DB;
 
 /** A statement that the user gets. The driver's statement may come from a cache, and must behave like a new one. */
 final class GuardedStatement extends Guarded implements Session.Resource {
-    private interface Execution<T extends @Nullable Object> {
-        T run() throws SQLException;
+    private interface Execution {
+        @Nullable
+        Object run() throws SQLException;
     }
 
     private final Statement real;
@@ -180,7 +181,8 @@ final class GuardedStatement extends Guarded implements Session.Resource {
         long count = 0;
         for (Sql sql : Sql.all(text)) {
             session.check();
-            count += run(session.statements.of(sql.text()), () -> real.executeLargeUpdate(sql.text()));
+            count += (long)
+                    requireNonNull(run(session.statements.of(sql.text()), () -> real.executeLargeUpdate(sql.text())));
         }
         updateCount = count;
         return method.getReturnType() == long.class ? (Object) count : (Object) (int) count;
@@ -203,7 +205,7 @@ final class GuardedStatement extends Guarded implements Session.Resource {
     }
 
     private @Nullable Object execute(Statements.Judged judged, Method method, Object[] arguments) throws SQLException {
-        Object result = this.<@Nullable Object>run(judged, () -> forward(method, arguments, this));
+        Object result = run(judged, () -> forward(method, arguments, this));
         if (result instanceof Number count) {
             updateCount = count.longValue();
         } else if (Objects.equals(result, false)) {
@@ -214,14 +216,14 @@ final class GuardedStatement extends Guarded implements Session.Resource {
         return result;
     }
 
-    private <T extends @Nullable Object> T run(Statements.Judged judged, Execution<T> execution) throws SQLException {
+    private @Nullable Object run(Statements.Judged judged, Execution execution) throws SQLException {
         program = (judged.isValid() ? judged : session.statements.of(judged.text)).program;
         updateCount = -1;
         deadlineNanos = timeoutSeconds > 0 ? System.nanoTime() + TimeUnit.SECONDS.toNanos(timeoutSeconds) : 0;
         session.starts(this);
         boolean hasSucceeded = false;
         try {
-            T result = execution.run();
+            Object result = execution.run();
             hasSucceeded = true;
             if (program().has(Program.Effect.CHANGES_ROWS)) {
                 session.link.closeKeysOf(real);

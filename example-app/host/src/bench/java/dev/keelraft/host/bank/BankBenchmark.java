@@ -8,11 +8,12 @@ import dev.keelraft.host.bank.BankMember.Store;
 import dev.keelraft.host.internal.disk.StoreDirectories;
 import dev.keelraft.host.tcp.RaftClient;
 import dev.keelraft.host.tcp.TcpOptions;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -21,7 +22,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Measures the bank in three processes: {@code large STORE MEGABYTES}, {@code speed ACCOUNTS TURNS}, or {@code clients TURNS}. */
+/** Measures the bank in three processes: {@code large STORE MEGABYTES OWNER_BYTES}, {@code clients TURNS}, or
+ * {@code speed ACCOUNTS TURNS [JARS]}. The jars are those of an earlier release, for one more bank on SQLite.
+ */
 public final class BankBenchmark {
     private static final List<String> OPTIONS =
             List.of("-XX:TieredStopAtLevel=4", "-Xmx" + System.getenv().getOrDefault("BANK_HEAP", "256m"));
@@ -33,21 +36,29 @@ public final class BankBenchmark {
         System.setProperty("keel.patience.seconds", "1800");
         Path directory = Files.createTempDirectory("keel-bank-");
         if (arguments[0].equals("large")) {
-            large(directory, Store.valueOf(arguments[1]), Long.parseLong(arguments[2]) * 1_000_000);
+            large(
+                    directory,
+                    Store.valueOf(arguments[1]),
+                    Long.parseLong(arguments[2]) * 1_000_000,
+                    Integer.parseInt(arguments[3]));
         } else if (arguments[0].equals("clients")) {
             clients(directory, Integer.parseInt(arguments[1]));
         } else {
-            speed(directory, Integer.parseInt(arguments[1]), Integer.parseInt(arguments[2]));
+            speed(
+                    directory,
+                    Integer.parseInt(arguments[1]),
+                    Integer.parseInt(arguments[2]),
+                    arguments.length > 3 ? arguments[3] : "");
         }
         StoreDirectories.delete(directory);
     }
 
-    private static void large(Path directory, Store store, long bytes) throws IOException {
-        int accounts = BankLoad.accountsFor(bytes);
+    private static void large(Path directory, Store store, long bytes, int ownerBytes) throws IOException {
+        int accounts = BankLoad.accountsFor(bytes, ownerBytes);
         try (BankProcesses bank =
                 new BankProcesses(directory, BankLoad.class, OPTIONS, store, LOG_BYTES).startThree()) {
             long begin = System.nanoTime();
-            String filled = describe(bank.ask(bank.leader(), "fill " + accounts + " true"));
+            String filled = describe(bank.ask(bank.leader(), "fill " + accounts + " " + ownerBytes));
             System.out.printf(
                     "%d accounts after %.0f s: %s; a store has %d MB%n",
                     accounts, secondsSince(begin), filled, megabytesOf(bank, 1));
@@ -89,19 +100,25 @@ public final class BankBenchmark {
     }
 
     /** All banks run side by side, and get their load in turn. */
-    private static void speed(Path directory, int accounts, int turns) throws IOException {
-        Map<Store, BankProcesses> banks = new EnumMap<>(Store.class);
-        Map<Store, List<Double>> rates = new EnumMap<>(Store.class);
+    private static void speed(Path directory, int accounts, int turns, String earlier) throws IOException {
+        Map<String, BankProcesses> banks = new LinkedHashMap<>();
+        Map<String, List<Double>> rates = new LinkedHashMap<>();
         try {
-            for (Store store : List.of(Store.HEAP, Store.ROCKSDB, Store.SQLITE)) {
+            for (String name : List.of("HEAP", "ROCKSDB", "SQLITE", "EARLIER").subList(0, earlier.isEmpty() ? 3 : 4)) {
+                List<String> options = new ArrayList<>(OPTIONS);
+                boolean isEarlier = name.equals("EARLIER");
+                if (isEarlier) {
+                    options.addAll(
+                            List.of("-cp", earlier + File.pathSeparator + System.getProperty("java.class.path")));
+                }
                 BankProcesses bank = new BankProcesses(
-                        Files.createDirectory(directory.resolve(store.name())),
+                        Files.createDirectory(directory.resolve(name)),
                         BankLoad.class,
-                        OPTIONS,
-                        store,
+                        options,
+                        isEarlier ? Store.SQLITE : Store.valueOf(name),
                         LOG_BYTES);
-                banks.put(store, bank.startThree());
-                bank.ask(bank.leader(), "fill " + accounts + " false");
+                banks.put(name, bank.startThree());
+                bank.ask(bank.leader(), "fill " + accounts + " 4");
                 bank.ask(bank.leader(), "transfers " + accounts + " 1024 20");
             }
             for (int turn = 0; turn < turns; turn++) {
@@ -111,7 +128,7 @@ public final class BankBenchmark {
         } finally {
             banks.values().forEach(BankProcesses::close);
         }
-        List<Double> onHeap = requireNonNull(rates.get(Store.HEAP));
+        List<Double> onHeap = requireNonNull(rates.get("HEAP"));
         rates.forEach((store, own) -> System.out.println(store + ": " + quartiles("%.0f", own.stream())
                 + " transfers/s; beside the heap "
                 + quartiles("%.2f", IntStream.range(0, turns).mapToObj(turn -> own.get(turn) / onHeap.get(turn)))));
@@ -122,7 +139,7 @@ public final class BankBenchmark {
         int accounts = 10_000;
         try (BankProcesses bank =
                 new BankProcesses(directory, BankLoad.class, OPTIONS, Store.HEAP, LOG_BYTES).startThree()) {
-            bank.ask(bank.leader(), "fill " + accounts + " false");
+            bank.ask(bank.leader(), "fill " + accounts + " 4");
             for (int[] row : new int[][] {{1, 1024}, {1, 1}, {100, 1024}, {1000, 1024}}) {
                 List<String> address = List.of(bank.clientAddressOf(bank.leader()));
                 List<RaftClient> clients = IntStream.range(0, row[0])

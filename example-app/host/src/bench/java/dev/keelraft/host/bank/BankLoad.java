@@ -19,7 +19,8 @@ import java.util.function.LongPredicate;
 
 /** A {@link BankMember} that can also put load on its own group. */
 public final class BankLoad {
-    private static final int OWNER_BYTES = 4_000;
+    /** About what an account takes in a store, without the name of its owner. */
+    private static final int ACCOUNT_BYTES = 45;
 
     private final BankMember member;
     private volatile boolean mustStop;
@@ -36,9 +37,9 @@ public final class BankLoad {
         Console.run(new BankLoad(member)::answer);
     }
 
-    /** Returns how many accounts with long owners make a state of so many bytes. */
-    static int accountsFor(long bytes) {
-        return (int) (bytes / OWNER_BYTES);
+    /** Returns how many accounts make a state of so many bytes. */
+    static int accountsFor(long bytes, int ownerBytes) {
+        return (int) (bytes / (ACCOUNT_BYTES + ownerBytes));
     }
 
     private static String account(long number) {
@@ -50,8 +51,8 @@ public final class BankLoad {
         switch (words[0]) {
             case "fill" -> {
                 // Random letters, which no store can compress much.
-                byte[] owner = new byte[Boolean.parseBoolean(words[2]) ? OWNER_BYTES * 3 / 4 : 3];
-                return run(256, Long.parseLong(words[1]), Long.MAX_VALUE, number -> {
+                byte[] owner = new byte[Integer.parseInt(words[2]) * 3 / 4];
+                return run(1024, Long.parseLong(words[1]), Long.MAX_VALUE, number -> {
                     random.nextBytes(owner);
                     return "open " + account(number) + " 1000000 "
                             + Base64.getEncoder().encodeToString(owner);

@@ -143,7 +143,7 @@ final class Versions {
                 failures = Math.min(failures + 1, MAX_DOUBLINGS);
                 firstTicks = 0;
                 endNanos = context.host().clock().nanos();
-                nextRoundNanos = endNanos + (PAUSE_TIMEOUTS * context.timing().electionNanos() << failures);
+                nextRoundNanos = endNanos + ((PAUSE_TIMEOUTS * context.timing().electionNanos()) << failures);
             }
         }
     }

@@ -28,6 +28,7 @@ final class ConcurrentQueries {
     }
 
     /** Starts a query whose read index is applied and committed. On the loop thread. */
+    @SuppressWarnings("CollectionUndefinedEquality") // Futures are equal only to themselves.
     <T> void start(ReplicatedState.Query<T> query, long deadline, CompletableFuture<T> answer) {
         if (open.size() >= Reads.MAX_WAITING) {
             answer.completeExceptionally(new RequestFailedException(RequestFailure.TOO_MANY_REQUESTS));
