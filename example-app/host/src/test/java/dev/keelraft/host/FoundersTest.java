@@ -133,11 +133,11 @@ class FoundersTest {
 
     @ParameterizedTest
     @CsvSource({"false, a majority", "true, all"})
-    void a_founder_that_waits_for_ten_election_timeouts_says_once_what_it_needs(boolean all, String needed) {
+    void a_founder_that_waits_for_sixty_election_timeouts_says_once_what_it_needs(boolean all, String needed) {
         requiresAll = all;
         hosts.startDiary(1, 3);
 
-        hosts.network.run(10 * ELECTION_MILLIS);
+        hosts.network.run(60 * ELECTION_MILLIS);
         assertThat(warnings).isEmpty();
         hosts.network.run(LONG_MILLIS);
         assertThat(warnings)

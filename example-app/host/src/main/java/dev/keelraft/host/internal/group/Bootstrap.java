@@ -40,6 +40,9 @@ public final class Bootstrap {
     private static final int UNREACHABLE_TIMEOUTS = 2;
     private static final int SILENT_TIMEOUTS = 10;
 
+    /** Founders often start some time apart. Only a longer wait for them is a warning. */
+    private static final int LATE_TIMEOUTS = 60;
+
     /** What the founder does. */
     enum Decision {
         WAIT,
@@ -72,6 +75,7 @@ public final class Bootstrap {
     private long firstTick;
     private long askedTick;
     private long ticks;
+    private boolean hasExplained;
     private boolean hasWarned;
 
     /**
@@ -215,11 +219,21 @@ public final class Bootstrap {
         if (!isAwaiting && differing.isEmpty() && areEnough(agreeing)) {
             return Decision.BOOTSTRAP;
         }
-        if (ticks > (long) SILENT_TIMEOUTS * electionTicks && !hasWarned) {
+        logWait(agreeing);
+        return Decision.WAIT;
+    }
+
+    private void logWait(long agreeing) {
+        if (hasWarned || ticks <= (long) SILENT_TIMEOUTS * electionTicks) {
+            return;
+        }
+        if (!counts() || ticks > (long) LATE_TIMEOUTS * electionTicks) {
             hasWarned = true;
             warn(reasonToWait(agreeing));
+        } else if (!hasExplained) {
+            hasExplained = true;
+            LOG.log(Level.INFO, "group " + group + ": " + reasonToWait(agreeing));
         }
-        return Decision.WAIT;
     }
 
     /* A founder that does not count only follows all others, if they do. */
