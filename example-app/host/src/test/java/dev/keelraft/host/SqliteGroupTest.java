@@ -246,4 +246,15 @@ class SqliteGroupTest {
                 }))))
                 .isEqualTo(RequestFailure.TIMEOUT);
     }
+
+    @Test
+    void a_new_group_takes_its_first_command_at_its_newest_version_even_if_that_needs_many_entries()
+            throws IOException {
+        startAll(IntStream.range(0, 20)
+                .mapToObj(i -> i == 0 ? USERS : "PRAGMA foreign_keys = " + i % 2 + "; INSERT INTO users VALUES (1)")
+                .toArray(String[]::new));
+        run(2, "DELETE FROM users");
+        assertThat(at(2).version()).isEqualTo(20);
+        assertThat(ask(3, "SELECT count(*) FROM users")).isEqualTo("0");
+    }
 }

@@ -97,6 +97,19 @@ final class Catalog {
         return List.copyOf(byName.values());
     }
 
+    /** Returns the SQL of the user's tables, indexes, views and triggers, by type and name. */
+    SortedMap<String, Sql> definitions(Link link) throws SQLException {
+        SortedMap<String, Sql> definitions = new TreeMap<>();
+        for (List<String> row : link.rows("SELECT type, name, sql FROM sqlite_schema WHERE name NOT GLOB 'sqlite_*'")) {
+            if (named(row.get(1))
+                    .filter(table -> table.isShadow() || table.kind == Kind.OWN)
+                    .isEmpty()) {
+                definitions.put(row.get(0) + " " + keyOf(row.get(1)), Sql.first(row.get(2)));
+            }
+        }
+        return definitions;
+    }
+
     Optional<Table> named(String name) {
         return Optional.ofNullable(byName.get(keyOf(name)));
     }

@@ -8,6 +8,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
+import org.sqlite.core.Codes;
 
 /** One run of a command, or of a statement in a migration. It decides whose fault a failure is. */
 final class CommandSession extends Session {
@@ -38,6 +39,7 @@ final class CommandSession extends Session {
     private final Program all = new Program();
 
     private @Nullable GuardedStatement lastInsert;
+    private @Nullable StoredDates storedDates;
 
     /** Why the command is refused, even if it catches the exception. */
     private @Nullable SQLException verdict;
@@ -66,6 +68,9 @@ final class CommandSession extends Session {
         }
         try {
             check();
+            if (thrown == null && hasUncommitted) {
+                throw new SQLException("the command has switched auto-commit off, and has not committed its changes");
+            }
             if (thrown == null && all.has(Effect.WRITES_VIRTUAL_TABLE)) {
                 // A full-text index keeps its changes in memory until then, and writing them can fail.
                 link.step("SAVEPOINT keel_flush");
@@ -90,11 +95,14 @@ final class CommandSession extends Session {
         return Optional.ofNullable(thrown);
     }
 
-    /** Returns a failure that is either a full disk, or the end of an AUTOINCREMENT. SQLite has one code for both. */
+    /**
+     * Returns a failure that can be one of the member or of the SQL. SQLite reports the end of an AUTOINCREMENT as a full
+     * disk, and a value over 2 GiB as a lack of memory.
+     */
     Optional<SQLException> ambiguousFailure() {
         return Optional.ofNullable(storeFailure)
-                .filter(failure -> failure.getErrorCode() == SQLiteErrorCode.SQLITE_FULL.code
-                        && all.has(Effect.USES_AUTOINCREMENT));
+                .filter(failure -> failure.getErrorCode() == Codes.SQLITE_NOMEM
+                        || (failure.getErrorCode() == Codes.SQLITE_FULL && all.has(Effect.USES_AUTOINCREMENT)));
     }
 
     boolean has(Effect effect) {
@@ -105,9 +113,13 @@ final class CommandSession extends Session {
         return budget;
     }
 
-    /** Notes that a row has got the highest rowid, after which SQLite draws random ones. */
-    void usedHighestRowid() {
-        verdict = new SQLException("an INTEGER PRIMARY KEY must be below " + Long.MAX_VALUE);
+    /** Notes an inserted or updated row. After the highest rowid, SQLite would draw random ones. */
+    void wrote(String table, long rowid) {
+        if (rowid == Long.MAX_VALUE) {
+            verdict = new SQLException("an INTEGER PRIMARY KEY must be below " + Long.MAX_VALUE);
+        } else if (storedDates != null) {
+            storedDates.wrote(table, rowid);
+        }
     }
 
     @Override
@@ -158,19 +170,29 @@ final class CommandSession extends Session {
             lastInsert.key = lastInsert == statement || lastInsert.isClosed() ? Optional.empty() : keyOf(lastInsert);
             lastInsert = null;
         }
-        writer.functions.runs(program, statement.hasNowParameter());
+        if (program.has(Effect.DEFERS_ALL_KEYS)) {
+            link.run("PRAGMA defer_foreign_keys = ON");
+        }
+        storedDates = StoredDates.areAmbiguousIn(program) ? new StoredDates(link, writer.functions, program) : null;
+        writer.functions.runs(program);
     }
 
     @Override
     void continues(GuardedStatement statement) {
         budget.spend(Budget.STEPS_PER_CALL);
-        writer.functions.runs(statement.program(), statement.hasNowParameter());
+        writer.functions.runs(statement.program());
     }
 
     @Override
     void finished(GuardedStatement statement, boolean hasSucceeded) throws SQLException {
         Program program = statement.program();
 
+        hasUncommitted |= isInTransaction
+                && hasSucceeded
+                && (program.has(Effect.CHANGES_ROWS) || program.has(Effect.CHANGES_SCHEMA));
+        if (storedDates != null && verdict == null && writer.isInTransaction()) {
+            verdict = storedDates.check().orElse(null);
+        }
         lastInsert = hasSucceeded && program.has(Effect.GENERATES_KEY) ? statement : lastInsert;
         if (program.has(Effect.CHANGES_SCHEMA)) {
             writer.forgetSchema();

@@ -20,6 +20,7 @@ final class Commands {
     private final Writer writer;
     private final List<Command> uncommitted = new ArrayList<>();
     private boolean isLastRowidClear;
+    private boolean defersAllKeys;
     private byte @Nullable [] result;
 
     Commands(Writer writer) {
@@ -55,12 +56,16 @@ final class Commands {
     }
 
     private CommandSession run(Command command, Budget.Limits limits, boolean isExact) throws SQLException {
+        if (defersAllKeys) {
+            writer.link.run("PRAGMA defer_foreign_keys = OFF");
+        }
         writer.clearCounters(isLastRowidClear);
         writer.link.step("SAVEPOINT keel_command");
         writer.functions.useTime(command.time);
         CommandSession session = writer.newSession(limits, isExact);
         result = session.run(command.work);
         isLastRowidClear = !session.has(Effect.SETS_LAST_ROWID);
+        defersAllKeys = session.has(Effect.DEFERS_ALL_KEYS);
         return session;
     }
 

@@ -13,7 +13,6 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -72,8 +71,8 @@ final class Database {
     /** The thread that has changed the open transaction; null if that is empty. */
     private volatile @Nullable Thread changing;
 
-    /** The SQL of the versions in the open transaction. */
-    private final List<String> migrated = new ArrayList<>();
+    /** Whether the open transaction is that of a migration. */
+    private boolean hasMigrated;
 
     /** Whether a change has begun and not ended, so that the transaction must not be committed. */
     private boolean isHalfway;
@@ -195,7 +194,9 @@ final class Database {
                     return;
                 }
                 leaveOldRules();
-                orThrow(migrate(0, schema.between(0, version), hasGate ? Optional.of(Instant.EPOCH) : time));
+                for (int next = 1; next <= version; next++) {
+                    migrateAlone(next, hasGate ? Optional.of(Instant.EPOCH) : time);
+                }
             }
             commit();
         });
@@ -210,52 +211,54 @@ final class Database {
         run("migrate", () -> {
             if (old != null) {
                 old.migrate(schema.between(version - 1, version).get(0));
-                return;
+            } else if (Facts.lastVersion(link()) < version) {
+                migrateAlone(version, time());
             }
-            // The versions of one transaction run together, because they share the switch for foreign keys.
-            int from = version - 1 - migrated.size();
-            if (migrated.isEmpty()) {
-                commit();
-                changing = Thread.currentThread();
-            }
-            orThrow(migrate(from, schema.between(from, version), time()));
         });
     }
 
-    private static void orThrow(Optional<String> failure) throws SQLException {
-        if (failure.isPresent()) {
-            throw new SQLException(failure.get());
+    /*
+     * A host commits before a rise. But a state machine that wraps this one can get several versions in one entry. Then
+     * this commits the last one without the host's rows, and the replay after a crash skips it.
+     */
+    private void migrateAlone(int version, Optional<Instant> now) throws SQLException {
+        commit();
+        changing = Thread.currentThread();
+        orThrow(migrate(version - 1, schema.between(version - 1, version), now));
+    }
+
+    private static void orThrow(Migration.Result result) throws SQLException {
+        if (result.failure().isPresent()) {
+            throw new SQLException(result.failure().get());
         }
     }
 
-    private Optional<String> migrate(int from, List<String> texts, Optional<Instant> now) throws SQLException {
-        Writer present = requireNonNull(writer);
-        present.functions.useTime(now);
+    private Migration.Result migrate(int from, List<String> texts, Optional<Instant> now) throws SQLException {
+        requireNonNull(writer).functions.useTime(now);
         requireNonNull(commands).committed();
-        migrated.clear();
-        Optional<String> failure = Migration.run(present, from + 1, texts);
-        if (failure.isEmpty()) {
-            migrated.addAll(texts);
-            Facts.record(schema, from + texts.size(), link());
+        Migration.Result result = Migration.run(writer, from + 1, texts);
+        hasMigrated = result.failure().isEmpty();
+        if (hasMigrated) {
+            Facts.record(schema, from + result.versions(), link());
         }
-        return failure;
+        return result;
     }
 
     /** See {@link StoreHooks#follow}. */
-    Optional<String> follow(int version, Plan plan) {
+    Migration.Result follow(int version, Plan plan) {
         return change("migrate", () -> {
             schema.checkRan(version, plan.before());
             if (plan.texts().isEmpty()) {
                 passGate(version);
-                return Optional.empty();
+                return new Migration.Result(0, Optional.empty());
             }
-            Optional<String> failure = migrate(version, plan.texts(), time());
+            Migration.Result result = migrate(version, plan.texts(), time());
             long fingerprint = plan.before();
-            for (int i = 0; i < plan.texts().size() && failure.isEmpty(); i++) {
+            for (int i = 0; i < result.versions(); i++) {
                 fingerprint = Schema.fingerprint(fingerprint, plan.texts().get(i));
                 schema.checkRan(version + i + 1, fingerprint);
             }
-            return failure;
+            return result;
         });
     }
 
@@ -301,7 +304,7 @@ final class Database {
                         + " release 0.5.0, without holdBackNewFormats"));
             }
             // Only without a host, which commits after a migration.
-            if (!migrated.isEmpty()) {
+            if (hasMigrated) {
                 commit();
                 changing = Thread.currentThread();
             }
@@ -372,8 +375,8 @@ final class Database {
         if (commands != null) {
             commands.committed();
         }
-        if (!migrated.isEmpty()) {
-            migrated.clear();
+        if (hasMigrated) {
+            hasMigrated = false;
             requireNonNull(writer).begin(true);
         }
         changing = null;
@@ -422,9 +425,7 @@ final class Database {
     void close() throws IOException {
         try {
             file.close();
-            if (writer != null) {
-                writer.close();
-            }
+
         } catch (SQLException e) {
             throw failure("close", e);
         }

@@ -31,6 +31,10 @@ final class Facts {
         }
     }
 
+    static long lastVersion(Link link) throws SQLException {
+        return link.number("SELECT max(number) FROM keel_facts");
+    }
+
     static void recordGate(Instant time, Link link) throws SQLException {
         put(0, time.toEpochMilli(), link);
     }

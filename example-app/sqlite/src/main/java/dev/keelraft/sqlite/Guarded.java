@@ -8,6 +8,7 @@ import java.sql.ParameterMetaData;
 import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
+import java.time.temporal.Temporal;
 import java.util.Calendar;
 import java.util.Date;
 import java.util.Set;
@@ -94,14 +95,15 @@ class Guarded implements InvocationHandler {
         if (method.getName().equals("getStatement")) {
             return origin == null ? null : origin.proxy();
         }
+        if (real instanceof DatabaseMetaData && method.getName().equals("getURL")) {
+            return "jdbc:sqlite:";
+        }
         if (method.getName().equals("next") && origin != null) {
             session.continues(origin);
         }
         Object result = forward(method, arguments, origin);
-        if (result instanceof Date
-                && session.isReplicated()
-                && !(arguments[arguments.length - 1] instanceof Calendar)) {
-            checkZone((ResultSet) real, arguments[0]);
+        if (session.isReplicated() && (result instanceof Date || result instanceof Temporal)) {
+            checkZone((ResultSet) real, arguments, result);
         }
         if (real instanceof DatabaseMetaData && result instanceof ResultSet) {
             session.opened(((ResultSet) ((Guarded) Proxy.getInvocationHandler(result)).real)::close);
@@ -109,12 +111,16 @@ class Guarded implements InvocationHandler {
         return result;
     }
 
-    /* The driver takes an integer for milliseconds, and reads anything else in the time zone of the JVM. */
-    private static void checkZone(ResultSet row, Object column) throws SQLException {
+    /* The driver uses the zone of the JVM, except from milliseconds to a Date, and from a text to a local time. */
+    private static void checkZone(ResultSet row, Object[] arguments, Object result) throws SQLException {
+        Object column = arguments[0];
         Object value = column instanceof String label ? row.getObject(label) : row.getObject((int) column);
-        if (!(value instanceof Long || value instanceof Integer)) {
+        boolean isSame = value instanceof String
+                ? result instanceof Temporal || arguments[arguments.length - 1] instanceof Calendar
+                : result instanceof Date && (value instanceof Long || value instanceof Integer);
+        if (!isSame) {
             throw new SQLException("the time in column " + column + " would differ between members in different zones:"
-                    + " pass a Calendar, or use getString");
+                    + " use getString or getLong, or pass a Calendar for a text");
         }
     }
 

@@ -25,7 +25,6 @@ final class GuardedConnection extends Guarded {
         }
     }
 
-    private boolean isInTransaction;
     private int savepoints;
 
     GuardedConnection(Session session) {
@@ -43,7 +42,7 @@ final class GuardedConnection extends Guarded {
                 return GuardedStatement.plain(session).proxy();
             }
             case "getAutoCommit" -> {
-                return !isInTransaction;
+                return !session.isInTransaction;
             }
             case "setSavepoint" -> {
                 Point point = new Point(
@@ -54,7 +53,7 @@ final class GuardedConnection extends Guarded {
             case "releaseSavepoint" -> session.link.run("RELEASE " + nameOf(arguments[0]));
             case "setAutoCommit" -> switchTo(!(boolean) arguments[0]);
             case "commit" -> {
-                boolean was = isInTransaction;
+                boolean was = session.isInTransaction;
                 switchTo(false);
                 switchTo(was);
             }
@@ -68,19 +67,21 @@ final class GuardedConnection extends Guarded {
     }
 
     private void switchTo(boolean inTransaction) throws SQLException {
-        if (inTransaction != isInTransaction) {
+        if (inTransaction != session.isInTransaction) {
             session.link.run((inTransaction ? "SAVEPOINT " : "RELEASE ") + TRANSACTION);
-            isInTransaction = inTransaction;
+            session.isInTransaction = inTransaction;
+            session.hasUncommitted = false;
         }
     }
 
     private void rollBack(Object[] arguments) throws SQLException {
-        if (arguments.length == 0 && !isInTransaction) {
+        if (arguments.length == 0 && !session.isInTransaction) {
             throw new SQLException(
                     "rollback needs setAutoCommit(false) first. To roll a whole command back, throw an exception");
         }
         session.link.run("ROLLBACK TO " + (arguments.length == 0 ? TRANSACTION : nameOf(arguments[0])));
         session.rolledBack();
+        session.hasUncommitted &= arguments.length > 0;
     }
 
     private static String nameOf(Object savepoint) throws SQLException {

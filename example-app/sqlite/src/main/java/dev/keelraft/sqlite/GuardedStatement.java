@@ -40,7 +40,7 @@ final class GuardedStatement extends Guarded implements Session.Resource {
     private boolean isClosed;
     private boolean isReusable = true;
     private boolean mayHaveRows;
-    private boolean hasNowParameter;
+
     private long updateCount = -1;
     private int timeoutSeconds;
     private long deadlineNanos;
@@ -74,10 +74,6 @@ final class GuardedStatement extends Guarded implements Session.Resource {
         return requireNonNull(program);
     }
 
-    boolean hasNowParameter() {
-        return hasNowParameter;
-    }
-
     /** Returns whether the user's timeout or {@code cancel} ends this statement. Only queries heed that. */
     boolean isOver() {
         return isCancelled || (timeoutSeconds > 0 && System.nanoTime() - deadlineNanos > 0);
@@ -103,7 +99,7 @@ final class GuardedStatement extends Guarded implements Session.Resource {
     Object call(Method method, Object[] arguments) throws SQLException {
         String name = method.getName();
         if (name.startsWith("set") && arguments.length > 1) {
-            hasNowParameter |= LocalFunctions.meansNow(arguments[1]);
+
             return forward(method, arguments, this);
         }
         if (name.startsWith("execute")) {
@@ -175,7 +171,7 @@ final class GuardedStatement extends Guarded implements Session.Resource {
         String text = (String) arguments[0];
         if (!method.getName().endsWith("Update")) {
             Statements.Judged judged = session.statements.of(text);
-            arguments[0] = judged.text;
+            arguments[0] = judged.executable();
             return execute(judged, method, arguments);
         }
         long count = 0;

@@ -3,6 +3,7 @@ package dev.keelraft.sqlite;
 import dev.keelraft.host.internal.state.StoreHooks;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.time.ZoneId;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -88,15 +89,21 @@ final class Hooks extends StoreHooks {
     }
 
     @Override
-    public Optional<String> follow(int next, byte[] bytes) {
+    public Reached follow(int next, byte[] bytes) {
         Optional<Plan> plan =
                 Plan.decode(bytes).filter(decoded -> version + decoded.texts().size() == next);
-        return plan.isEmpty() ? Optional.of("the entry has an invalid plan") : database.follow(version, plan.get());
+        if (plan.isEmpty()) {
+            return new Reached(version, "the entry has an invalid plan");
+        }
+        Migration.Result result = database.follow(version, plan.get());
+        return new Reached(version + result.versions(), result.failure().orElse(""));
     }
 
+    /* Libraries such as JDBI convert a LocalDateTime in the zone of the JVM, before any guard can see it. */
     @Override
     public String engine() {
-        return "SQLite " + database.file().sqliteVersion;
+        return "SQLite " + database.file().sqliteVersion + " in the time zone "
+                + ZoneId.systemDefault().normalized();
     }
 
     @Override

@@ -25,12 +25,29 @@ final class Judge {
     private static final Set<String> OF_SCHEMA =
             Set.of("table_info", "table_xinfo", "index_list", "index_info", "index_xinfo", "foreign_key_list");
 
+    /** The further pragmas that only read: with an argument, and without one. Their results can differ. */
+    private static final Set<String> CHECKS =
+            Set.of("integrity_check", "quick_check", "foreign_key_check", "table_list");
+
+    private static final Set<String> FACTS = Set.of(
+            "page_count",
+            "page_size",
+            "freelist_count",
+            "schema_version",
+            "application_id",
+            "encoding",
+            "journal_mode",
+            "database_list",
+            "compile_options");
+
     private static final Set<String> OF_TRANSACTION =
             Set.of("BEGIN", "COMMIT", "END", "ATTACH", "DETACH", "VACUUM", "ANALYZE");
 
     /** After these words, a definition names an object. */
     private static final Set<String> BEFORE_NAME =
             Set.of("table", "index", "view", "trigger", "exists", "on", "to", "references", "savepoint", "release");
+
+    private static final Set<String> WITH_LENGTH = Set.of("replicate", "padl", "padr", "padc");
 
     private static final int MAIN = 0;
     private static final int SCHEMA_ROOT = 1;
@@ -54,7 +71,12 @@ final class Judge {
 
     /** Judges a statement of a query. Its connection refuses all writes, and its result may differ between members. */
     static Program ofQuery(Sql sql) throws SQLException {
+        if (sql.at(0).is("PRAGMA")
+                && (CHECKS.contains(sql.pragma()) || (FACTS.contains(sql.pragma()) && !sql.hasArgument()))) {
+            return new Program();
+        }
         checkVerb(sql);
+        checkLengths(sql);
         if (sql.verb().equals("EXPLAIN") && (sql.at(1).is("PRAGMA") || sql.at(3).is("PRAGMA"))) {
             throw new SQLException("EXPLAIN PRAGMA is not allowed: it can change the connection");
         }
@@ -78,10 +100,37 @@ final class Judge {
         }
     }
 
+    /* These functions of the driver write beyond their memory if the result is over 4 GiB, which ends the process. */
+    private static void checkLengths(Sql sql) throws SQLException {
+        for (int i = 0; i < sql.tokens().size(); i++) {
+            if (sql.at(i + 1).is("(")
+                    && WITH_LENGTH.contains(sql.at(i).name())
+                    && !sql.at(i - 1).name().matches("into|table|exists|references")) {
+                int end = sql.closing(i + 1);
+                boolean isUnitSmall = sql.at(i).name().startsWith("pad")
+                        || (end == i + 5 && sql.at(i + 2).text().matches("'.{0,999}'"));
+                if (!isUnitSmall
+                        || !sql.at(end - 2).is(",")
+                        || !sql.at(end - 1).text().matches("\\d{1,6}")) {
+                    throw new SQLException(sql.at(i).name()
+                            + " is not allowed with a length that is not a small constant: use printf");
+                }
+            }
+        }
+    }
+
     /** Judges a statement of a command or a migration. */
     Program of(Sql sql) throws SQLException {
-        checkVerb(sql);
         Program program = new Program();
+        if (sql.at(0).is("PRAGMA") && sql.pragma().equals("defer_foreign_keys") && sql.switchesOn()) {
+            program.effects.addAll(List.of(Effect.DEFERS_KEYS, Effect.DEFERS_ALL_KEYS));
+            return program;
+        }
+        if (sql.at(0).is("PRAGMA") && sql.pragma().equals("foreign_keys") && (sql.switchesOn() || !sql.hasArgument())) {
+            return program;
+        }
+        checkVerb(sql);
+        checkLengths(sql);
         switch (sql.verb()) {
             case "EXPLAIN" -> throw differs("EXPLAIN");
             case "PRAGMA", "REINDEX" -> {}
@@ -95,6 +144,10 @@ final class Judge {
                 checkDefinition(sql);
                 program.effects.addAll(List.of(Effect.CHANGES_SCHEMA, Effect.SETS_LAST_ROWID));
                 new Reading(sql, program).run();
+                // ADD COLUMN runs a second program, which computes CHECK constraints and generated columns.
+                if (sql.at(0).is("ALTER")) {
+                    program.pureCalls.addAll(LocalFunctions.OF_DATES);
+                }
             }
             default -> new Reading(sql, program).run();
         }
@@ -192,7 +245,8 @@ final class Judge {
             for (int root : getNewRowids) {
                 checkFreeRowids(root);
             }
-            if (!virtualTables.isEmpty()) {
+            // ALTER TABLE checks its rows with a pragma.
+            if (readsForUser && !virtualTables.isEmpty()) {
                 checkVirtualTables();
             }
         }
@@ -227,10 +281,20 @@ final class Judge {
                     checkOnError(step.getInt("p5"));
                 }
                 case "Halt", "HaltIfNull" -> checkOnError(step.getInt("p2"));
-                case "Function" -> program.otherCalls.add(step.getString("p4"));
-                case "PureFunc" -> program.pureCalls.add(step.getString("p4"));
+                case "Function" -> note(step.getString("p4"), program.otherCalls);
+                case "PureFunc" -> note(step.getString("p4"), program.pureCalls);
                 default -> {}
             }
+        }
+
+        private void note(String call, Set<String> calls) throws SQLException {
+            // The driver cannot replace the functions of extensions.
+            if (call.startsWith("fts3_tokenizer(") || call.startsWith("fts5_source_id(")) {
+                throw differs(call);
+            }
+            LocalFunctions.OF_DATES.stream()
+                    .filter(name -> call.startsWith(name + "("))
+                    .forEach(calls::add);
         }
 
         private void checkOnError(int action) throws SQLException {
@@ -253,6 +317,9 @@ final class Judge {
             Optional<Catalog.Table> table = catalog.at(root);
             if (table.isPresent()) {
                 checkUse(table.get(), writes);
+                if (writes) {
+                    program.writtenTables.add(table.get().name());
+                }
             }
         }
 

@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 import org.sqlite.ProgressHandler;
 import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteConnection;
@@ -34,6 +35,7 @@ final class Link implements AutoCloseable {
     private final Map<String, PreparedStatement> kept = new HashMap<>();
     private BooleanSupplier mustStop = NEVER;
     private boolean queriesKeys = true;
+    private @Nullable Link plain;
 
     private Link(String name) throws SQLException {
         connection = new SQLiteConfig().createConnection("jdbc:sqlite:" + name).unwrap(SQLiteConnection.class);
@@ -57,6 +59,12 @@ final class Link implements AutoCloseable {
 
     static Link inMemory() throws SQLException {
         return new Link(":memory:");
+    }
+
+    /** Returns a connection in memory that still has the functions of SQLite, and closes with this one. */
+    Link plain() throws SQLException {
+        plain = plain == null ? inMemory() : plain;
+        return plain;
     }
 
     /** Tells the driver not to query the generated key after each INSERT, if it has that setting. */
@@ -157,5 +165,8 @@ final class Link implements AutoCloseable {
     @Override
     public void close() throws SQLException {
         connection.close();
+        if (plain != null) {
+            plain.close();
+        }
     }
 }

@@ -5,15 +5,22 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.sqlite.core.Codes;
 
 /**
  * Runs the SQL of some versions in one transaction, as tools write it: with BEGIN and COMMIT, pragmas and temporary
- * tables. Foreign keys are off if the SQL drops a table or asks for that, and are then checked at the end, as in
+ * tables. Foreign keys are on, and are checked at the end. They are off for a version that asks for that, cannot run with
+ * them, or drops a table that has references, as in
  * <a href="https://sqlite.org/lang_altertable.html#otheralter">SQLite's way to rebuild a table</a>.
+ *
+ * <p>SQLite switches foreign keys only between transactions. So a run ends early, before a version whose rows need the
+ * other setting.
  */
 final class Migration {
     /** These change no row, or do what the migration does anyway. */
@@ -30,6 +37,7 @@ final class Migration {
             "mmap_size",
             "temp_store",
             "page_size",
+            "encoding",
             "auto_vacuum",
             "optimize",
             "wal_checkpoint",
@@ -40,13 +48,24 @@ final class Migration {
 
     private static final int MAX_QUOTED_CHARS = 120;
 
+    /**
+     * How a run has ended.
+     *
+     * @param versions how many have run; 0 after a failure
+     */
+    record Result(int versions, Optional<String> failure) {}
+
     private final Writer writer;
     private final Link link;
     private final int firstVersion;
     private final List<String> texts;
 
-    /** Names what runs, for the message of a failure. */
-    private String position = "";
+    /** The position of the text that runs, and the start of its statement. */
+    private int current;
+
+    private String statement = "";
+
+    private boolean needsKeysOff;
 
     private Migration(Writer writer, int firstVersion, List<String> texts) {
         this.writer = writer;
@@ -56,76 +75,105 @@ final class Migration {
     }
 
     /**
-     * Drops the open transaction, and migrates in a new one. Returns why that has failed; the transaction is then
-     * empty. Otherwise, foreign keys may be off until it ends.
+     * Drops the open transaction, and migrates in a new one, which is empty after a failure. Otherwise, the caller must
+     * commit, and switch foreign keys on again.
      *
      * @throws SQLException if the store has failed
      */
-    static Optional<String> run(Writer writer, int firstVersion, List<String> texts) throws SQLException {
-        Migration migration = new Migration(writer, firstVersion, texts);
+    static Result run(Writer writer, int firstVersion, List<String> texts) throws SQLException {
         writer.setMigrating(true);
-        boolean enforcesKeys = texts.stream().noneMatch(Migration::needsKeysOff);
-        Optional<Exception> failure = migration.attempt(enforcesKeys);
-        // SQLite has foreign keys off by default, so scripts fill their tables in any order.
-        if (enforcesKeys
-                && failure.isPresent()
-                && String.valueOf(failure.get().getMessage())
-                        .matches("(?is).*(foreign key|references|no such table).*")) {
-            failure = migration.attempt(false);
-        }
+        Result result = new Migration(writer, firstVersion, texts).run();
         writer.setMigrating(false);
-        if (failure.isPresent()) {
+        if (result.failure.isPresent()) {
             writer.begin(true);
-        } else {
-            migration.dropTemporaries();
         }
-        return failure.map(cause -> migration.position + ": " + cause.getMessage());
+        return result;
     }
 
-    private static boolean needsKeysOff(String text) {
+    private Result run() throws SQLException {
+        int count = texts.size();
+        Optional<Exception> failure = attempt(count, true);
+        if (failure.isPresent() && (needsKeysOff || isOnlyWithKeys(failure.get()))) {
+            boolean endsBefore = texts.subList(0, current).stream().anyMatch(Migration::writesRows);
+            count = endsBefore
+                    ? current
+                    : IntStream.range(current + 1, count)
+                            .filter(i -> writesRows(texts.get(i)))
+                            .findFirst()
+                            .orElse(count);
+            failure = attempt(count, endsBefore);
+        }
+        return new Result(
+                failure.isEmpty() ? count : 0,
+                failure.map(cause -> "version " + (firstVersion + current) + " of the schema fails at " + statement
+                        + ": " + cause.getMessage()));
+    }
+
+    /* SQLite has foreign keys off by default, and some scripts depend on that. */
+    private static boolean isOnlyWithKeys(Exception failure) {
+        return Stream.of("foreign key mismatch", "REFERENCES column", "no such table: main.")
+                .anyMatch(String.valueOf(failure.getMessage())::contains);
+    }
+
+    private static boolean writesRows(String text) {
         for (Sql sql : Sql.all(text)) {
-            if ((sql.at(0).is("DROP") && sql.at(1).is("TABLE"))
-                    || (sql.at(0).is("PRAGMA")
-                            && sql.pragma().equals("foreign_keys")
-                            && sql.tokens().stream()
-                                    .anyMatch(token -> token.name().matches("off|false|no|0")))) {
+            if (List.of("INSERT", "REPLACE", "UPDATE", "DELETE", "WITH").contains(sql.verb())) {
                 return true;
             }
         }
         return false;
     }
 
-    private Optional<Exception> attempt(boolean enforcesKeys) throws SQLException {
-        Optional<Exception> failure = writer.refusalOf(runAll(enforcesKeys), () -> runAll(enforcesKeys));
+    /* With foreign keys, DROP TABLE first deletes all rows, and that cascades. */
+    private boolean needsKeysOff(Sql sql) throws SQLException {
+        if (sql.at(0).is("DROP") && sql.at(1).is("TABLE")) {
+            String dropped = sql.at(sql.tokens().size() - 1).name();
+            return link
+                    .texts(
+                            "SELECT k.[table] FROM sqlite_schema t, pragma_foreign_key_list(t.name, 'main') k WHERE t.type = 'table'")
+                    .stream()
+                    .anyMatch(parent -> parent.toLowerCase(Locale.ROOT).equals(dropped));
+        }
+        return sql.at(0).is("PRAGMA") && sql.pragma().equals("foreign_keys") && sql.hasArgument() && !sql.switchesOn();
+    }
+
+    private Optional<Exception> attempt(int count, boolean enforcesKeys) throws SQLException {
+        Optional<Exception> failure = writer.refusalOf(runAll(count, enforcesKeys), () -> runAll(count, enforcesKeys));
         if (failure.isPresent()) {
             return failure;
         }
-        position = "version " + (firstVersion + texts.size() - 1) + " of the schema fails at its end";
+        current = count - 1;
+        statement = "its end";
         return enforcesKeys ? writer.violatedKey() : checkKeys(link);
     }
 
     /** Returns the session of the statement that has failed, or one without a failure. */
-    private CommandSession runAll(boolean enforcesKeys) throws SQLException {
+    private CommandSession runAll(int count, boolean enforcesKeys) throws SQLException {
         writer.begin(enforcesKeys);
-        writer.clearCounters(false);
+        link.run("PRAGMA defer_foreign_keys = ON");
         Budget.Limits limits = limits();
-        for (int i = 0; i < texts.size(); i++) {
+        for (current = 0; current < count; current++) {
+            writer.clearCounters(false);
             try {
-                for (Sql sql : Sql.all(texts.get(i))) {
+                for (Sql sql : Sql.all(texts.get(current))) {
+                    needsKeysOff = enforcesKeys && needsKeysOff(sql);
                     CommandSession session = writer.newSession(limits, true);
                     session.run(db -> execute(sql, db));
                     if (session.ambiguousFailure().isPresent()
                             || session.refusal().isPresent()) {
-                        String start =
-                                sql.text().substring(0, Math.min(sql.text().length(), MAX_QUOTED_CHARS));
-                        position = "version " + (firstVersion + i) + " of the schema fails at \""
-                                + start.replaceAll("\\s+", " ") + "\"";
+                        statement = '"'
+                                + sql.text()
+                                        .substring(0, Math.min(sql.text().length(), MAX_QUOTED_CHARS))
+                                        .replaceAll("\\s+", " ")
+                                + '"';
                         return session;
                     }
                 }
             } finally {
                 link.run("PRAGMA legacy_alter_table = OFF");
             }
+            link.run(dropsOf("temp", link));
+            writer.forgetSchema();
         }
         CommandSession none = writer.newSession(limits, true);
         none.end();
@@ -144,6 +192,9 @@ final class Migration {
     }
 
     private byte[] execute(Sql sql, Connection db) throws SQLException {
+        if (needsKeysOff) {
+            throw new SQLException("the statement needs foreign keys off");
+        }
         String pragma = sql.at(0).is("PRAGMA") ? sql.pragma() : "";
         if (EXECUTED_PRAGMAS.contains(pragma)) {
             try {
@@ -179,10 +230,6 @@ final class Migration {
             }
         }
         return Optional.empty();
-    }
-
-    private void dropTemporaries() throws SQLException {
-        link.run(dropsOf("temp", link));
     }
 
     /** Returns the SQL that drops all objects of the user in a database. Virtual tables come before their shadows. */

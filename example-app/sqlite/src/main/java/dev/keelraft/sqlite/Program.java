@@ -3,6 +3,7 @@ package dev.keelraft.sqlite;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.TreeSet;
 
 /** What a statement can do, with its triggers. The {@link Judge} fills it. */
 final class Program {
@@ -15,6 +16,8 @@ final class Program {
         SETS_LAST_ROWID,
 
         DEFERS_KEYS,
+        /** It is PRAGMA defer_foreign_keys, which the session executes in its place. */
+        DEFERS_ALL_KEYS,
         USES_AUTOINCREMENT,
         WRITES_VIRTUAL_TABLE,
         ROLLS_BACK
@@ -22,11 +25,13 @@ final class Program {
 
     final Set<Effect> effects = EnumSet.noneOf(Effect.class);
 
-    /** The functions that it calls for an index, a CHECK or a generated column, as "name(number of arguments)". */
+    /** The functions for dates that it calls for an index, a CHECK or a generated column. */
     final Set<String> pureCalls = new HashSet<>();
 
-    /** The functions that it calls elsewhere. */
+    /** Those that it calls elsewhere. */
     final Set<String> otherCalls = new HashSet<>();
+
+    final Set<String> writtenTables = new TreeSet<>();
 
     boolean has(Effect effect) {
         return effects.contains(effect);

@@ -59,7 +59,7 @@ final class RowDigest {
     static StoreHooks.Digest of(Link link, byte[] from, long partBytes) throws IOException, SQLException {
         RowDigest digest = new RowDigest(link, partBytes);
         Catalog catalog = new Catalog(link);
-        digest.addSchema(catalog);
+        catalog.definitions(link).values().forEach(sql -> sql.addTo(digest.hash));
         DataInputStream position = new DataInputStream(new ByteArrayInputStream(from));
         String first = from.length == 0 ? "" : Values.text(position);
         List<Catalog.Table> tables = catalog.tables().stream()
@@ -71,17 +71,6 @@ final class RowDigest {
             digest.addTable(tables.get(i), tables.get(i).name().equals(first) ? position.readAllBytes() : NO_POSITION);
         }
         return new StoreHooks.Digest(digest.hash.finish(), digest.next);
-    }
-
-    private void addSchema(Catalog catalog) throws SQLException {
-        for (List<String> row :
-                link.rows("SELECT name, sql FROM sqlite_schema WHERE name NOT GLOB 'sqlite_*' ORDER BY type, name")) {
-            if (catalog.named(row.get(0))
-                    .filter(table -> table.isShadow() || table.kind() == Catalog.Kind.OWN)
-                    .isEmpty()) {
-                Sql.all(row.get(1)).forEach(sql -> sql.addTo(hash));
-            }
-        }
     }
 
     private void addTable(Catalog.Table table, byte[] after) throws IOException, SQLException {

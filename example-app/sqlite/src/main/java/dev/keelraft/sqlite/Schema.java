@@ -47,18 +47,18 @@ final class Schema {
     /** Runs all versions on an empty database. A version that release 0.4.0 has accepted may have run, and passes. */
     void createIn(Link memory) throws SQLException {
         memory.run(StoreFile.TABLES);
-        try (Writer writer = new Writer(memory, Budget.Limits.COMMAND, () -> 0)) {
-            writer.functions.useTime(Optional.of(Instant.EPOCH));
-            for (int version = 1; version <= size(); version++) {
-                Optional<String> failure = Migration.run(writer, version, between(version - 1, version));
-                if (failure.isPresent() && isOld(version)) {
-                    return;
-                } else if (failure.isPresent()) {
-                    throw new IllegalArgumentException("invalid SQL: " + failure.get());
-                }
-                needsTimeAtFirst |= version == 1 && writer.functions.hasUsedTime();
-                memory.run("COMMIT; BEGIN");
+        Writer writer = new Writer(memory, Budget.Limits.COMMAND, () -> 0);
+        writer.functions.useTime(Optional.of(Instant.EPOCH));
+        for (int version = 1; version <= size(); version++) {
+            Optional<String> failure = Migration.run(writer, version, between(version - 1, version))
+                    .failure();
+            if (failure.isPresent() && isOld(version)) {
+                return;
+            } else if (failure.isPresent()) {
+                throw new IllegalArgumentException("invalid SQL: " + failure.get());
             }
+            needsTimeAtFirst |= version == 1 && writer.functions.hasUsedTime();
+            memory.run("COMMIT; BEGIN");
         }
     }
 

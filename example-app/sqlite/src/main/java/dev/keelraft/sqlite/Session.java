@@ -24,6 +24,11 @@ abstract class Session {
     private @Nullable Connection connection;
     private volatile boolean hasEnded;
 
+    /** Whether the user has switched auto-commit off, and has then written without a commit or a rollback. */
+    boolean isInTransaction;
+
+    boolean hasUncommitted;
+
     Session(Link link, Statements statements) {
         this.link = link;
         this.statements = statements;

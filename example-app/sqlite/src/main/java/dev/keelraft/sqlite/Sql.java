@@ -13,9 +13,10 @@ record Sql(String text, List<Sql.Token> tokens) {
      * A word, a quoted name or text, a parameter, or a single other character.
      *
      * @param text as it is written, with any quotes
+     * @param offset where it begins in the statement
      */
-    record Token(String text) {
-        private static final Token NONE = new Token(" ");
+    record Token(String text, int offset) {
+        private static final Token NONE = new Token(" ", 0);
 
         /** Returns whether this is a keyword or a character, without quotes. */
         boolean is(String word) {
@@ -47,6 +48,27 @@ record Sql(String text, List<Sql.Token> tokens) {
                 .filter(i -> at(i).is(first) && at(i + 1).is(second))
                 .findFirst()
                 .orElse(-1);
+    }
+
+    /** Returns the position of the parenthesis that closes the one at a position. */
+    int closing(int opening) {
+        int position = opening;
+        for (int depth = 1; depth > 0 && position < tokens.size() - 1; ) {
+            Token next = at(++position);
+            depth += next.is("(") ? 1 : next.is(")") ? -1 : 0;
+        }
+        return position;
+    }
+
+    /** Returns the part from one token to another, with both. */
+    Sql part(int first, int last) throws SQLException {
+        return first(
+                text.substring(at(first).offset, at(last).offset + at(last).text.length()));
+    }
+
+    /** Returns whether a PRAGMA sets a flag to true. */
+    boolean switchesOn() {
+        return tokens.stream().anyMatch(token -> token.name().matches("on|true|yes|1"));
     }
 
     /** Returns the name in a PRAGMA. */
@@ -106,7 +128,7 @@ record Sql(String text, List<Sql.Token> tokens) {
                 position = endOfToken();
                 if (text.charAt(from) != ';' || isInsideTrigger(new Sql("", tokens))) {
                     begin = tokens.isEmpty() ? from : begin;
-                    tokens.add(new Token(text.substring(from, position)));
+                    tokens.add(new Token(text.substring(from, position), from - begin));
                 } else if (!tokens.isEmpty()) {
                     break;
                 }

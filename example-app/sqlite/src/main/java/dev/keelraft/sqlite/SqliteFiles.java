@@ -9,9 +9,9 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 
 /**
  * Converts between ordinary SQLite files and the backups of a group. Neither method changes its source, or replaces a
@@ -71,19 +71,23 @@ public final class SqliteFiles {
         }
         try (Link memory = Link.inMemory()) {
             schema.createIn(memory);
-            Set<String> missing = partsOf(memory);
-            missing.removeAll(partsOf(link));
+            Map<String, List<String>> missing = definitionsOf(memory);
+            missing.entrySet().removeAll(definitionsOf(link).entrySet());
             if (!missing.isEmpty()) {
-                throw new SQLException("it lacks " + missing + " of version " + schema.size() + " of the schema");
+                throw new SQLException("it lacks " + missing.keySet() + ", or has other definitions than version "
+                        + schema.size() + " of the schema: compare with .schema of sqlite3");
             }
         }
     }
 
-    private static Set<String> partsOf(Link link) throws SQLException {
-        return new TreeSet<>(link.texts("""
-                SELECT lower(s.name || coalesce('.' || c.name, '')) FROM sqlite_schema s
-                LEFT JOIN pragma_table_xinfo(iif(s.type = 'table', s.name, '')) c
-                WHERE s.name NOT GLOB 'sqlite_*' AND s.name NOT GLOB 'keel_*'"""));
+    /** Returns the tokens of each definition, without quotes and case. */
+    private static Map<String, List<String>> definitionsOf(Link link) throws SQLException {
+        Map<String, List<String>> definitions = new TreeMap<>();
+        new Catalog(link)
+                .definitions(link)
+                .forEach((name, sql) -> definitions.put(
+                        name, sql.tokens().stream().map(Sql.Token::name).toList()));
+        return definitions;
     }
 
     /**

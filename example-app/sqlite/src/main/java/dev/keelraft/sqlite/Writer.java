@@ -10,10 +10,11 @@ import org.sqlite.SQLiteCommitListener;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteLimits;
 import org.sqlite.SQLiteUpdateListener;
+import org.sqlite.core.Codes;
 import org.sqlite.core.DB;
 
 /** The connection that runs commands and migrations under the present rules. */
-final class Writer implements AutoCloseable {
+final class Writer {
     /** The limit for a text, a blob or a row. */
     private static final int MAX_VALUE_BYTES = 256 << 20;
 
@@ -66,8 +67,8 @@ final class Writer implements AutoCloseable {
 
     private void listen() throws SQLException {
         link.connection.addUpdateListener((type, schema, table, rowid) -> {
-            if (rowid == Long.MAX_VALUE && type != SQLiteUpdateListener.Type.DELETE && session != null) {
-                session.usedHighestRowid();
+            if (type != SQLiteUpdateListener.Type.DELETE && session != null) {
+                session.wrote(table, rowid);
             }
         });
         link.connection.addCommitListener(new SQLiteCommitListener() {
@@ -161,19 +162,23 @@ final class Writer implements AutoCloseable {
 
     /**
      * Returns why a session is refused. After an {@linkplain CommandSession#ambiguousFailure ambiguous failure}, the work
-     * runs again without writing to any file: if it fails alike, the disk is not the cause. That ends the transaction.
+     * runs again without writing to any file: if it fails alike, the SQL is the cause. That ends the transaction.
      */
     Optional<Exception> refusalOf(CommandSession ended, Rerun again) throws SQLException {
         if (ended.ambiguousFailure().isEmpty()) {
             return ended.refusal();
         }
         useFiles(false);
-        boolean failsAlike = again.run().ambiguousFailure().isPresent();
+        int code = ended.ambiguousFailure().orElseThrow().getErrorCode();
+        boolean failsAlike = again.run()
+                .ambiguousFailure()
+                .filter(failure -> failure.getErrorCode() == code)
+                .isPresent();
         useFiles(true);
-        return failsAlike
-                ? Optional.of(new SQLException(
-                        "an AUTOINCREMENT has reached " + Long.MAX_VALUE + ": lower it in sqlite_sequence"))
-                : ended.refusal();
+        String reason = code == Codes.SQLITE_NOMEM
+                ? "the SQL needs more memory than SQLite can get"
+                : "an AUTOINCREMENT has reached " + Long.MAX_VALUE + ": lower it in sqlite_sequence";
+        return failsAlike ? Optional.of(new SQLException(reason)) : ended.refusal();
     }
 
     /* A change of temp_store drops the temporary tables. */
@@ -181,10 +186,5 @@ final class Writer implements AutoCloseable {
         rollBack();
         link.run("PRAGMA cache_spill = " + uses + "; PRAGMA temp_store = " + (uses ? "DEFAULT; " : "MEMORY; ")
                 + KEY_PROBE);
-    }
-
-    @Override
-    public void close() throws SQLException {
-        functions.close();
     }
 }

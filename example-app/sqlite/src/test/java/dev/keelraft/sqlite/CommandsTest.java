@@ -4,15 +4,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.sql.Connection;
 import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.sql.Statement;
 import java.time.Instant;
+import java.time.LocalDateTime;
+import java.util.Calendar;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TimeZone;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -37,6 +42,13 @@ class CommandsTest extends Stores {
             CREATE VIRTUAL TABLE v USING dbstat -> dbstat would differ
             CREATE TABLE temp.u (a) -> a temporary table is not allowed
             INSERT INTO days (day) VALUES (?) <- now -> non-deterministic use of date()
+            INSERT INTO days (day) VALUES (trim(' now')) -> non-deterministic use of date()
+            INSERT INTO days (day) VALUES (length(?)) <- now -> changed 1
+            SELECT padl(7, 3), replicate('ab', 2), rightstr(NULL, 1) -> 7|abab|null
+            SELECT rightstr('abc', -1) -> needs more memory
+            SELECT replicate('ab', 2147483648) -> use printf
+            SELECT fts5_source_id() -> would differ
+            ALTER TABLE days ADD COLUMN size CHECK (size > 0) -> changed 0
             INSERT INTO days VALUES ('n' || 'ow', 1) -> non-deterministic use of date()
             INSERT INTO days (day) VALUES ('2020-01-01') RETURNING made -> 2031-02-03
             INSERT INTO children VALUES (7) -> FOREIGN KEY constraint failed
@@ -146,6 +158,11 @@ class CommandsTest extends Stores {
         };
         assertThat(store.run(db -> wrapped.run(db) + Store.rows(db, "nonsense")))
                 .contains("syntax error");
+        assertThat(store.run(db -> {
+                    db.setAutoCommit(false);
+                    return Store.rows(db, "INSERT INTO t VALUES (5)");
+                }))
+                .contains("has not committed");
         assertThat(store.run(wrapped)).isEqualTo("1,3");
     }
 
@@ -197,5 +214,22 @@ class CommandsTest extends Stores {
                     return insert.executeUpdate();
                 }))
                 .contains("keel_host is not allowed");
+    }
+
+    @Test
+    void no_time_is_read_in_the_zone_of_the_member() throws IOException {
+        Store store = open(TABLE);
+        Calendar utc = Calendar.getInstance(TimeZone.getTimeZone("UTC"));
+        assertThat(store.run(db -> row(db, "2459000.5").getTimestamp(1, utc))).contains("different zones");
+        assertThat(store.run(db -> row(db, "1000").getObject(1, LocalDateTime.class)))
+                .contains("different zones");
+        assertThat(store.run(db -> row(db, "'1970-01-01 00:00:01.000'")
+                        .getTimestamp(1, utc)
+                        .toInstant()))
+                .isEqualTo("1970-01-01T00:00:01Z");
+    }
+
+    private static ResultSet row(Connection db, String value) throws SQLException {
+        return db.createStatement().executeQuery("SELECT " + value);
     }
 }

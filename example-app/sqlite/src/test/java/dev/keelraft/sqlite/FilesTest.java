@@ -153,7 +153,8 @@ class FilesTest extends Stores {
 
     @ParameterizedTest
     @CsvSource(delimiterString = " -> ", quoteCharacter = '~', textBlock = """
-            CREATE TABLE t (b) -> it lacks [t.a]
+            CREATE TABLE t (b) -> it lacks [table t]
+            CREATE TABLE t (a UNIQUE) -> other definitions
             CREATE TABLE t (a PRIMARY KEY, b REFERENCES t); INSERT INTO t VALUES (1, 2) -> FOREIGN KEY
             CREATE TABLE keel_host (a) -> reserved
             PRAGMA encoding = 'UTF-16'; CREATE TABLE t (a) -> not in UTF-8

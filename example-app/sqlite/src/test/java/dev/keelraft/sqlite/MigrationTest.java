@@ -39,8 +39,11 @@ class MigrationTest extends Stores {
     @CsvSource(delimiterString = " -> ", textBlock = """
             DELETE FROM customers WHERE id = 1 -> 2
             INSERT INTO orders VALUES (3); INSERT INTO customers VALUES (3, 3) -> 1,2,3
+            DELETE FROM customers; INSERT INTO orders VALUES (3); INSERT INTO customers (id) VALUES (1), (2), (3) -> 3
+            CREATE TABLE x (a); DELETE FROM customers WHERE id = 1; DROP TABLE x -> 2
+            DELETE FROM orders; INSERT INTO orders VALUES (changes()) -> 2
             """)
-    void a_migration_that_drops_no_table_cascades_and_may_fill_tables_in_any_order(String sql, String orders)
+    void a_migration_that_drops_no_parent_cascades_and_may_fill_tables_in_any_order(String sql, String orders)
             throws IOException {
         Store store = shop(sql);
         assertThat(store.raise(2)).isEmpty();
@@ -139,5 +142,18 @@ class MigrationTest extends Stores {
         assertThat(store.run("INSERT INTO t VALUES (NULL)")).contains("would draw random rowids");
         store.run("UPDATE t SET id = 1");
         assertThat(store.run("INSERT INTO t VALUES (NULL) RETURNING id")).isEqualTo("2");
+    }
+
+    @Test
+    void versions_do_in_one_rise_what_they_do_one_by_one() throws IOException {
+        String replace = "CREATE TEMP TABLE w (a); REPLACE INTO customers (id) SELECT min(customer) FROM orders";
+        Store store = shop(
+                "INSERT INTO customers VALUES (3, 3), (4, 4); INSERT INTO orders VALUES (3), (4)",
+                replace,
+                replace,
+                "PRAGMA foreign_keys = OFF; " + replace,
+                replace);
+        assertThat(store.raise(6)).isEmpty();
+        assertThat(store.ask("SELECT * FROM orders")).isEqualTo("4");
     }
 }

@@ -97,6 +97,7 @@ class SameAsPlainTest {
                     CREATE TABLE copy{n} AS SELECT * FROM {table}
                     ALTER TABLE {table} ADD COLUMN x{n} DEFAULT {n}
                     ALTER TABLE {table} ADD COLUMN x{n} AS (a ->> 'k')
+                    ALTER TABLE {table} ADD COLUMN x{n} CHECK (a IS NOT {n})
                     ALTER TABLE {table} DROP COLUMN x{n}
                     ALTER TABLE copy{n} RENAME TO copy{n}
                     DROP TABLE IF EXISTS copy{n}
@@ -116,6 +117,7 @@ class SameAsPlainTest {
                     SELECT {value}, :current_time, last_insert_rowid(), changes()
                     SELECT name, value FROM pragma_table_info('p'), json_each('[{n}]')
                     DELETE FROM {table}
+                    PRAGMA defer_foreign_keys = ON
                     SAVEPOINT s
                     ROLLBACK TO s"""),
             Map.entry("careless", """

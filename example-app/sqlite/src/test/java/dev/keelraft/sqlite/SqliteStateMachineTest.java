@@ -99,7 +99,7 @@ class SqliteStateMachineTest {
                 "/* x */ rollback",
                 "INSERT OR ROLLBACK INTO notes VALUES ('a')",
                 "INSERT INTO notes VALUES ('b'); END",
-                "PRAGMA defer_foreign_keys = 1",
+                "PRAGMA recursive_triggers = 1",
                 "DELETE FROM keel_host",
                 "ANALYZE",
                 "INSERT INTO notes (rowid) VALUES (9223372036854775807); INSERT INTO notes VALUES ('x')",

@@ -91,16 +91,15 @@ final class Store extends SqliteStateMachine {
     /** Follows a plan as a host does, and returns why that has failed. */
     Optional<String> follow(int version, byte[] plan) throws IOException {
         save();
-        Optional<String> failure = hooks.follow(version, plan);
-        if (failure.isEmpty()) {
-            useVersion(version);
-        }
+        StoreHooks.Reached reached = hooks.follow(version, plan);
+        useVersion(reached.version());
         save();
-        return failure;
+        return Optional.of(reached.failure()).filter(failure -> !failure.isEmpty());
     }
 
     Optional<String> raise(int version) throws IOException {
-        return follow(version, hooks.plan(version));
+        Optional<String> failure = follow(version, hooks.plan(version));
+        return failure.isEmpty() && version() < version ? raise(version) : failure;
     }
 
     byte[] bytes() throws IOException {

@@ -246,7 +246,7 @@ final class DigestProbes {
             context.log(
                     Level.WARNING,
                     "this member has " + engine() + ", and member " + Long.toUnsignedString(answer.member()) + " has "
-                            + other + ". They can compute different results: give all members the same version");
+                            + other + ". They can compute different results: set all members up alike");
         }
     }
 

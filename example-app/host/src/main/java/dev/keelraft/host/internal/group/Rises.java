@@ -107,8 +107,10 @@ final class Rises {
             return Optional.of("the SQL of version " + version
                     + " needs release 0.5.0 on all members, without holdBackNewFormats");
         }
+        // keel-simulator wraps keel-sqlite, which needs a commit between two versions.
+        int next = hooks.isEmpty() && applied.state().needsTime() ? applied.version() + 1 : version;
         proposer.propose(
-                Proposal.encodeRise(version, view.members(), applied.members().keySet()), attempt -> {});
+                Proposal.encodeRise(next, view.members(), applied.members().keySet()), attempt -> {});
         return Optional.empty();
     }
 

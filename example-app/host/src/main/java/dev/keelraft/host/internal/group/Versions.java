@@ -81,7 +81,7 @@ final class Versions {
         ReplicatedState state = context.applied().state();
         return (state.version() < state.highestVersion() || rises.preparationsLeft() > 0)
                 && state.isPresent()
-                && state.version() == 1
+                && (state.version() == 1 || state.needsTime())
                 && context.storage().snapshot().isNone()
                 && state.lineage().processes().isEmpty();
     }
@@ -102,6 +102,9 @@ final class Versions {
     void proceed() {
         ReplicatedState state = context.applied().state();
         if (state.version() > loggedVersion) {
+            if (state.needsTime()) {
+                beginNextStep();
+            }
             loggedVersion = state.version();
             log("the state machine has version " + loggedVersion);
         }
@@ -127,11 +130,15 @@ final class Versions {
         }
     }
 
+    /** Gives the next of several entries a whole round: see {@link Rises}. */
+    private void beginNextStep() {
+        nextRoundNanos = context.host().clock().nanos();
+        firstTicks = firstTicks == 0 ? 0 : context.timing().electionTicks();
+    }
+
     private void followRises(ReplicatedState state) {
         if (preparationsLeft > 0 && rises.preparationsLeft() != preparationsLeft) {
-            // The next step gets a whole round.
-            nextRoundNanos = context.host().clock().nanos();
-            firstTicks = firstTicks == 0 ? 0 : context.timing().electionTicks();
+            beginNextStep();
         }
         preparationsLeft = rises.preparationsLeft();
         if (!state.lastRise().equals(lastRise)) {

@@ -278,12 +278,10 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
         if (!isDue || rise.from() != version || !rise.asked().containsAll(members.keySet())) {
             return "";
         }
-        Optional<String> failure = hooks.follow(rise.to(), rise.plan());
-        if (failure.isEmpty()) {
-            version = known(rise.to());
-            ((VersionedStateMachine) machine).useVersion(version);
-        }
-        return failure.orElse("");
+        StoreHooks.Reached reached = hooks.follow(rise.to(), rise.plan());
+        version = known(reached.version());
+        ((VersionedStateMachine) machine).useVersion(version);
+        return reached.failure();
     }
 
     /** Returns the bytes of a digest, no bytes, or a {@link LaterDigest}. */

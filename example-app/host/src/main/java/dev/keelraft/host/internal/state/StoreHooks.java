@@ -35,6 +35,13 @@ public abstract class StoreHooks {
      */
     public record Digest(long value, byte[] next) {}
 
+    /**
+     * Where a plan has led.
+     *
+     * @param failure why it has failed, and has changed nothing; otherwise empty
+     */
+    public record Reached(int version, String failure) {}
+
     /** Declares that the state machines of a class have hooks. */
     public static <M extends StateMachine> void register(Class<M> kind, Function<M, StoreHooks> hooks) {
         KINDS.put(kind, machine -> hooks.apply(kind.cast(machine)));
@@ -70,15 +77,15 @@ public abstract class StoreHooks {
     public abstract byte[] gate(long fingerprint);
 
     /**
-     * Follows the plan of any member, between two commits. Returns why that has failed and has changed nothing.
+     * Follows the plan of any member, between two commits. It may end before that version.
      *
      * @throws IllegalStateException if this code has other migrations than those that have run
      */
-    public abstract Optional<String> follow(int version, byte[] plan);
+    public abstract Reached follow(int version, byte[] plan);
 
     /** Opens a view of the last commit. Any thread, but not during a commit. */
     public abstract View view() throws IOException;
 
-    /** Returns the name and version of the library that executes the commands. */
+    /** Describes what all members should have alike, such as the version of the library. */
     public abstract String engine();
 }
