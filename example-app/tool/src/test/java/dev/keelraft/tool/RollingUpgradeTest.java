@@ -2,20 +2,18 @@ package dev.keelraft.tool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import bank.Bank;
 import bank.BankServer;
-import dev.keelraft.host.AdminPort;
-import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.fixtures.Release;
-import dev.keelraft.host.tcp.ClientPort;
 import dev.keelraft.host.tcp.RaftNode;
-import dev.keelraft.host.tcp.TcpOptions;
+import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -33,26 +31,14 @@ class RollingUpgradeTest {
     private static final Release NEW = Release.THIS_BUILD;
     private static final int PODS = 3;
 
-    /** The bank with so short a log that a new member needs a snapshot. It may only use what both versions have. */
-    static final class Pod {
-        public static void main(String[] arguments) throws IOException {
-            Release.printSources();
-            RaftNode<Bank> node = RaftNode.builder(
-                            BankServer.CLUSTER, Path.of(arguments[0]), arguments[1], List.of(arguments[2]))
-                    .options(HostOptions.builder()
-                            .raiseVersionOnRequest(true)
-                            .snapshotLogBytes(2_000)
-                            .build())
-                    .startOnDisk(StatefulSet.Pod::openBank);
-            Runtime.getRuntime().addShutdownHook(new Thread(node::close));
-            ClientPort.open(node.host(), arguments[3], TcpOptions.defaults())
-                    .serve(node.group(), (bank, query) -> query);
-            AdminPort.open(node.host(), arguments[4]);
-            node.ended().join();
-        }
+    private static final String NOTE = "INSERT INTO notes (text) SELECT 'note ' || ";
 
-        private Pod() {}
-    }
+    private static final List<String> ONLY_UNDER_OLD_RULES =
+            List.of(NOTE + "sqlite_version()", NOTE + "date(0, 'unixepoch', 'localtime')");
+    private static final List<String> ONLY_UNDER_NEW_RULES = List.of(
+            NOTE + "CURRENT_TIMESTAMP",
+            NOTE + "'before a pragma'\nPRAGMA table_info(notes)",
+            "CREATE TABLE IF NOT EXISTS tags (note REFERENCES notes DEFERRABLE INITIALLY DEFERRED)");
 
     private interface Tool {
         Call run(Object... arguments);
@@ -64,7 +50,7 @@ class RollingUpgradeTest {
 
     RollingUpgradeTest(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws IOException {
         this.directory = directory;
-        set = new StatefulSet(directory, Pod.class);
+        set = new StatefulSet(directory, SqlPod.class);
         oldTool = new ReleasedTool(OLD, directory)::run;
     }
 
@@ -75,49 +61,141 @@ class RollingUpgradeTest {
 
     @Test
     void nodes_are_upgraded_and_replaced_in_a_mixed_group_and_lose_nothing() throws IOException {
-        startMissingPods(OLD);
+        startMissingPods(OLD, 1);
         try (Customers customers = new Customers(
                 BankServer.CLUSTER,
                 IntStream.range(0, PODS).mapToObj(set::forClients).toList())) {
+            checkRules(OLD, customers);
+            customers.pause();
+            String inBackup = SqlClient.selectEverywhere(set, SqlClient.EVERYTHING);
+            Path backup = directory.resolve("backup");
+            oldTool.run("backup", backup, set.at()).succeeded();
+            customers.continueWith(BankServer.CLUSTER);
             operate(Call::of, "of-old-members");
             Call.of("raise-version", "2", "--yes", set.at()).failed(1, set.address(0));
             customers.await(200);
 
             set.end(0, false);
-            startMissingPods(NEW);
+            startMissingPods(NEW, 3);
             checkStore(0, customers);
+            checkRules(OLD, customers);
             // An old leader admits a new process, and then that process admits an old one.
             checkStore(2, customers);
             replace(1, NEW, customers);
             replace(2, OLD, customers);
-            // The new code also recovers what the old code leaves in a crash.
-            set.end(2, true);
-            startMissingPods(NEW);
-            checkStore(2, customers);
+            checkRules(OLD, customers);
+            upgradeLastPodAndRollBack(customers);
+
+            set.end(2, false);
+            startMissingPods(NEW, 3);
+            try (SqlClient client = new SqlClient(set, 2)) {
+                client.awaitNewRules();
+            }
+            checkRules(NEW, customers);
+            SqlClient.selectEverywhere(set, "SELECT rowid, name FROM sqlite_schema");
 
             operate(oldTool, "of-new-members");
-            assertThat(oldTool.run("raise-version", "2", "--yes", "--json", set.at())
+            assertThat(oldTool.run("raise-version", "3", "--yes", "--json", set.at())
                             .succeeded()
                             .column("version"))
-                    .containsOnly("2");
+                    .containsOnly("3");
+            assertThat(SqlClient.selectEverywhere(set, "SELECT step FROM migrations"))
+                    .isEqualTo("begin end");
             for (int pod = 0; pod < PODS; pod++) {
                 checkStore(pod, customers);
                 OLD.assertLoadedIn(Files.readString(set.log(pod, OLD)));
                 NEW.assertLoadedIn(Files.readString(set.log(pod, NEW)));
             }
-            set.end(0, false);
-            oldTool.run("remove", set.address(0), "--yes", set.at()).succeeded();
+            checkDigests();
+            set.end(1, false);
+            oldTool.run("remove", set.address(1), "--yes", set.at()).succeeded();
             set.awaitReady();
             customers.awaitSome();
             customers.pause();
             System.out.println("RollingUpgradeTest: " + customers.transfers() + " transfers, none lost or doubled");
+            restore(backup, inBackup);
         }
     }
 
-    /** Returns the ids of all members when they are ready. The new image has a new schema too. */
-    private List<String> startMissingPods(Release release) throws IOException {
+    /* Each version recovers what the other leaves in a crash. */
+    private void upgradeLastPodAndRollBack(Customers customers) throws IOException {
+        set.end(2, true);
+        set.template = (process, pod) -> process.command().add(1, "-D" + SqlPod.HOLDS_BACK + "=true");
+        startMissingPods(NEW, 3);
+        set.template = (process, pod) -> {};
+        // This leader would begin the new format before the rise, if no member held it back.
+        checkStore(0, customers);
+        Call.untilSuccess(() -> Call.of("raise-version", "2", "--yes", set.at()));
+        checkRules(OLD, customers);
+        set.end(2, true);
+        startMissingPods(OLD, 2);
+        checkStore(2, customers);
+        checkRules(OLD, customers);
+    }
+
+    /** Gives each pod the commands whose results depend on the rules, and then compares the stores. */
+    private void checkRules(Release rules, Customers customers) {
+        for (int pod = 0; pod < PODS; pod++) {
+            try (SqlClient client = new SqlClient(set, pod)) {
+                for (String sql : rules == OLD ? ONLY_UNDER_OLD_RULES : ONLY_UNDER_NEW_RULES) {
+                    assertThat(client.execute(sql).join()).as(sql).doesNotStartWith("error");
+                }
+                for (String sql : rules == OLD ? ONLY_UNDER_NEW_RULES : ONLY_UNDER_OLD_RULES) {
+                    assertThat(client.execute(sql).join()).as(sql).startsWith("error");
+                }
+                // Now only the counter of the AUTOINCREMENT knows the next id.
+                assertThat(client.execute("DELETE FROM notes WHERE id = (SELECT max(id) FROM notes)")
+                                .join())
+                        .isEmpty();
+            }
+        }
+        customers.pause();
+        SqlClient.selectEverywhere(set, SqlClient.EVERYTHING);
+        customers.continueWith(BankServer.CLUSTER);
+    }
+
+    /*
+     * Equal digests leave no trace, but a member is outvoted only by equal ones. Pod 0 has its first volume, and the old
+     * release has filled that of pod 2 from a snapshot.
+     */
+    private void checkDigests() {
+        SqlClient.selectEverywhere(set, "SELECT * FROM notes");
+        try (SqlClient client = new SqlClient(set, 0)) {
+            client.execute(NOTE + "('" + SqlPod.OWN_ADDRESS + "' = '" + set.address(1) + "')")
+                    .join();
+        }
+        Await.value(
+                "a majority against pod 1",
+                Duration.ofMillis(200),
+                () -> Optional.of(set.output(1))
+                        .filter(output -> output.contains("differs from that of the majority")));
+    }
+
+    private void restore(Path backup, String content) throws IOException {
+        set.killAll();
+        set.loseVolume(0);
+        long cluster = Long.parseLong(Call.of(
+                        "restore",
+                        set.volume(0),
+                        "--backup=" + backup,
+                        "--members=" + set.address(0),
+                        "--address=" + set.address(0),
+                        "--new-cluster",
+                        "--json")
+                .succeeded()
+                .column("cluster")
+                .get(0));
+        set.scale(1);
+        try (SqlClient client = new SqlClient(cluster, List.of(set.forClients(0)))) {
+            assertThat(client.select(SqlClient.EVERYTHING).join()).isEqualTo(content);
+            client.awaitNewRules();
+        }
+    }
+
+    /** Starts pods with so many versions of the schema, and returns the ids of all members when they are ready. */
+    private List<String> startMissingPods(Release release, int versions) throws IOException {
         set.release = release;
-        set.image = release == OLD ? 1 : 2;
+        set.image = versions;
         set.scale(PODS);
         return set.awaitReady();
     }
@@ -148,7 +226,9 @@ class RollingUpgradeTest {
         List<String> others = new ArrayList<>(set.awaitReady());
         String lost = others.remove(pod);
         set.loseVolume(pod);
-        assertThat(startMissingPods(release)).containsAll(others).doesNotContain(lost);
+        assertThat(startMissingPods(release, release == OLD ? 1 : 3))
+                .containsAll(others)
+                .doesNotContain(lost);
         checkStore(pod, customers);
         assertThat(set.log(pod, release)).content().contains("snapshot of the leader installed");
     }

@@ -1,5 +1,8 @@
 package dev.keelraft.tool;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
 import bank.Bank;
 import bank.BankServer;
 import dev.keelraft.host.fixtures.JavaProcess;
@@ -8,6 +11,8 @@ import dev.keelraft.host.internal.disk.StoreDirectories;
 import dev.keelraft.host.tcp.FreePorts;
 import dev.keelraft.testsupport.Await;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,7 +31,7 @@ final class StatefulSet implements AutoCloseable {
 
     private final Path directory;
     private final Class<?> program;
-    private final List<Integer> ports = FreePorts.find(3 * MOST);
+    private final List<Integer> ports = FreePorts.find(4 * MOST);
     private final Map<Integer, Process> pods = new TreeMap<>();
 
     /** How many versions of the schema the image of later starts has. */
@@ -44,7 +49,7 @@ final class StatefulSet implements AutoCloseable {
             BankServer.run(arguments, Pod::openBank);
         }
 
-        static Bank openBank(Path store) throws IOException {
+        private static Bank openBank(Path store) throws IOException {
             return new Bank(
                     store, Arrays.copyOf(new String[] {Bank.ACCOUNTS, Bank.COUNTS}, Integer.getInteger("image")));
         }
@@ -74,6 +79,10 @@ final class StatefulSet implements AutoCloseable {
         return "127.0.0.1:" + ports.get(3 * pod + 2);
     }
 
+    int debuggerPort(int pod) {
+        return ports.get(3 * MOST + pod);
+    }
+
     String initialMembers() {
         return address(0) + "," + address(1) + "," + address(2);
     }
@@ -87,7 +96,17 @@ final class StatefulSet implements AutoCloseable {
         return directory.resolve("log" + pod + "-" + ofRelease);
     }
 
-    private Set<Integer> running() {
+    /** Returns what the processes of this build have written in a pod. */
+    String output(int pod) {
+        Path log = log(pod, Release.THIS_BUILD);
+        try {
+            return Files.exists(log) ? new String(Files.readAllBytes(log), UTF_8) : "";
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    Set<Integer> running() {
         return pods.keySet();
     }
 
@@ -143,6 +162,13 @@ final class StatefulSet implements AutoCloseable {
         Call.untilSuccess(() -> Call.of("transfer", address(pod), at()));
     }
 
+    void signal(int pod, String name) {
+        Programs.run(
+                "sh",
+                "-c",
+                "kill -" + name + " " + requireNonNull(pods.get(pod)).pid());
+    }
+
     void end(int pod, boolean kills) {
         Process process = pods.remove(pod);
         if (process != null) {
@@ -157,10 +183,13 @@ final class StatefulSet implements AutoCloseable {
 
     void loseVolume(int pod) throws IOException {
         end(pod, true);
-        StoreDirectories.delete(volume(pod));
+        for (Path file : StoreDirectories.list(volume(pod))) {
+            StoreDirectories.delete(file);
+        }
     }
 
     void killAll() {
+        pods.values().forEach(Process::destroyForcibly);
         List.copyOf(pods.keySet()).forEach(pod -> end(pod, true));
     }
 

@@ -1,5 +1,6 @@
 package dev.keelraft.tool;
 
+import static dev.keelraft.tool.Programs.runs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -89,21 +90,6 @@ class StatefulSetTest {
             set.transferLeadership(0);
             // The leader gives the answers, so they now come from the store that has failed.
             customers.awaitSome();
-        }
-    }
-
-    private static boolean runs(String... command) {
-        try {
-            return new ProcessBuilder(command)
-                            .redirectErrorStream(true)
-                            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                            .start()
-                            .onExit()
-                            .join()
-                            .exitValue()
-                    == 0;
-        } catch (IOException e) {
-            return false;
         }
     }
 
