@@ -17,6 +17,11 @@ record Edit(String file, List<String> before, List<String> after) {
         after = List.copyOf(after);
     }
 
+    /** Returns the folder of the module that has the file. */
+    String module() {
+        return file.substring(0, file.indexOf("/src/"));
+    }
+
     /**
      * Returns the edited source.
      *

@@ -14,9 +14,10 @@ import java.util.Map;
  * @param title what the fault does, in one line
  * @param breaks the violated rules, and their source
  * @param caughtBy what must find the fault: {@link #SIMULATION}, or the simple names of test classes
+ * @param module the folder of the module with those tests
  * @param edits the changes of the sources; at least one
  */
-record Mutant(int number, String title, String breaks, List<String> caughtBy, List<Edit> edits) {
+record Mutant(int number, String title, String breaks, List<String> caughtBy, String module, List<Edit> edits) {
     static final String SIMULATION = "simulation";
 
     Mutant {
@@ -31,12 +32,6 @@ record Mutant(int number, String title, String breaks, List<String> caughtBy, Li
     /** Returns the test classes that must find the fault. */
     List<String> tests() {
         return caughtBy.stream().filter(name -> !name.equals(SIMULATION)).toList();
-    }
-
-    /** Returns the folder of the module that it changes. */
-    String module() {
-        String file = edits.get(0).file();
-        return file.substring(0, file.indexOf("/src/"));
     }
 
     /**

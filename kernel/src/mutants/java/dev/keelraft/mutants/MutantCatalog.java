@@ -20,6 +20,7 @@ final class MutantCatalog {
     private int number;
     private String breaks = "";
     private List<String> caughtBy = List.of();
+    private String testedIn = "";
     private String file = "";
     private final List<Edit> edits = new ArrayList<>();
     private final List<String> before = new ArrayList<>();
@@ -89,6 +90,8 @@ final class MutantCatalog {
             breaks = line.substring("breaks: ".length());
         } else if (line.startsWith("caught by: ")) {
             caughtBy = Arrays.asList(line.substring("caught by: ".length()).split(", ", -1));
+        } else if (line.startsWith("tested in: ")) {
+            testedIn = line.substring("tested in: ".length());
         } else if (line.startsWith("file: ")) {
             endOfEdit();
             file = line.substring("file: ".length());
@@ -122,11 +125,13 @@ final class MutantCatalog {
             if (edits.isEmpty() || breaks.isEmpty() || caughtBy.isEmpty()) {
                 throw new IllegalArgumentException("mutant " + number + " is not complete");
             }
-            mutants.add(new Mutant(number, title, breaks, caughtBy, edits));
+            String module = testedIn.isEmpty() ? edits.get(0).module() : testedIn;
+            mutants.add(new Mutant(number, title, breaks, caughtBy, module, edits));
         }
         title = "";
         breaks = "";
         caughtBy = List.of();
+        testedIn = "";
         file = "";
         edits.clear();
     }

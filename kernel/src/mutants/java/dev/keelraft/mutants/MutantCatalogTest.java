@@ -45,7 +45,7 @@ class MutantCatalogTest {
     @Example
     void every_mutant_changes_one_module_and_only_those_of_the_kernel_are_for_the_simulation() {
         for (Mutant mutant : mutants) {
-            assertThat(mutant.edits()).allMatch(edit -> edit.file().startsWith(mutant.module() + "/"));
+            assertThat(mutant.edits().stream().map(Edit::module).distinct()).hasSize(1);
             assertThat(mutant.isForSimulation() && !mutant.module().equals("kernel"))
                     .as("%s", mutant)
                     .isFalse();
