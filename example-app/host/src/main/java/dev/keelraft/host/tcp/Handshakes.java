@@ -3,6 +3,7 @@ package dev.keelraft.host.tcp;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -25,12 +26,13 @@ final class Handshakes {
         if (wires.size() < max) {
             return true;
         }
-        // The thread of the closed connection removes it.
-        wires.stream()
-                .filter(wire -> overdueNanos(wire) > 0)
-                .max(Comparator.comparingLong(this::overdueNanos))
-                .ifPresent(Wire::close);
-        return false;
+        // A TLS handshake that is under way is more likely that of a member, so it goes only if most are such.
+        boolean sparesHandshakes = wires.stream().filter(Wire::expectsReply).count() <= max / 2;
+        Optional<Wire> slowest = wires.stream()
+                .filter(wire -> !(sparesHandshakes && wire.expectsReply()) && overdueNanos(wire) > 0)
+                .max(Comparator.comparingLong(this::overdueNanos));
+        slowest.ifPresent(Wire::close);
+        return slowest.filter(wires::remove).isPresent();
     }
 
     /* A process sends its first bytes at once. Only its reply in a TLS handshake needs a round trip. */

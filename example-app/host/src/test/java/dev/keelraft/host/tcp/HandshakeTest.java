@@ -359,6 +359,7 @@ class HandshakeTest {
 
             Await.that("space for another connection", handshakes::makeSpace);
             assertThat(busy.isOpen()).isTrue();
+            assertThat(silent.isOpen()).isFalse();
         }
     }
 }
