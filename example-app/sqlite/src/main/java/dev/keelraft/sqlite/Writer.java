@@ -1,5 +1,6 @@
 package dev.keelraft.sqlite;
 
+import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -28,6 +29,10 @@ final class Writer {
                 id, parent AS (keel_searched(id)) REFERENCES keel_parent DEFERRABLE INITIALLY DEFERRED);
             INSERT INTO keel_child VALUES (0)""";
 
+    /* A write to this table cannot fail, and leaves last_insert_rowid() alone. */
+    private static final String TEMPORARIES = KEY_PROBE
+            + "; CREATE TEMP TABLE keel_changes (id NOT NULL ON CONFLICT IGNORE PRIMARY KEY ON CONFLICT REPLACE) WITHOUT ROWID";
+
     /** Runs a command or a migration again, and returns its last session. */
     interface Rerun {
         CommandSession run() throws SQLException;
@@ -55,7 +60,7 @@ final class Writer {
         link.stopQueryingKeys();
         link.connection.setLimit(SQLiteLimits.SQLITE_LIMIT_LENGTH, MAX_VALUE_BYTES);
         listen();
-        link.run(KEY_PROBE);
+        link.run(TEMPORARIES);
         begin(true);
     }
 
@@ -89,14 +94,27 @@ final class Writer {
         Function.create(link.connection, "keel_searched", searched, 1, Function.FLAG_DETERMINISTIC);
     }
 
-    /* A member with the statement in its cache does not judge it, so that work must not count. */
+    /* A member with the statement in its cache does not judge it, so that work must leave no trace. */
     private Program judge(Sql sql) throws SQLException {
         BooleanSupplier counting = link.stopWhen(Link.NEVER);
+        long changes = link.connection.getDatabase().changes();
         try {
             judge = judge == null ? new Judge(link, isMigrating) : judge;
             return judge.of(sql);
         } finally {
+            restoreChanges(changes);
             link.stopWhen(counting);
+        }
+    }
+
+    /* Even the EXPLAIN of a write sets changes() to 0. */
+    private void restoreChanges(long changes) throws SQLException {
+        if (link.connection.getDatabase().changes() != changes) {
+            PreparedStatement insert = link.kept(
+                    "WITH n(id) AS (SELECT 0 UNION ALL SELECT 0 FROM n LIMIT ?) INSERT INTO keel_changes SELECT id FROM n");
+            insert.setLong(1, changes);
+            insert.executeUpdate();
+            link.closeKeysOf(insert);
         }
     }
 
@@ -185,6 +203,6 @@ final class Writer {
     private void useFiles(boolean uses) throws SQLException {
         rollBack();
         link.run("PRAGMA cache_spill = " + uses + "; PRAGMA temp_store = " + (uses ? "DEFAULT; " : "MEMORY; ")
-                + KEY_PROBE);
+                + TEMPORARIES);
     }
 }

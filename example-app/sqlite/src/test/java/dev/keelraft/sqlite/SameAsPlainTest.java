@@ -81,6 +81,7 @@ class SameAsPlainTest {
                     INSERT INTO {bare} (a) VALUES ({value})
                     INSERT INTO {bare} (a, b) VALUES ({value}, {n}), ({value}, NULL)
                     REPLACE INTO {bare} (id, a) VALUES ({n}, {value})
+                    INSERT INTO first VALUES (changes() || last_insert_rowid())
                     INSERT OR FAIL INTO {bare} (id) VALUES ({n}), ({n})
                     UPDATE {bare} SET {column} = CASE WHEN id > {n} THEN {value} END
                     DELETE FROM {bare} WHERE id = {n}
