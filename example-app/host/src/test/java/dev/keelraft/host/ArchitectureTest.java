@@ -114,7 +114,6 @@ class ArchitectureTest {
                 "ApplicationState",
                 "OpenStore",
                 "OpenStores",
-                "LaterDigest",
                 "HostRows");
         // These choose the kind, when a group starts or a command is encoded.
         Set<String> choosers = Set.of("Groups", "GroupClient");

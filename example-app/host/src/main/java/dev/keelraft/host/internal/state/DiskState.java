@@ -240,10 +240,24 @@ final class DiskState extends MachineState {
             return own;
         }
         try {
-            return new LaterDigest(store, hooks.view(), probe.detail());
+            return new ViewDigest(store, hooks.view(), probe.detail());
         } catch (IOException e) {
             LOG.log(Level.ERROR, "the digest has failed; this member is not compared", e);
             return own;
+        }
+    }
+
+    private record ViewDigest(OpenStore store, StoreHooks.View view, byte[] from) implements LaterDigest {
+        @Override
+        public StoreHooks.Digest compute() throws IOException {
+            try (view) {
+                return store.call(() -> view.digest(from));
+            }
+        }
+
+        @Override
+        public void drop() {
+            view.close();
         }
     }
 
