@@ -10,6 +10,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /** Accounts in SQLite. The commands are "open ACCOUNT AMOUNT OWNER" and "transfer FROM TO AMOUNT". */
 public class Bank extends SqliteStateMachine {
@@ -21,6 +22,8 @@ public class Bank extends SqliteStateMachine {
 
     /** Version 2 counts the transfers to each account. */
     public static final String COUNTS = "ALTER TABLE accounts ADD COLUMN received INTEGER NOT NULL DEFAULT 0";
+
+    private static final Pattern AMOUNT = Pattern.compile("\\d{1,9}");
 
     public Bank(Path directory) throws IOException {
         this(directory, ACCOUNTS, COUNTS);
@@ -50,24 +53,22 @@ public class Bank extends SqliteStateMachine {
     }
 
     private byte[] move(Connection db, String from, String to, String digits) throws SQLException {
-        if (!digits.matches("\\d{1,9}")) {
+        if (!AMOUNT.matcher(digits).matches()) {
             throw new IllegalArgumentException("invalid amount");
         }
         int amount = Integer.parseInt(digits);
         add(db, from, -amount, "");
-        return ("ok " + add(db, to, amount, version() >= 2 ? ", received = received + 1" : "")).getBytes(UTF_8);
+        add(db, to, amount, version() >= 2 ? ", received = received + 1" : "");
+        return ("ok " + balance(to)).getBytes(UTF_8);
     }
 
-    private static long add(Connection db, String account, long amount, String more) throws SQLException {
-        PreparedStatement update = db.prepareStatement(
-                "UPDATE accounts SET balance = balance + ?" + more + " WHERE name = ? RETURNING balance");
+    private static void add(Connection db, String account, long amount, String more) throws SQLException {
+        PreparedStatement update =
+                db.prepareStatement("UPDATE accounts SET balance = balance + ?" + more + " WHERE name = ?");
         update.setLong(1, amount);
         update.setString(2, account);
-        try (ResultSet row = update.executeQuery()) {
-            if (!row.next()) {
-                throw new IllegalArgumentException("no account " + account);
-            }
-            return row.getLong(1);
+        if (update.executeUpdate() == 0) {
+            throw new IllegalArgumentException("no account " + account);
         }
     }
 

@@ -175,6 +175,9 @@ final class CommandSession extends Session {
         }
         storedDates = StoredDates.areAmbiguousIn(program) ? new StoredDates(link, writer.functions, program) : null;
         writer.functions.runs(program);
+        if (program.has(Effect.CHANGES_ROWS) || program.has(Effect.CHANGES_SCHEMA)) {
+            writer.watchRows(storedDates != null || program.has(Effect.ASSIGNS_ROWID));
+        }
     }
 
     @Override

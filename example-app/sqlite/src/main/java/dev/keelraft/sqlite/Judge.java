@@ -53,6 +53,7 @@ final class Judge {
     private static final int SCHEMA_ROOT = 1;
     private static final int ROOTPAGE_COLUMN = 3;
     private static final int ON_ERROR_ROLLBACK = 1;
+    private static final int FLAG_UPDATE = 0x04;
     private static final int FLAG_LAST_ROWID = 0x20;
 
     private final Link link;
@@ -142,7 +143,7 @@ final class Judge {
             case "CREATE", "ALTER", "DROP" -> {
                 checkNames(sql);
                 checkDefinition(sql);
-                program.effects.addAll(List.of(Effect.CHANGES_SCHEMA, Effect.SETS_LAST_ROWID));
+                program.effects.addAll(List.of(Effect.CHANGES_SCHEMA, Effect.ASSIGNS_ROWID, Effect.SETS_LAST_ROWID));
                 new Reading(sql, program).run();
                 // ADD COLUMN runs a second program, which computes CHECK constraints and generated columns.
                 if (sql.at(0).is("ALTER")) {
@@ -272,12 +273,18 @@ final class Judge {
                     }
                 }
                 case "NewRowid" -> getNewRowids.add(rootOf(step));
-                case "Insert" -> program.add(Effect.SETS_LAST_ROWID, (step.getInt("p5") & FLAG_LAST_ROWID) != 0);
+                case "Insert" -> {
+                    int flags = step.getInt("p5");
+                    program.add(Effect.SETS_LAST_ROWID, (flags & FLAG_LAST_ROWID) != 0);
+                    program.add(Effect.ASSIGNS_ROWID, rootOf(step) > 0 && (flags & FLAG_UPDATE) == 0);
+                }
+                case "MustBeInt" -> program.add(Effect.ASSIGNS_ROWID, true);
                 case "MemMax" -> program.add(Effect.USES_AUTOINCREMENT, true);
                 case "FkCounter" -> program.add(Effect.DEFERS_KEYS, step.getInt("p1") != 0);
                 case "VOpen" -> virtualTables.add(step.getString("p4"));
                 case "VUpdate" -> {
-                    program.effects.addAll(List.of(Effect.WRITES_VIRTUAL_TABLE, Effect.SETS_LAST_ROWID));
+                    program.effects.addAll(
+                            List.of(Effect.WRITES_VIRTUAL_TABLE, Effect.ASSIGNS_ROWID, Effect.SETS_LAST_ROWID));
                     checkOnError(step.getInt("p5"));
                 }
                 case "Halt", "HaltIfNull" -> checkOnError(step.getInt("p2"));

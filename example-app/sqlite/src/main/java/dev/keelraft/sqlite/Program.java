@@ -14,6 +14,8 @@ final class Program {
         /** It is an INSERT, for which JDBC has a generated key. */
         GENERATES_KEY,
         SETS_LAST_ROWID,
+        /** It can give a row a rowid, which an ordinary UPDATE cannot. */
+        ASSIGNS_ROWID,
 
         DEFERS_KEYS,
         /** It is PRAGMA defer_foreign_keys, which the session executes in its place. */

@@ -50,6 +50,12 @@ final class Writer {
     private boolean isInTransaction;
     private boolean hasSearched;
 
+    private final SQLiteUpdateListener rows = (type, schema, table, rowid) -> {
+        if (type != SQLiteUpdateListener.Type.DELETE && session != null) {
+            session.wrote(table, rowid);
+        }
+    };
+
     /** Takes a connection without a transaction, and begins one. */
     Writer(Link link, Budget.Limits limits, LongSupplier logBytes) throws SQLException {
         this.link = link;
@@ -70,12 +76,16 @@ final class Writer {
         }
     }
 
+    /** Sets whether the session is notified of each written row, which costs about as much as writing it. */
+    void watchRows(boolean watches) {
+        if (watches) {
+            link.connection.addUpdateListener(rows);
+        } else {
+            link.connection.removeUpdateListener(rows);
+        }
+    }
+
     private void listen() throws SQLException {
-        link.connection.addUpdateListener((type, schema, table, rowid) -> {
-            if (type != SQLiteUpdateListener.Type.DELETE && session != null) {
-                session.wrote(table, rowid);
-            }
-        });
         link.connection.addCommitListener(new SQLiteCommitListener() {
             @Override
             public void onCommit() {}

@@ -232,4 +232,21 @@ class CommandsTest extends Stores {
     private static ResultSet row(Connection db, String value) throws SQLException {
         return db.createStatement().executeQuery("SELECT " + value);
     }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "UPDATE t SET id = id + 1",
+                "INSERT INTO t (a) VALUES (1)",
+                "INSERT INTO t SELECT * FROM t WHERE 1 ON CONFLICT DO UPDATE SET id = id + 1",
+                "DELETE FROM t",
+                "INSERT INTO words (rowid) SELECT id + 1 FROM t"
+            })
+    void no_statement_assigns_the_highest_rowid(String sql) throws IOException {
+        Store store = open(
+                "CREATE TABLE t (id INTEGER PRIMARY KEY, a); INSERT INTO t VALUES (9223372036854775806, 0); CREATE VIRTUAL TABLE words USING fts5(a);"
+                        + " CREATE TRIGGER g AFTER DELETE ON t BEGIN INSERT INTO t VALUES (old.id + 1, 0); END");
+        store.run("UPDATE t SET a = 1");
+        assertThat(store.run(sql)).contains("must be below");
+    }
 }
