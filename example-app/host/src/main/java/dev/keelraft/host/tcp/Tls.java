@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.host.internal.net.PeerCertificates;
+import dev.keelraft.host.internal.net.Resumption;
 import dev.keelraft.host.tcp.RefusedException.Kind;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -13,7 +14,6 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
-import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 
@@ -48,19 +48,8 @@ final class Tls {
         TlsRecords records = new TlsRecords(wire, wire.channel.socket(), buffers);
         SSLSocket socket = (SSLSocket) factory().createSocket(records, null, false);
         socket.setNeedClientAuth(options.clientCertificates);
-        records.beforeWaiting = () -> preventResumption(socket);
+        records.beforeWaiting = () -> Resumption.withholdTicket(socket);
         return shakeHands(socket, records, wire);
-    }
-
-    /*
-     * A resumed session bypasses the trust manager. The JDK issues no ticket for a session that is invalid at the end of
-     * its handshake. TLS 1.2 has promised a ticket by now, so there only the dates are checked again.
-     */
-    private static void preventResumption(SSLSocket socket) {
-        SSLSession session = socket.getHandshakeSession();
-        if (session != null && "TLSv1.3".equals(session.getProtocol())) {
-            session.invalidate();
-        }
     }
 
     private SSLSocketFactory factory() throws IOException {

@@ -1,12 +1,11 @@
 package dev.keelraft.host.tcp;
 
-import dev.keelraft.host.internal.net.PeerCertificates;
+import dev.keelraft.host.internal.net.Resumption;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.ByteChannel;
-import java.time.Instant;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 
@@ -43,8 +42,7 @@ final class TlsChannel implements ByteChannel {
     synchronized void shakeHands() throws IOException {
         records.waits = true;
         try {
-            socket.startHandshake();
-            PeerCertificates.checkDates(socket.getSession(), Instant.now());
+            Resumption.shakeHandsAndForget(socket);
             records.flush();
         } catch (SSLException | RuntimeException e) { // the latter from a key manager or a trust manager
             endOutput();

@@ -4,7 +4,9 @@ import static dev.keelraft.host.tcp.Certificates.context;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.keelraft.host.AdminPort;
 import dev.keelraft.host.fixtures.LogLines;
+import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.host.internal.net.CertificateNames;
 import dev.keelraft.host.internal.net.PeerCertificates;
@@ -384,22 +386,20 @@ class TlsTest {
     }
 
     @Test
-    void a_resumed_session_ends_with_its_certificate() throws Exception {
+    void a_session_ends_with_its_certificate() throws Exception {
         SSLContext server = context(first, second);
         SSLContext client = context(second, first);
         TcpTransport one = new TcpTransport(
                 TestHost.CLUSTER, 1, "127.0.0.1:0", tls(() -> server).build());
         a = one;
         one.start(hostA);
-        long created = sessionAt(one.port(), client, "TLSv1.2").getCreationTime();
-        SSLSession resumed = sessionAt(one.port(), client, "TLSv1.2");
+        SSLSession session = sessionAt(one.port(), client, "TLSv1.2");
         Instant end = ((X509Certificate) first.getCertificate("member-1"))
                 .getNotAfter()
                 .toInstant();
 
-        assertThat(resumed.getCreationTime()).isEqualTo(created);
-        PeerCertificates.checkDates(resumed, end);
-        assertThatThrownBy(() -> PeerCertificates.checkDates(resumed, end.plusMillis(1)))
+        PeerCertificates.checkDates(session, end);
+        assertThatThrownBy(() -> PeerCertificates.checkDates(session, end.plusMillis(1)))
                 .hasMessageContaining("\"CN=member-1\" has expired");
     }
 
@@ -412,8 +412,9 @@ class TlsTest {
         }
     }
 
-    @Test
-    void the_trust_manager_is_asked_for_each_connection() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+    void the_trust_manager_is_asked_for_each_connection(String protocol) throws Exception {
         AtomicInteger checks = new AtomicInteger();
         TrustManager counting = (TrustManager) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {X509TrustManager.class}, (proxy, method, arguments) -> {
@@ -430,10 +431,17 @@ class TlsTest {
         one.start(hostA);
         SSLContext client = context(second, first);
 
-        sessionAt(one.port(), client, "TLSv1.3");
-        sessionAt(one.port(), client, "TLSv1.3");
+        VirtualHosts hosts = new VirtualHosts();
+        hosts.startDiary(1, 1);
 
-        assertThat(checks).hasValue(2);
+        try (AdminPort admin = AdminPort.open(hosts.host(1), "127.0.0.1:0", () -> server)) {
+            for (int port : new int[] {one.port(), admin.port()}) {
+                checks.set(0);
+                sessionAt(port, client, protocol);
+                sessionAt(port, client, protocol);
+                assertThat(checks).hasValue(2);
+            }
+        }
     }
 
     @ParameterizedTest

@@ -1,18 +1,18 @@
 package dev.keelraft.host.internal.admin;
 
-import dev.keelraft.host.internal.net.PeerCertificates;
+import dev.keelraft.host.internal.net.Resumption;
 import dev.keelraft.host.internal.threads.Clock;
 import java.io.BufferedOutputStream;
-import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
+import java.io.FilterInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PushbackInputStream;
 import java.net.InetAddress;
 import java.net.ProtocolException;
 import java.net.Socket;
-import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -73,7 +73,7 @@ final class AdminConnection {
         int first = plain.read();
         plain.unread(first);
         boolean isSecured = tls.isPresent() && first == TLS_HANDSHAKE;
-        Socket channel = isSecured ? secure(tls.get().get(), first) : socket;
+        Socket channel = isSecured ? secure(tls.get().get(), plain) : socket;
         DataInputStream in = new DataInputStream(isSecured ? channel.getInputStream() : plain);
         DataOutputStream out = new DataOutputStream(new BufferedOutputStream(channel.getOutputStream()));
         out.writeInt(AdminWire.MAGIC);
@@ -101,13 +101,32 @@ final class AdminConnection {
         }
     }
 
-    private Socket secure(SSLContext context, int first) throws IOException {
-        SSLSocket secured = (SSLSocket) context.getSocketFactory()
-                .createSocket(socket, new ByteArrayInputStream(new byte[] {(byte) first}), false);
+    private Socket secure(SSLContext context, InputStream plain) throws IOException {
+        TlsInput input = new TlsInput(plain);
+        SSLSocket secured = (SSLSocket) context.getSocketFactory().createSocket(socket, input, false);
         secured.setNeedClientAuth(true);
-        secured.startHandshake();
-        PeerCertificates.checkDates(secured.getSession(), Instant.now());
+        input.beforeReading = () -> Resumption.withholdTicket(secured);
+        Resumption.shakeHandsAndForget(secured);
         return secured;
+    }
+
+    /** The encrypted input. Its reads are the only way to act in the middle of a handshake. */
+    private static final class TlsInput extends FilterInputStream {
+        Runnable beforeReading = () -> {};
+
+        TlsInput(InputStream plain) {
+            super(plain);
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
+            beforeReading.run();
+            return super.read(target, offset, length);
+        }
+
+        /** Leaves the socket open for {@link AdminConnection#linger}. */
+        @Override
+        public void close() {}
     }
 
     private void reply(List<String> request, DataOutputStream out) throws IOException {
