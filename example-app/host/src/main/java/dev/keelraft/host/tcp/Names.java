@@ -19,6 +19,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.LongSupplier;
 
 /**
  * Finds the IP addresses of other processes, and the order in which to try them. The JDK's lookup has no timeout, so
@@ -30,6 +31,9 @@ final class Names {
     /** How long a caller waits for the name server if it can use an earlier result instead. */
     private static final long REFRESH_MILLIS = 200;
 
+    /** How long the last result outlives a failure. The JDK reports a broken name server like a deleted name. */
+    static final long STALE_NANOS = TimeUnit.HOURS.toNanos(1);
+
     /** Asks the name server, and blocks until it answers. */
     interface Lookup {
         InetAddress[] addressesOf(String host) throws UnknownHostException;
@@ -37,20 +41,23 @@ final class Names {
 
     private final Lookup lookup;
     private final Executor threads;
+    private final LongSupplier nanoTime;
 
     // These belong to the monitor of this object.
     private final Map<String, CompletableFuture<List<InetAddress>>> running = new HashMap<>();
     private final Map<String, List<InetAddress>> known = new LinkedHashMap<>();
+    private final Map<String, Long> failingSinceNanos = new HashMap<>();
 
     /** The latest is at the end. */
     private final List<InetSocketAddress> postponed = new ArrayList<>();
 
-    Names(Lookup lookup, Executor threads) {
+    Names(Lookup lookup, Executor threads, LongSupplier nanoTime) {
         this.lookup = lookup;
         this.threads = threads;
+        this.nanoTime = nanoTime;
     }
 
-    /** Returns where to connect, the best first. While the name server is slow, its last result counts. */
+    /** Returns where to connect, the best first. While the name server is slow or fails, its last result counts. */
     List<InetSocketAddress> find(Address address, long timeoutMillis) throws IOException {
         List<InetAddress> found = address.hasName()
                 ? await(address.host(), timeoutMillis)
@@ -90,15 +97,30 @@ final class Names {
         try {
             found = List.of(lookup.addressesOf(host));
         } catch (UnknownHostException e) {
-            throw new UncheckedIOException(e);
+            return staleResult(host, e);
         }
         synchronized (this) {
             known.put(host, found);
+            failingSinceNanos.remove(host);
             if (known.size() > MAX_REMEMBERED) {
-                known.remove(known.keySet().iterator().next());
+                forget(known.keySet().iterator().next());
             }
         }
         return found;
+    }
+
+    private synchronized List<InetAddress> staleResult(String host, UnknownHostException failure) {
+        long now = nanoTime.getAsLong();
+        if (known.containsKey(host) && now - failingSinceNanos.computeIfAbsent(host, any -> now) < STALE_NANOS) {
+            return lastResult(host);
+        }
+        forget(host);
+        throw new UncheckedIOException(failure);
+    }
+
+    private synchronized void forget(String host) {
+        known.remove(host);
+        failingSinceNanos.remove(host);
     }
 
     /** Returns the IP addresses that a name had at its last successful lookup; empty if there was none. */

@@ -27,7 +27,7 @@ final class Sockets {
         this.options = options;
         // Not the threads of the network, whose end must not wait for a name server.
         Threads lookups = new Threads(options.threads);
-        names = new Names(InetAddress::getAllByName, task -> lookups.start("lookup", task));
+        names = new Names(InetAddress::getAllByName, task -> lookups.start("lookup", task), System::nanoTime);
         tls = options.tls == null ? null : new Tls(options.tls, options, buffers);
     }
 

@@ -13,7 +13,9 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class NamesTest {
@@ -30,7 +32,7 @@ class NamesTest {
     @Test
     void a_slow_lookup_runs_once_holds_up_no_caller_and_serves_later_ones() throws IOException {
         Queue<Runnable> lookups = new ArrayDeque<>();
-        Names names = new Names(host -> loopback(1), lookups::add);
+        Names names = new Names(host -> loopback(1), lookups::add, () -> 0);
         for (int i = 0; i < 3; i++) {
             assertThatThrownBy(() -> names.find(NAME, 1)).isInstanceOf(SocketTimeoutException.class);
         }
@@ -44,7 +46,7 @@ class NamesTest {
 
     @Test
     void each_ip_address_gets_its_turn_until_one_is_confirmed() throws IOException {
-        Names names = new Names(host -> loopback(1, 2, 3), Runnable::run);
+        Names names = new Names(host -> loopback(1, 2, 3), Runnable::run, () -> 0);
         List<InetSocketAddress> tried = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
             tried.add(names.find(NAME, 1).get(0));
@@ -67,5 +69,30 @@ class NamesTest {
         Context context = new Context(1, 0, TcpOptions.defaults(), new Network(Thread::new, Buffers.forClients()));
 
         assertThat(OwnAddress.await(NAME, late, context)).hasToString("127.0.0.1:7000");
+    }
+
+    @Test
+    void a_name_keeps_its_addresses_for_the_first_hour_of_each_outage() throws IOException {
+        AtomicBoolean isDown = new AtomicBoolean();
+        AtomicLong nanos = new AtomicLong();
+        Names.Lookup lookup = host -> {
+            if (isDown.get()) {
+                throw new UnknownHostException(host);
+            }
+            return loopback(1);
+        };
+        Names names = new Names(lookup, Runnable::run, nanos::get);
+        for (int outage = 0; outage < 2; outage++) {
+            isDown.set(false);
+            List<InetSocketAddress> before = names.find(NAME, 1);
+            nanos.addAndGet(10 * Names.STALE_NANOS);
+            isDown.set(true);
+            assertThat(names.find(NAME, 1)).isEqualTo(before);
+            nanos.addAndGet(Names.STALE_NANOS - 1);
+            assertThat(names.find(NAME, 1)).isEqualTo(before);
+        }
+
+        nanos.incrementAndGet();
+        assertThatThrownBy(() -> names.find(NAME, 1)).hasMessage("the host name is unknown");
     }
 }
