@@ -10,6 +10,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class AddressTest {
     @Test
@@ -67,5 +68,12 @@ class AddressTest {
                 .containsExactly("a:1", "b:2", "c:3", "[::1]:4")
                 .containsExactlyInAnyOrderElementsOf(InitialMembers.of(typed).values());
         assertThat(Address.toListenAt(" a:0\n")).hasToString("a:0");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"$(POD).db:1", "${HOST}:1", "<host>:1", ".db:1", "db..svc:1", "*:1", "[a:1", "\ufeffa:1"})
+    void a_name_that_cannot_exist_is_refused_for_listening_but_stays_readable(String text) {
+        assertThatThrownBy(() -> Address.toListenAt(text)).hasMessageContainingAll(text, "no host has such a name");
+        assertThat(Address.ofMember(text)).hasSize(1);
     }
 }

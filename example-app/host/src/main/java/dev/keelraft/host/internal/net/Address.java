@@ -17,6 +17,9 @@ public record Address(String host, int port) {
     private static final Pattern SEPARATORS = Pattern.compile("[,\\s]+", Pattern.UNICODE_CHARACTER_CLASS);
     private static final Pattern IPV4 = Pattern.compile("[0-9.]+");
 
+    /** What is left of a placeholder or an empty variable, and invisible characters. */
+    private static final Pattern NEVER_A_HOST = Pattern.compile("[$(){}<>*\\[\\]\\p{Cf}]|^\\.|\\.\\.");
+
     /**
      * Returns the address at which this process listens.
      *
@@ -24,7 +27,12 @@ public record Address(String host, int port) {
      * @throws IllegalArgumentException if the text has another form
      */
     public static Address toListenAt(String text) {
-        return parse(text.strip(), text, 0);
+        Address address = parse(text.strip(), text, 0);
+        // A node would wait for such a name forever. The addresses of others may be stored, and must stay readable.
+        if (NEVER_A_HOST.matcher(address.host).find()) {
+            throw invalid(text, "no host has such a name; look for an unset variable or an invisible character");
+        }
+        return address;
     }
 
     /**
