@@ -194,8 +194,6 @@ class FailedStartTest {
                         + " | Z??rich has characters that the locale of this process lacks | LC_ALL=C.UTF-8",
                 "2 | d=$(printf 'Z\\303\\274rich'); mkdir $d; cd $d; LC_ALL=POSIX exec \"$@\" server"
                         + " | Z??rich has characters that the locale of this process lacks | LC_ALL=C.UTF-8",
-                "1 | echo 127.0.0.1 localhost >hosts; JAVA_TOOL_OPTIONS=-Djdk.net.hosts.file=hosts exec \"$@\" server"
-                        + " --listen-client-urls http://no-such-host:1 | the name no-such-host has no address | 0.0.0.0",
                 "1 | JAVA_TOOL_OPTIONS=-Xmx6m exec \"$@\" server | MiB is too small | java -Xmx1g",
             })
     @LongRun

@@ -7,6 +7,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -33,29 +34,37 @@ record ListenAddresses(String flag, List<InetSocketAddress> addresses, Set<InetS
     }
 
     /**
-     * Looks up the addresses.
+     * Looks up the addresses, and waits until each name leads to this machine.
      *
-     * @throws ServerFailure if the name of a host has no address
+     * @throws ServerFailure if an IP address is malformed, or the thread is interrupted
      */
     static ListenAddresses of(String flag, List<URI> urls) throws ServerFailure {
         List<InetSocketAddress> addresses = new ArrayList<>();
         Set<InetSocketAddress> secure = new HashSet<>();
         for (URI url : urls) {
             Endpoint endpoint = Endpoint.of(url);
-            InetSocketAddress address = new InetSocketAddress(endpoint.host(), endpoint.port());
-            if (address.isUnresolved()) {
-                throw new ServerFailure(
-                        Kind.OTHER,
-                        flag + " " + url + ": the name " + endpoint.host()
-                                + " has no address. Use an address of this machine, or 0.0.0.0 for all of them.",
-                        null);
-            }
+            InetSocketAddress address = new InetSocketAddress(await(flag, endpoint.host()), endpoint.port());
             addresses.add(address);
             if (endpoint.isSecure()) {
                 secure.add(address);
             }
         }
         return new ListenAddresses(flag, addresses, secure);
+    }
+
+    private static InetAddress await(String flag, String host) throws ServerFailure {
+        try {
+            return OwnName.SYSTEM.await(flag, host);
+        } catch (UnknownHostException e) {
+            throw failure(flag + ": " + host + " is not an address of this machine. Use 0.0.0.0 for all of them.", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new ServerFailure(Kind.OTHER, flag + ": the wait for the name " + host + " was interrupted", e);
+        }
+    }
+
+    static void listenBriefly(InetAddress host, int port) throws IOException {
+        new ServerSocket(port, 1, host).close();
     }
 
     /** Listens at an address for a moment, or throws. */
@@ -66,7 +75,7 @@ record ListenAddresses(String flag, List<InetSocketAddress> addresses, Set<InetS
 
     /** Returns the reason why a server could not listen at one of the addresses, after it has tried them one by one. */
     ServerFailure failure(IOException thrown) {
-        return failure(thrown, (host, port) -> new ServerSocket(port, 1, host).close());
+        return failure(thrown, ListenAddresses::listenBriefly);
     }
 
     /* The operating system's message is in the user's language, so only new attempts can distinguish the causes. */
