@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TimeZone;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -256,5 +257,27 @@ class SqliteGroupTest {
         run(2, "DELETE FROM users");
         assertThat(at(2).version()).isEqualTo(20);
         assertThat(ask(3, "SELECT count(*) FROM users")).isEqualTo("0");
+    }
+
+    @Test
+    void a_member_with_another_engine_says_so_once() throws IOException {
+        startAll(USERS);
+        run(1, "SELECT 1");
+        pass(5);
+        assertThat(log.count("can compute different results")).isZero();
+        long leader = hosts.leaderOf(groups);
+        hosts.pause(leader % 3 + 1, 5_000);
+        run(leader, "SELECT 1");
+        pass(4);
+        // The paused member now reads the answers that the others have given in the usual zone.
+        TimeZone usual = TimeZone.getDefault();
+        try {
+            TimeZone.setDefault(TimeZone.getTimeZone("GMT+01:23"));
+            pass(5);
+        } finally {
+            TimeZone.setDefault(usual);
+        }
+        assertThat(log.count("this member has SQLite 3.", "+01:23, and member", "can compute different results"))
+                .isOne();
     }
 }

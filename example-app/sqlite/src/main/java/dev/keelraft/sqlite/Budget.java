@@ -21,10 +21,12 @@ final class Budget {
         static final Limits COMMAND = new Limits(250_000_000, TimeUnit.SECONDS.toNanos(30), 2L << 30);
         static final Limits NONE = new Limits(Long.MAX_VALUE / 2, Long.MAX_VALUE, Long.MAX_VALUE);
 
-        /** Adds 2,000 steps and 0.2 ms for each row, a second for each megabyte, and four copies of the file. */
+        /** Returns four times the steps and the time, and more for each row and byte of a database. */
         Limits forData(long rows, long fileBytes) {
             return new Limits(
-                    steps + 2_000 * rows, processorNanos + 200_000 * rows + 1_000 * fileBytes, bytes + 4 * fileBytes);
+                    4 * steps + 2_000 * rows,
+                    4 * processorNanos + 200_000 * rows + 1_000 * fileBytes,
+                    bytes + 4 * fileBytes);
         }
     }
 
@@ -62,7 +64,7 @@ final class Budget {
     /** Counts {@link Link#STEPS_PER_CHECK}, and returns whether the budget is used up. */
     boolean check() {
         spend(Link.STEPS_PER_CHECK);
-        long nanos = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
+        long nanos = processorNanos();
         long bytes = logBytes.getAsLong();
         if (!isMeasuring) {
             isMeasuring = true;
@@ -76,6 +78,16 @@ final class Budget {
                             + " s of processor time and " + (bytes - firstBytes) + " written bytes");
         }
         return isUsedUp();
+    }
+
+    /* A virtual thread has no such clock. */
+    private static long processorNanos() {
+        try {
+            long nanos = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
+            return nanos < 0 ? System.nanoTime() : nanos;
+        } catch (UnsupportedOperationException e) {
+            return System.nanoTime();
+        }
     }
 
     boolean isUsedUp() {

@@ -195,7 +195,7 @@ final class Database {
                 }
                 leaveOldRules();
                 for (int next = 1; next <= version; next++) {
-                    migrateAlone(next, hasGate ? Optional.of(Instant.EPOCH) : time);
+                    migrateAlone(next, hasGate ? Optional.of(Schema.TRIAL_TIME) : time);
                 }
             }
             commit();

@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The SQL of all versions in this member's code. It has run in memory, so a mistake shows at the start. */
 final class Schema {
+    /** The time for SQL that no entry has caused. A CHECK may refuse 1970. */
+    static final Instant TRIAL_TIME = Instant.parse("2027-01-01T00:00:00Z");
+
     /** A process opens the same schema for each group and each snapshot. */
     private static volatile @Nullable Schema last;
 
@@ -48,7 +51,7 @@ final class Schema {
     void createIn(Link memory) throws SQLException {
         memory.run(StoreFile.TABLES);
         Writer writer = new Writer(memory, Budget.Limits.COMMAND, () -> 0);
-        writer.functions.useTime(Optional.of(Instant.EPOCH));
+        writer.functions.useTime(Optional.of(TRIAL_TIME));
         for (int version = 1; version <= size(); version++) {
             Optional<String> failure = Migration.run(writer, version, between(version - 1, version))
                     .failure();

@@ -87,7 +87,7 @@ class CommandsTest extends Stores {
 
     @Test
     void slow_steps_and_large_writes_have_limits_too() throws IOException {
-        long endless = Long.MAX_VALUE / 4;
+        long endless = Long.MAX_VALUE / 8;
         assertThat(open(new Budget.Limits(endless, 1, endless), false, TABLE).run(ENDLESS + "SELECT max(i) FROM n"))
                 .contains("too long");
         assertThat(open(new Budget.Limits(endless, endless, 1 << 20), false, "CREATE TABLE t (a)")
@@ -97,7 +97,7 @@ class CommandsTest extends Stores {
 
     @Test
     void the_limit_is_the_same_whatever_a_cached_statement_has_counted_before() throws IOException {
-        Budget.Limits limits = new Budget.Limits(3L * Link.STEPS_PER_CHECK + 1_000, Long.MAX_VALUE / 2, 1L << 30);
+        Budget.Limits limits = new Budget.Limits(3L * Link.STEPS_PER_CHECK + 1_000, Long.MAX_VALUE / 8, 1L << 30);
         Store warm = open(limits, false, TABLE);
         Store cold = open(limits, false, TABLE);
         String sql = "WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT ?) SELECT min(i) FROM n <- ";

@@ -21,7 +21,7 @@ import java.util.StringJoiner;
 
 /** A store without a host, and with a small budget. Its commands are SQL, or code. */
 final class Store extends SqliteStateMachine {
-    static final Budget.Limits SMALL = new Budget.Limits(Budget.TOLERANCE + 1_000_000, Long.MAX_VALUE / 2, 1L << 30);
+    static final Budget.Limits SMALL = new Budget.Limits(Budget.TOLERANCE + 1_000_000, Long.MAX_VALUE / 8, 1L << 30);
     static final Instant NOON = Instant.parse("2031-02-03T12:13:14.156Z");
 
     final Path directory;

@@ -1,0 +1,69 @@
+package dev.keelraft.simulator;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.keelraft.host.SnapshotWriter;
+import dev.keelraft.host.TimedStateMachine;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ClocksTest {
+    /** Answers each command with its time. */
+    private static final class Stamps implements TimedStateMachine {
+        private Optional<Instant> time = Optional.empty();
+        private long lastMillis;
+        private long longestStepBack;
+
+        @Override
+        public void useTime(Optional<Instant> next) {
+            time = next;
+        }
+
+        @Override
+        public byte[] apply(long index, byte[] command) {
+            long now = time.map(Instant::toEpochMilli).orElse(lastMillis);
+            longestStepBack = Math.max(longestStepBack, lastMillis - now);
+            lastMillis = now;
+            return time.toString().getBytes(UTF_8);
+        }
+
+        @Override
+        public SnapshotWriter snapshot() {
+            byte[] state = ByteBuffer.allocate(2 * Long.BYTES)
+                    .putLong(lastMillis)
+                    .putLong(longestStepBack)
+                    .array();
+            return out -> out.write(state);
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            ByteBuffer state = ByteBuffer.wrap(in.readAllBytes());
+            lastMillis = state.getLong();
+            longestStepBack = state.getLong();
+        }
+    }
+
+    @Test
+    void all_members_use_the_clock_of_the_proposer_and_those_clocks_differ(@TempDir Path pages) {
+        GroupSimulation<Stamps> simulation =
+                GroupSimulation.of(Stamps::new).commands(random -> new byte[1]).pagesIn(pages);
+        assertThat(simulation.run(1).commands()).isPositive();
+        assertThatThrownBy(() -> simulation
+                        .invariant(
+                                "the time rises",
+                                stamps -> stamps.longestStepBack
+                                        < Duration.ofHours(1).toMillis())
+                        .run(1))
+                .hasMessageContaining("the time rises");
+    }
+}
