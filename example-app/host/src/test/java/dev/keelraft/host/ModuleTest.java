@@ -17,6 +17,7 @@ class ModuleTest {
         Path classes = Path.of(System.getProperty("basedir", ""), "target", "classes");
         try (InputStream in = Files.newInputStream(classes.resolve("module-info.class"))) {
             assertThat(ModuleDescriptor.read(in).exports())
+                    .filteredOn(export -> !export.isQualified())
                     .extracting(ModuleDescriptor.Exports::source)
                     .containsExactlyInAnyOrder(
                             RaftHost.class.getPackageName(),

@@ -48,7 +48,6 @@ class CommandsTest extends Stores {
             SELECT rightstr('abc', -1) -> needs more memory
             SELECT replicate('ab', 2147483648) -> use printf
             SELECT fts5_source_id() -> would differ
-            ALTER TABLE days ADD COLUMN size CHECK (size > 0) -> changed 0
             INSERT INTO days VALUES ('n' || 'ow', 1) -> non-deterministic use of date()
             INSERT INTO days (day) VALUES ('2020-01-01') RETURNING made -> 2031-02-03
             INSERT INTO children VALUES (7) -> FOREIGN KEY constraint failed

@@ -42,6 +42,7 @@ class MigrationTest extends Stores {
             DELETE FROM customers; INSERT INTO orders VALUES (3); INSERT INTO customers (id) VALUES (1), (2), (3) -> 3
             CREATE TABLE x (a); DELETE FROM customers WHERE id = 1; DROP TABLE x -> 2
             DELETE FROM orders; INSERT INTO orders VALUES (changes()) -> 2
+            ALTER TABLE customers ADD COLUMN age CHECK (age > 0) -> 1,2
             """)
     void a_migration_that_drops_no_parent_cascades_and_may_fill_tables_in_any_order(String sql, String orders)
             throws IOException {
