@@ -28,6 +28,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -85,6 +86,9 @@ final class PeerLink {
     private final Proposals proposals;
     /** Whether an attempt has failed since the last stream, and {@link #takeRefusal} has not said so yet. */
     private final AtomicBoolean isRefused = new AtomicBoolean();
+
+    /** How many transfers have failed since the last snapshot arrived. */
+    private final AtomicInteger failedSnapshots = new AtomicInteger();
 
     private final Object snapshotLock = new Object();
     private volatile State state = State.CONNECTING;
@@ -215,7 +219,8 @@ final class PeerLink {
 
     /** Starts to send a snapshot, or refuses, and reports the result in both cases. Any thread may call this method. */
     void sendSnapshot(OutgoingSnapshot outgoing) {
-        SnapshotSender sender = new SnapshotSender(peer, outgoing, options.snapshotStallTimeout(), workers);
+        SnapshotSender sender =
+                new SnapshotSender(peer, outgoing, options.snapshotStallTimeout(), workers, failedSnapshots);
         String refusal = "";
         synchronized (snapshotLock) {
             if (noMoreSnapshots) {
@@ -235,7 +240,7 @@ final class PeerLink {
             }
         }
         if (!refusal.isEmpty()) {
-            log.warn("Cannot send a snapshot to {}: {}", peer.described(), refusal);
+            log.info("Cannot send a snapshot to {}: {}", peer.described(), refusal);
             outgoing.end(false, report -> report.accept(handler));
         }
     }

@@ -19,6 +19,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Receives one snapshot: the head, then as many bytes as the head announced, then the end.
@@ -196,7 +197,8 @@ final class SnapshotReceiver extends ServerCall.Listener<SnapshotFrame> {
         if (done) {
             return;
         }
-        log.warn("Cannot receive a snapshot from {}: {}", caller.described(), status.getDescription());
+        log.atLevel(Reasons.isRoutine(status) ? Level.INFO : Level.WARN)
+                .log("Cannot receive a snapshot from {}: {}", caller.described(), status.getDescription());
         try {
             if (snapshot != null) {
                 snapshot.abort();

@@ -17,10 +17,12 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Sends one snapshot: the head, then the file in chunks; then waits for the answer.
@@ -39,6 +41,9 @@ final class SnapshotSender {
     static final Metadata.Key<String> READS_RECEIPTS =
             Metadata.Key.of("keel-receipts", Metadata.ASCII_STRING_MARSHALLER);
 
+    /** More failures in a row than restarts explain are a warning. */
+    private static final int MAX_QUIET_FAILURES = 2;
+
     private static final Logger log = LoggerFactory.getLogger(PeerTransport.class);
 
     private final Peer peer;
@@ -46,6 +51,7 @@ final class SnapshotSender {
     private final Progress progress;
     private final Duration stallTimeout;
     private final Workers workers;
+    private final AtomicInteger failures;
     private final SerialExecutor serial;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
@@ -59,12 +65,14 @@ final class SnapshotSender {
     private long fileBytes;
     private long position;
 
-    SnapshotSender(Peer peer, OutgoingSnapshot snapshot, Duration stallTimeout, Workers workers) {
+    SnapshotSender(
+            Peer peer, OutgoingSnapshot snapshot, Duration stallTimeout, Workers workers, AtomicInteger failures) {
         this.peer = peer;
         this.snapshot = snapshot;
         this.progress = new Progress(stallTimeout, System::nanoTime);
         this.stallTimeout = stallTimeout;
         this.workers = workers;
+        this.failures = failures;
         this.serial = new SerialExecutor(workers.files());
     }
 
@@ -191,9 +199,12 @@ final class SnapshotSender {
             call.cancel("the transfer is over", null); // has no effect if the call has already ended
         }
         if (status.isOk()) {
+            failures.set(0);
             log.info("Sent a snapshot of {} bytes to {}.", fileBytes, peer.described());
         } else {
-            log.warn("Cannot send a snapshot to {}: {}", peer.described(), Reasons.of(status));
+            boolean isQuiet = failures.incrementAndGet() <= MAX_QUIET_FAILURES && Reasons.isRoutine(status);
+            log.atLevel(isQuiet ? Level.INFO : Level.WARN)
+                    .log("Cannot send a snapshot to {}: {}", peer.described(), Reasons.of(status));
         }
         try {
             snapshot.end(status.isOk(), report);

@@ -3,6 +3,7 @@ package dev.keelraft.example.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
 import com.google.protobuf.ByteString;
 import dev.keelraft.example.peer.wire.Hello;
 import dev.keelraft.example.peer.wire.SnapshotFrame;
@@ -142,6 +143,8 @@ class SnapshotTest {
             Await.that(
                     "the sender knows why",
                     () -> net.logged("Cannot send a snapshot", "no space for " + MEGABYTES_5) == 1);
+            assertThat(net.levelOf("Cannot send a snapshot")).isEqualTo(Level.WARN);
+            assertThat(net.levelOf("Cannot receive a snapshot")).isEqualTo(Level.WARN);
             hostA.snapshotsSent.clear();
             sink.refuses = true;
             hostB.receiving = (message, bytes) -> sink;
@@ -191,6 +194,8 @@ class SnapshotTest {
             sink.gate.countDown();
             Await.that("aborted", () -> sink.aborted.get() == 1);
             Await.that("all over", () -> net.logged("Cannot receive a snapshot from") == 1);
+            assertThat(net.levelOf("Cannot send a snapshot")).isEqualTo(Level.INFO);
+            assertThat(net.levelOf("Cannot receive a snapshot")).isEqualTo(Level.INFO);
             assertThat(sink.finished).hasValue(0);
             assertThat(sink.aborted).hasValue(1);
         }
@@ -232,6 +237,7 @@ class SnapshotTest {
             FileChannel closed = file(content(1));
             a.sendSnapshot(PeerTransport.GROUP, TestNet.snapshot(TestNet.A, TestNet.B), closed);
             assertThat(hostA.snapshotsSent).containsExactly(false, false, false);
+            assertThat(net.levelOf("the peer cannot be reached")).isEqualTo(Level.INFO);
             assertThat(List.of(down, unknown, closed)).noneMatch(FileChannel::isOpen);
             FileChannel wrong = file(content(1));
             assertThatThrownBy(() ->
