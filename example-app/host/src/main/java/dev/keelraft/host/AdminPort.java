@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import dev.keelraft.host.internal.admin.AdminServer;
 import dev.keelraft.host.internal.admin.Administration;
 import dev.keelraft.host.internal.net.Address;
+import dev.keelraft.host.internal.net.OwnAddress;
 import dev.keelraft.host.internal.threads.Clock;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -39,7 +40,7 @@ public final class AdminPort implements AutoCloseable {
     }
 
     /**
-     * Opens an admin port without TLS.
+     * Opens an admin port without TLS. Waits up to a minute until a name leads to this machine.
      *
      * @param listen a loopback address, as {@code host:port} or {@code [IPv6 address]:port}. With port 0, the system
      *     chooses a free one: see {@link #port}
@@ -53,6 +54,7 @@ public final class AdminPort implements AutoCloseable {
     /**
      * Opens an admin port with TLS, on any address of this machine. The tool must present a certificate that the
      * {@code SSLContext} trusts. Use different certificate authorities for operators and for clients.
+     * Waits up to a minute until a name leads to this machine.
      *
      * @param tls supplies the {@code SSLContext}; called for each new connection
      * @throws IOException if the address is in use, or is not an address of this machine
@@ -64,13 +66,14 @@ public final class AdminPort implements AutoCloseable {
     private static AdminPort open(RaftHost host, String listen, Optional<Supplier<SSLContext>> tls) throws IOException {
         Administration administration = requireNonNull(host, "host").administration();
         Address parsed = Address.toListenAt(requireNonNull(listen, "listen"));
-        InetSocketAddress address = new InetSocketAddress(parsed.host(), parsed.port());
-        if (tls.isEmpty() && !address.isUnresolved() && !address.getAddress().isLoopbackAddress()) {
-            throw new IllegalArgumentException(
-                    "without TLS, the admin port listens only on a loopback address, such as 127.0.0.1: " + listen);
-        }
         AdminPort port;
         try {
+            InetSocketAddress address = OwnAddress.of(parsed);
+            if (tls.isEmpty() && !address.getAddress().isLoopbackAddress()) {
+                throw new IllegalArgumentException(
+                        "without TLS, the admin port listens only on a loopback address, such as 127.0.0.1: " + listen);
+            }
+
             port = new AdminPort(new AdminServer(address, administration, tls, Clock.SYSTEM));
         } catch (IOException e) {
             throw new IOException("cannot listen at " + listen + ": " + e.getMessage(), e);

@@ -62,7 +62,7 @@ public final class ClientPort implements AutoCloseable {
     }
 
     /**
-     * Opens a client port, which closes when the host stops.
+     * Opens a client port, which closes when the host stops. Waits up to a minute until a name leads to this machine.
      *
      * @param listen {@code host:port} or {@code [IPv6 address]:port}. With port 0, the system chooses a free one: see
      *     {@link #port}

@@ -1,6 +1,7 @@
 package dev.keelraft.host.tcp;
 
 import dev.keelraft.host.internal.net.Address;
+import dev.keelraft.host.internal.net.Lookup;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
@@ -33,11 +34,6 @@ final class Names {
 
     /** How long the last result outlives a failure. The JDK reports a broken name server like a deleted name. */
     static final long STALE_NANOS = TimeUnit.HOURS.toNanos(1);
-
-    /** Asks the name server, and blocks until it answers. */
-    interface Lookup {
-        InetAddress[] addressesOf(String host) throws UnknownHostException;
-    }
 
     private final Lookup lookup;
     private final Executor threads;

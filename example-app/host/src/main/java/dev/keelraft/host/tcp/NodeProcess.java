@@ -8,6 +8,7 @@ import dev.keelraft.host.RaftHost;
 import dev.keelraft.host.StateMachine;
 import dev.keelraft.host.internal.disk.IdentityFile;
 import dev.keelraft.host.internal.net.Address;
+import dev.keelraft.host.internal.net.OwnAddress;
 import dev.keelraft.host.internal.node.CommandLine;
 import dev.keelraft.host.internal.node.FormerData;
 import dev.keelraft.host.internal.node.Node;
@@ -19,10 +20,12 @@ import dev.keelraft.wal.WalIdentity;
 import dev.keelraft.wal.WalOptions;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -87,9 +90,19 @@ final class NodeProcess<M extends StateMachine> implements Node.Surroundings {
 
     /** Answers the queries of other processes, until the host opens. */
     synchronized void listen() throws IOException {
-        listenAt = OwnAddress.await(listenAt, InetAddress::getAllByName, listening);
+        if (listenAt.hasName()) {
+            InetSocketAddress own = new OwnAddress(InetAddress::getAllByName, System::nanoTime, this::pause)
+                    .await(listenAt, ChronoUnit.FOREVER.getDuration());
+            listenAt = new Address(own.getAddress().getHostAddress(), own.getPort());
+        }
         port = new Port(listening, listenAt, new Queries(listening, node));
         port.start();
+    }
+
+    private void pause(long millis) throws IOException, InterruptedException {
+        if (listening.awaitClose(millis)) {
+            throw new IOException("the node is closed");
+        }
     }
 
     @Override

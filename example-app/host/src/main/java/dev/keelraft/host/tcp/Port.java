@@ -1,11 +1,11 @@
 package dev.keelraft.host.tcp;
 
 import dev.keelraft.host.internal.net.Address;
+import dev.keelraft.host.internal.net.OwnAddress;
 import dev.keelraft.host.tcp.RefusedException.Kind;
 import dev.keelraft.host.transport.Traffic.Drop;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
@@ -52,10 +52,7 @@ final class Port {
         try {
             server.socket().setReuseAddress(true);
             // The channel itself would throw an unchecked exception for a kind of address that this JVM lacks.
-            server.socket()
-                    .bind(
-                            new InetSocketAddress(OwnAddress.find(address, InetAddress::getAllByName), address.port()),
-                            BACKLOG);
+            server.socket().bind(OwnAddress.of(address), BACKLOG);
             context.network.start();
             key = context.network.register(server, this::accept, () -> {});
         } catch (IOException e) {

@@ -107,6 +107,8 @@ public final class TcpTransport implements Transport {
     /**
      * {@inheritDoc}
      *
+     * <p>Waits up to a minute until a name leads to this machine.
+     *
      * @throws IllegalStateException if the transport was started or closed before
      */
     @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.host.internal.net.Address;
+import dev.keelraft.host.internal.net.Lookup;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -14,7 +15,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -59,23 +59,10 @@ class NamesTest {
     }
 
     @Test
-    void a_node_waits_until_its_name_leads_to_this_machine() throws IOException {
-        AtomicInteger lookups = new AtomicInteger();
-        Names.Lookup late = host -> switch (lookups.incrementAndGet()) {
-            case 1 -> throw new UnknownHostException(host);
-            case 2 -> loopback();
-            default -> loopback(1);
-        };
-        Context context = new Context(1, 0, TcpOptions.defaults(), new Network(Thread::new, Buffers.forClients()));
-
-        assertThat(OwnAddress.await(NAME, late, context)).hasToString("127.0.0.1:7000");
-    }
-
-    @Test
     void a_name_keeps_its_addresses_for_the_first_hour_of_each_outage() throws IOException {
         AtomicBoolean isDown = new AtomicBoolean();
         AtomicLong nanos = new AtomicLong();
-        Names.Lookup lookup = host -> {
+        Lookup lookup = host -> {
             if (isDown.get()) {
                 throw new UnknownHostException(host);
             }
