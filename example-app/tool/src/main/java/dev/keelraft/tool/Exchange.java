@@ -8,7 +8,6 @@ import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
@@ -16,18 +15,14 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
-import java.net.UnknownHostException;
 import java.security.cert.CertificateException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -45,6 +40,7 @@ final class Exchange {
     private static final int OTHER_PORT = 0x4b45454c;
 
     private final Address address;
+    private final InetAddress ip;
     private final @Nullable SSLContext tls;
     private final List<String> request;
     private final long idleNanos;
@@ -60,8 +56,15 @@ final class Exchange {
      * @param idleNanos how long the member may take without sending a result, or a part of a backup
      * @param totalNanos how long it may take in all
      */
-    Exchange(Address address, @Nullable SSLContext tls, List<String> request, long idleNanos, long totalNanos) {
+    Exchange(
+            Address address,
+            InetAddress ip,
+            @Nullable SSLContext tls,
+            List<String> request,
+            long idleNanos,
+            long totalNanos) {
         this.address = address;
+        this.ip = ip;
         this.tls = tls;
         this.request = request;
         this.idleNanos = idleNanos;
@@ -83,7 +86,8 @@ final class Exchange {
     List<Map<String, String>> run(OutputStream data, Runnable waiting) {
         hasBegun = true;
         ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
-        try (Socket socket = connect()) {
+        try (Socket socket = new Socket()) {
+            socket.connect(new InetSocketAddress(ip, address.port()), millisLeft(CONNECT_MILLIS));
             var unused = timer.scheduleWithFixedDelay(() -> closeIfLate(socket), 50, 50, TimeUnit.MILLISECONDS);
             socket.setSoTimeout(SILENCE_MILLIS);
             return receive(send(tls == null ? socket : secure(socket, tls)), data, waiting);
@@ -92,39 +96,6 @@ final class Exchange {
             throw new Failure(Failure.UNREACHABLE, describe(e));
         } finally {
             timer.shutdownNow();
-        }
-    }
-
-    private Socket connect() throws IOException {
-        IOException failure = new UnknownHostException();
-        for (InetAddress ip : lookUp()) {
-            Socket socket = new Socket();
-            try {
-                socket.connect(new InetSocketAddress(ip, address.port()), millisLeft(CONNECT_MILLIS));
-                return socket;
-            } catch (IOException e) {
-                socket.close();
-                failure = e;
-            }
-        }
-        throw failure;
-    }
-
-    /* Nothing interrupts a lookup, so it runs on a thread that the tool can leave behind. */
-    private InetAddress[] lookUp() throws IOException {
-        FutureTask<InetAddress[]> lookup = new FutureTask<>(() -> InetAddress.getAllByName(address.host()));
-        Thread thread = new Thread(lookup, "keel-lookup");
-        thread.setDaemon(true);
-        thread.start();
-        try {
-            return lookup.get(millisLeft(SILENCE_MILLIS), TimeUnit.MILLISECONDS);
-        } catch (ExecutionException e) {
-            throw new Failure(Failure.UNREACHABLE, "the host name is unknown");
-        } catch (TimeoutException e) {
-            throw new Failure(Failure.UNREACHABLE, "the lookup of the host name has timed out");
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("the tool was interrupted");
         }
     }
 

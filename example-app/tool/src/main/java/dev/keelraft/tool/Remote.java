@@ -3,7 +3,9 @@ package dev.keelraft.tool;
 import dev.keelraft.host.RequestFailure;
 import dev.keelraft.host.internal.admin.AdminWire;
 import dev.keelraft.host.internal.net.Address;
+import dev.keelraft.host.internal.net.Lookup;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -75,7 +77,17 @@ final class Remote {
     private long spentNanos;
 
     /** The members in the order in which they are tried; empty before the first request. */
-    private final List<Address> order = new ArrayList<>();
+    private final List<Target> members = new ArrayList<>();
+
+    private final Lookup lookup;
+
+    Remote() {
+        this(InetAddress::getAllByName);
+    }
+
+    Remote(Lookup lookup) {
+        this.lookup = lookup;
+    }
 
     /** What a command does with one member. */
     interface Attempt<T> {
@@ -91,19 +103,26 @@ final class Remote {
         List<String> request = Stream.concat(
                         Stream.of(verb, group == null ? "" : group.toString()), Stream.of(arguments))
                 .toList();
-        List<Address> members = members();
+        parseMembers();
         SSLContext tls = tls();
         List<String> problems = new ArrayList<>();
         int exitCode = Failure.UNREACHABLE;
         T result = null;
         for (int i = 0; i < members.size() && nanosLeft(verb) > 0; i++) {
+            InetAddress ip;
+            try {
+                ip = resolve(i, verb);
+            } catch (Failure e) {
+                problems.add(members.get(i) + ": " + e.getMessage());
+                continue;
+            }
             long begin = System.nanoTime();
-            Exchange exchange =
-                    new Exchange(members.get(i), tls, request, idleNanos(verb, members.size() - i), nanosLeft(verb));
+            Exchange exchange = new Exchange(
+                    members.get(i).address(), ip, tls, request, idleNanos(verb, members.size() - i), nanosLeft(verb));
             try {
                 result = attempt.run(exchange);
                 if (isEnough.test(result)) {
-                    Collections.rotate(order, -i);
+                    Collections.rotate(members, -i);
                     return result;
                 }
             } catch (Failure e) {
@@ -132,6 +151,21 @@ final class Remote {
                         + String.join("; ", problems));
     }
 
+    /**
+     * Gives each IP address of a name its own turn, and returns the first one. A name is looked up only in its turn, so
+     * that a slow lookup does not delay the members before it.
+     */
+    private InetAddress resolve(int turn, String verb) {
+        long begin = System.nanoTime();
+        try {
+            members.addAll(turn + 1, members.get(turn).resolve(lookup, idleNanos(verb, members.size() - turn)));
+            members.remove(turn);
+            return Objects.requireNonNull(members.get(turn).ip());
+        } finally {
+            spentNanos += System.nanoTime() - begin;
+        }
+    }
+
     /* Another member would give the same answer, and would run a failed migration once more for it. */
     private static boolean isFinal(Failure failure, String verb) {
         String text = String.valueOf(failure.getMessage());
@@ -148,18 +182,17 @@ final class Remote {
                 : "";
     }
 
-    private List<Address> members() {
-        if (order.isEmpty()) {
+    private void parseMembers() {
+        if (members.isEmpty()) {
             try {
-                order.addAll(Address.ofList(addresses));
+                Address.ofList(addresses).forEach(address -> members.add(new Target(address, null)));
             } catch (IllegalArgumentException e) {
                 throw new Failure(Failure.USAGE, "--at has an " + e.getMessage());
             }
         }
-        if (order.isEmpty()) {
+        if (members.isEmpty()) {
             throw new Failure(Failure.USAGE, "--at has no address");
         }
-        return List.copyOf(order);
     }
 
     private long nanosLeft(String verb) {

@@ -11,10 +11,12 @@ import dev.keelraft.host.tcp.RaftNode;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -22,6 +24,7 @@ import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -84,6 +87,29 @@ class NextMemberTest {
         Call.of("backup", directory.resolve("backup"), "--at", stuck, "--timeout=1")
                 .failed(3, stuck);
         assertThat(directory).isEmptyDirectory();
+    }
+
+    @Test
+    void each_ip_address_of_a_name_gets_its_turn() throws IOException {
+        AtomicInteger requests = new AtomicInteger();
+        String answersThird = port(out -> {
+            if (requests.incrementAndGet() == 3) {
+                out.writeByte(AdminWire.ROWS);
+                out.writeInt(0);
+            }
+        });
+        InetAddress ip = InetAddress.getLoopbackAddress();
+        Remote remote = new Remote(host -> switch (host) {
+            case "bank" -> new InetAddress[] {ip, ip, ip};
+            default -> throw new UnknownHostException(host);
+        });
+        remote.addresses = List.of("unknown:1", answersThird.replace("127.0.0.1", "bank"));
+
+        var rows =
+                remote.ask(exchange -> exchange.run(OutputStream.nullOutputStream(), () -> {}), any -> true, "status");
+
+        assertThat(rows).isEmpty();
+        assertThat(requests).hasValue(3);
     }
 
     private String member() throws IOException {
