@@ -25,6 +25,8 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -251,8 +253,21 @@ final class PeerService {
             call.close(STRANGER, new Metadata());
             return new ServerCall.Listener<>() {};
         }
+        SnapshotReceiver earlier = receivers.get(caller.id());
+        if (earlier != null && earlier.isResumedBy(headers)) {
+            return earlier.resume(call);
+        }
+        CompletableFuture<Void> ready = giveUpBrokenSnapshots();
         SnapshotReceiver receiver = new SnapshotReceiver(
-                call, caller, self, options, limits, handler, workers, ended -> receivers.remove(caller.id(), ended));
+                call,
+                headers,
+                caller,
+                self,
+                options,
+                limits,
+                handler,
+                workers,
+                ended -> receivers.remove(caller.id(), ended));
         if (receivers.putIfAbsent(caller.id(), receiver) != null) {
             call.close(
                     Status.RESOURCE_EXHAUSTED.withDescription(
@@ -267,8 +282,19 @@ final class PeerService {
             call.close(CLOSING, new Metadata());
             return new ServerCall.Listener<>() {};
         }
-        receiver.start(headers.containsKey(SnapshotSender.READS_RECEIPTS));
+        ServerCall.Listener<SnapshotFrame> listener = receiver.start(ready);
         endCallsIfRemoved(caller.id());
-        return receiver;
+        return listener;
+    }
+
+    /* The sender of a broken transfer may never return, and must not delay the snapshot of a new leader. */
+    private CompletableFuture<Void> giveUpBrokenSnapshots() {
+        List<CompletableFuture<Void>> ends = new ArrayList<>();
+        receivers.forEach((sender, receiver) -> {
+            if (receiver.isBroken() && receivers.remove(sender, receiver)) {
+                ends.add(receiver.giveUp(SnapshotReceiver.BROKEN));
+            }
+        });
+        return CompletableFuture.allOf(ends.toArray(CompletableFuture[]::new));
     }
 }

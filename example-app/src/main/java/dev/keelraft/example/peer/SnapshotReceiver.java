@@ -22,15 +22,21 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Receives one snapshot: the head, then as many bytes as the head announced, then the end.
+ * Receives one snapshot: the head, then as many bytes as the head announced, then the end. If the call breaks, the
+ * receiver waits for another call of the same transfer, until the transfer counts as stalled.
  *
  * <p>Everything happens on {@code serial}, whose threads may wait for the disk. The receiver requests the next frame when the
  * last frame is written, so that at most one frame is in memory, in addition to the data in HTTP/2's window.
  */
-final class SnapshotReceiver extends ServerCall.Listener<SnapshotFrame> {
+final class SnapshotReceiver {
+    static final Status BROKEN = Status.UNAVAILABLE.withDescription("keel: the sender gave up, or cannot be reached");
+
     private static final Logger log = LoggerFactory.getLogger(PeerTransport.class);
 
-    private final ServerCall<SnapshotFrame, byte[]> call;
+    /** Null if the sender cannot resume. */
+    private final @Nullable String transfer;
+
+    private final boolean sendsReceipts;
     private final Peer caller;
     private final Peer self;
     private final PeerOptions options;
@@ -44,10 +50,13 @@ final class SnapshotReceiver extends ServerCall.Listener<SnapshotFrame> {
     private final Progress progress;
     private @Nullable IncomingSnapshot snapshot;
     private boolean done;
-    private boolean sendsReceipts;
+    private ServerCall<SnapshotFrame, byte[]> call;
+    private boolean hasHead;
+    private volatile boolean isBroken;
 
     SnapshotReceiver(
             ServerCall<SnapshotFrame, byte[]> call,
+            Metadata headers,
             Peer caller,
             Peer self,
             PeerOptions options,
@@ -56,6 +65,8 @@ final class SnapshotReceiver extends ServerCall.Listener<SnapshotFrame> {
             Workers workers,
             Consumer<SnapshotReceiver> onEnd) {
         this.call = call;
+        this.transfer = headers.get(SnapshotSender.TRANSFER);
+        this.sendsReceipts = headers.containsKey(SnapshotSender.READS_RECEIPTS);
         this.caller = caller;
         this.self = self;
         this.options = options;
@@ -67,11 +78,49 @@ final class SnapshotReceiver extends ServerCall.Listener<SnapshotFrame> {
         this.progress = new Progress(options.snapshotStallTimeout(), System::nanoTime);
     }
 
-    void start(boolean senderReadsReceipts) {
-        sendsReceipts = senderReadsReceipts;
-        call.sendHeaders(new Metadata());
-        call.request(1);
+    /** Serves the first call, as soon as the host is ready for another snapshot. */
+    ServerCall.Listener<SnapshotFrame> start(CompletableFuture<Void> ready) {
+        Listener listener = new Listener(call);
+        var unused = ready.thenRunAsync(() -> listener.runIfCurrent(this::invite), serial);
         watch();
+        return listener;
+    }
+
+    /** Returns whether a call with these headers belongs to this transfer. */
+    boolean isResumedBy(Metadata headers) {
+        return transfer != null && transfer.equals(headers.get(SnapshotSender.TRANSFER));
+    }
+
+    /** Continues with another call. The sender may notice a broken connection before the receiver does. */
+    ServerCall.Listener<SnapshotFrame> resume(ServerCall<SnapshotFrame, byte[]> next) {
+        serial.execute(() -> {
+            if (done) {
+                next.close(BROKEN, new Metadata());
+                return;
+            }
+            call.close(BROKEN, new Metadata());
+            call = next;
+            hasHead = false;
+            isBroken = false;
+            attempt(this::invite);
+        });
+        return new Listener(next);
+    }
+
+    private void invite() {
+        Metadata headers = new Metadata();
+        headers.put(SnapshotSender.POSITION, Long.toString(position()));
+        call.sendHeaders(headers);
+        call.request(1);
+    }
+
+    private long position() {
+        return snapshot == null ? 0 : snapshot.position();
+    }
+
+    /** Returns whether the receiver waits for another call. */
+    boolean isBroken() {
+        return isBroken;
     }
 
     /** Gives up the snapshot unless it has already ended; the future completes when the sink knows. */
@@ -80,28 +129,49 @@ final class SnapshotReceiver extends ServerCall.Listener<SnapshotFrame> {
         return ended;
     }
 
-    @Override
-    public void onMessage(SnapshotFrame frame) {
-        serial.execute(() -> received(frame));
-    }
+    /** Passes on the events of one call, until another call replaces it. */
+    private final class Listener extends ServerCall.Listener<SnapshotFrame> {
+        private final ServerCall<SnapshotFrame, byte[]> own;
 
-    @Override
-    public void onHalfClose() {
-        serial.execute(this::finish);
-    }
+        Listener(ServerCall<SnapshotFrame, byte[]> own) {
+            this.own = own;
+        }
 
-    @Override
-    public void onCancel() {
-        serial.execute(() -> fail(Status.CANCELLED.withDescription("keel: the sender gave up, or cannot be reached")));
-    }
+        @Override
+        public void onMessage(SnapshotFrame frame) {
+            submit(() -> received(frame));
+        }
 
-    /**
-     * Ends the snapshot if it has not ended yet. gRPC calls this method also if gRPC itself has ended the call, for example
-     * because of a frame that cannot be parsed.
-     */
-    @Override
-    public void onComplete() {
-        serial.execute(() -> fail(Status.CANCELLED.withDescription("keel: the call is over")));
+        @Override
+        public void onHalfClose() {
+            submit(SnapshotReceiver.this::finish);
+        }
+
+        @Override
+        public void onCancel() {
+            submit(() -> {
+                isBroken = true;
+                if (transfer == null) {
+                    fail(BROKEN);
+                }
+            });
+        }
+
+        /* gRPC also calls this method if it has ended the call itself, for example because of a malformed frame. */
+        @Override
+        public void onComplete() {
+            submit(() -> fail(Status.CANCELLED.withDescription("keel: the call is over")));
+        }
+
+        private void submit(Runnable event) {
+            serial.execute(() -> runIfCurrent(event));
+        }
+
+        private void runIfCurrent(Runnable event) {
+            if (!done && own.equals(call)) {
+                event.run();
+            }
+        }
     }
 
     private void watch() {
@@ -115,9 +185,9 @@ final class SnapshotReceiver extends ServerCall.Listener<SnapshotFrame> {
         // This check waits until the current write has ended, and the write counts as progress. So the time that the
         // disk takes is not held against the peer.
         if (progress.isStalled()) {
-            long received = snapshot == null ? 0 : snapshot.position();
-            fail(Status.DEADLINE_EXCEEDED.withDescription(
-                    "keel: no progress for " + options.snapshotStallTimeout() + " after " + received + " bytes"));
+            Status cause = call.isCancelled() ? BROKEN : Status.DEADLINE_EXCEEDED;
+            fail(cause.withDescription(
+                    "keel: no progress for " + options.snapshotStallTimeout() + " after " + position() + " bytes"));
         } else {
             watch();
         }
@@ -125,7 +195,7 @@ final class SnapshotReceiver extends ServerCall.Listener<SnapshotFrame> {
 
     private void received(SnapshotFrame frame) {
         attempt(() -> {
-            if (snapshot == null) {
+            if (snapshot == null || !hasHead) {
                 begin(frame);
             } else {
                 write(snapshot, frame);
@@ -155,6 +225,10 @@ final class SnapshotReceiver extends ServerCall.Listener<SnapshotFrame> {
     private void begin(SnapshotFrame frame) throws IOException {
         if (!frame.hasHead()) {
             throw new ProtocolException("a snapshot must begin with its head");
+        }
+        hasHead = true;
+        if (snapshot != null) {
+            return;
         }
         SnapshotHead head = frame.getHead();
         Message message;

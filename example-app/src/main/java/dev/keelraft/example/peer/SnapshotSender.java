@@ -16,6 +16,7 @@ import io.grpc.Status;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -25,7 +26,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Sends one snapshot: the head, then the file in chunks; then waits for the answer.
+ * Sends one snapshot: the head, then the file in chunks; then waits for the answer. If the connection breaks,
+ * another call sends the head again, and the bytes that the receiver lacks.
  *
  * <p>Everything happens on {@code serial}, whose threads may wait for the disk. The sender reads a chunk only while the call is
  * ready, and reads each chunk in its own task, so that it notices the end of the call between two chunks.
@@ -41,11 +43,20 @@ final class SnapshotSender {
     static final Metadata.Key<String> READS_RECEIPTS =
             Metadata.Key.of("keel-receipts", Metadata.ASCII_STRING_MARSHALLER);
 
+    /** Identifies a transfer in each of its calls. */
+    static final Metadata.Key<String> TRANSFER = Metadata.Key.of("keel-transfer", Metadata.ASCII_STRING_MARSHALLER);
+
+    /** How many bytes of the transfer the receiver has. A receiver that cannot resume does not send this header. */
+    static final Metadata.Key<String> POSITION = Metadata.Key.of("keel-position", Metadata.ASCII_STRING_MARSHALLER);
+
+    private static final Duration RESUME_PAUSE = Duration.ofMillis(100);
+
     /** More failures in a row than restarts explain are a warning. */
     private static final int MAX_QUIET_FAILURES = 2;
 
     private static final Logger log = LoggerFactory.getLogger(PeerTransport.class);
 
+    private final String transfer = UUID.randomUUID().toString();
     private final Peer peer;
     private final OutgoingSnapshot snapshot;
     private final Progress progress;
@@ -57,6 +68,8 @@ final class SnapshotSender {
 
     private Consumer<Consumer<TransportHandler>> report = any -> {};
     private @Nullable ClientCall<SnapshotFrame, byte[]> call;
+    private boolean canResume;
+    private boolean wasBroken;
     private boolean welcome;
     private boolean headSent;
     private boolean allSent;
@@ -99,19 +112,43 @@ final class SnapshotSender {
             end(Status.ABORTED.withDescription("its file cannot be read: " + e));
             return;
         }
+        open(channel);
+        watch();
+    }
+
+    private void open(Channel channel) {
+        if (done) {
+            return;
+        }
+        headSent = false;
+        allSent = false;
+        answered = false;
         ClientCall<SnapshotFrame, byte[]> next =
                 channel.newCall(PeerMethods.SNAPSHOT, CallOptions.DEFAULT.withExecutor(serial));
         call = next;
         Metadata headers = new Metadata();
         headers.put(READS_RECEIPTS, "1");
-        next.start(new Listener(), headers);
+        headers.put(TRANSFER, transfer);
+        next.start(new Listener(channel), headers);
         next.request(Integer.MAX_VALUE);
-        watch();
     }
 
     private final class Listener extends ClientCall.Listener<byte[]> {
+        private final Channel channel;
+
+        Listener(Channel channel) {
+            this.channel = channel;
+        }
+
         @Override
         public void onHeaders(Metadata headers) {
+            String received = headers.get(POSITION);
+            if (received != null && (!received.matches("[0-9]{1,18}") || Long.parseLong(received) > fileBytes)) {
+                end(Status.ABORTED.withDescription("the peer reports an invalid position: " + received));
+                return;
+            }
+            canResume = received != null;
+            position = received == null ? 0 : Long.parseLong(received);
             // The handshake has succeeded, so the peer may see the data of this cluster.
             welcome = true;
             pump();
@@ -130,6 +167,12 @@ final class SnapshotSender {
 
         @Override
         public void onClose(Status status, Metadata trailers) {
+            if (canResume && Reasons.isBrokenConnection(status)) {
+                welcome = false;
+                wasBroken = true;
+                var unused = workers.after(RESUME_PAUSE, () -> serial.execute(() -> open(channel)));
+                return;
+            }
             boolean early = status.isOk() && !(allSent && answered);
             end(early ? Status.ABORTED.withDescription("the peer ended the call early") : status);
         }
@@ -144,7 +187,8 @@ final class SnapshotSender {
             return;
         }
         if (progress.isStalled()) {
-            end(Status.DEADLINE_EXCEEDED.withDescription(
+            Status cause = wasBroken && !welcome ? Status.UNAVAILABLE : Status.DEADLINE_EXCEEDED;
+            end(cause.withDescription(
                     "no progress for " + stallTimeout + " after " + position + " of " + fileBytes + " bytes"));
         } else {
             watch();
@@ -163,7 +207,10 @@ final class SnapshotSender {
             end(Status.ABORTED.withDescription("its file cannot be read: " + e));
             return;
         }
-        progress.made();
+        // After a break, these bytes may have been sent before, so only receipts count.
+        if (!wasBroken) {
+            progress.made();
+        }
         if (position == fileBytes) {
             allSent = true;
             to.halfClose();

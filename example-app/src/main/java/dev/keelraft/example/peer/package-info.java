@@ -1,6 +1,6 @@
 /**
  * The transport between members: gRPC, with one stream of raft messages and one of forwarded proposals to each
- * peer, and one call for each snapshot.
+ * peer, and one call for each snapshot, which another call resumes if the connection breaks.
  *
  * <pre>{@code
  *  kernel thread                    PeerLink, one per peer                         the peer's PeerService

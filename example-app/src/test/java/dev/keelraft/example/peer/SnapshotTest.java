@@ -2,12 +2,14 @@ package dev.keelraft.example.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import ch.qos.logback.classic.Level;
 import com.google.protobuf.ByteString;
 import dev.keelraft.example.peer.wire.Hello;
 import dev.keelraft.example.peer.wire.SnapshotFrame;
 import dev.keelraft.example.peer.wire.SnapshotHead;
+import dev.keelraft.host.FaultyProxy;
 import dev.keelraft.host.SnapshotSink;
 import dev.keelraft.model.Message;
 import dev.keelraft.proto.MessageCodec;
@@ -25,6 +27,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -37,6 +40,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 class SnapshotTest {
     private static final int MEGABYTES_5 = 5_000_011;
+    private static final Duration NEVER = Duration.ofHours(1);
+    private static final PeerOptions NO_TIMEOUTS =
+            new PeerOptions(1 << 20, 64 << 20, 256, 4 << 20, NEVER, NEVER, NEVER);
+
+    /** More than the largest window of HTTP/2 in gRPC, so that an early break loses a part of the file. */
+    private static final int MEGABYTES_16 = 16_000_011;
 
     @TempDir
     Path folder;
@@ -54,6 +63,7 @@ class SnapshotTest {
         final AtomicInteger aborted = new AtomicInteger();
         volatile int failsFrom = Integer.MAX_VALUE;
         volatile boolean refuses;
+        volatile Runnable afterWrite = () -> {};
         volatile CountDownLatch gate = new CountDownLatch(0);
 
         @Override
@@ -66,6 +76,7 @@ class SnapshotTest {
             byte[] copy = new byte[chunk.remaining()];
             chunk.get(copy);
             bytes.write(copy);
+            afterWrite.run();
             if (bytes.size() >= failsFrom) {
                 throw new IOException("disk full");
             }
@@ -194,11 +205,79 @@ class SnapshotTest {
             sink.gate.countDown();
             Await.that("aborted", () -> sink.aborted.get() == 1);
             Await.that("all over", () -> net.logged("Cannot receive a snapshot from") == 1);
-            assertThat(net.levelOf("Cannot send a snapshot")).isEqualTo(Level.INFO);
-            assertThat(net.levelOf("Cannot receive a snapshot")).isEqualTo(Level.INFO);
             assertThat(sink.finished).hasValue(0);
             assertThat(sink.aborted).hasValue(1);
         }
+    }
+
+    @Test
+    void a_snapshot_resumes_after_each_broken_connection() throws Exception {
+        int port = TestNet.freePort();
+        try (TestNet net = new TestNet();
+                FaultyProxy line = new FaultyProxy(port)) {
+            AtomicInteger chunks = new AtomicInteger();
+            sink.afterWrite = () -> {
+                if (List.of(2, 16, 32).contains(chunks.incrementAndGet())) {
+                    line.cut();
+                }
+            };
+            hostB.receiving = (message, bytes) -> sink;
+            Peer a = TestNet.peer(TestNet.A, TestNet.freePort());
+            net.start(TestNet.CLUSTER, TestNet.peer(TestNet.B, port), List.of(a), NO_TIMEOUTS, hostB);
+            PeerTransport atA = sender(net, a, TestNet.peer(TestNet.B, line.port()));
+            byte[] content = content(MEGABYTES_16);
+            FileChannel file = file(content);
+
+            atA.sendSnapshot(PeerTransport.GROUP, TestNet.snapshot(TestNet.A, TestNet.B), file);
+
+            reportedOnce(true, file);
+            assertThat(ByteBuffer.wrap(sink.bytes.toByteArray())).isEqualTo(ByteBuffer.wrap(content));
+            assertThat(sink.finished).hasValue(1);
+            assertThat(sink.aborted).hasValue(0);
+        }
+    }
+
+    @Test
+    void a_new_snapshot_replaces_a_broken_one_which_is_no_warning() throws Exception {
+        try (TestNet net = new TestNet()) {
+            Peer a = TestNet.peer(TestNet.A, TestNet.freePort());
+            Peer b = TestNet.peer(TestNet.B, TestNet.freePort());
+            net.start(TestNet.CLUSTER, b, List.of(a), NO_TIMEOUTS, hostB);
+            PeerTransport first = sender(net, a, b);
+            CountDownLatch begun = new CountDownLatch(1);
+            sink.gate = new CountDownLatch(1);
+            hostB.receiving = (message, bytes) -> {
+                begun.countDown();
+                return sink;
+            };
+            Message snapshot = TestNet.snapshot(TestNet.A, TestNet.B);
+            first.sendSnapshot(PeerTransport.GROUP, snapshot, file(content(MEGABYTES_16)));
+            assertThat(begun.await(Await.SECONDS, TimeUnit.SECONDS)).isTrue();
+            first.close();
+            sink.gate.countDown();
+            Sink next = new Sink();
+            hostB.receiving = (message, bytes) -> next;
+            PeerTransport restarted = sender(net, TestNet.peer(TestNet.A, TestNet.freePort()), b);
+
+            // The receiver refuses another snapshot until it has noticed the break.
+            Await.that("the new snapshot", () -> {
+                hostA.snapshotsSent.clear();
+                restarted.sendSnapshot(PeerTransport.GROUP, snapshot, assertDoesNotThrow(() -> file(content(10))));
+                Await.that("a report", () -> !hostA.snapshotsSent.isEmpty());
+                return hostA.snapshotsSent.contains(true);
+            });
+
+            assertThat(next.bytes.toByteArray()).isEqualTo(content(10));
+            assertThat(net.levelOf("Cannot send a snapshot")).isEqualTo(Level.INFO);
+            assertThat(net.levelOf("Cannot receive a snapshot")).isEqualTo(Level.INFO);
+            assertThat(sink.aborted).hasValue(1);
+        }
+    }
+
+    private PeerTransport sender(TestNet net, Peer self, Peer receiver) throws IOException {
+        PeerTransport sender = net.start(TestNet.CLUSTER, self, List.of(receiver), NO_TIMEOUTS, hostA);
+        Await.that("reached", () -> sender.isReachable(receiver.id()));
+        return sender;
     }
 
     @Test
