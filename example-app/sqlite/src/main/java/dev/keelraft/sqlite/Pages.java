@@ -2,6 +2,7 @@ package dev.keelraft.sqlite;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.keelraft.host.internal.state.StoreHooks;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.FileOutputStream;
@@ -124,7 +125,12 @@ final class Pages {
      * can be the work of valid SQL, such as a generated column that fails for an old row, and is the same on all members.
      */
     private static void check(Link link) throws IOException, SQLException {
-        link.run("PRAGMA ignore_check_constraints = ON");
+        // The check reads the pages backwards. With a mapping, the system reads their neighbours too.
+        link.run("PRAGMA ignore_check_constraints = ON; PRAGMA mmap_size = " + Long.MAX_VALUE);
+        link.stopWhen(() -> {
+            StoreHooks.noteProgress();
+            return false;
+        });
         try (Statement statement = link.connection.createStatement()) {
             String found = statement.executeQuery("PRAGMA quick_check(1)").getString(1);
             if (found.startsWith("*** in database")) {

@@ -1,6 +1,7 @@
 package dev.keelraft.host.internal.state;
 
 import dev.keelraft.host.StateMachine;
+import dev.keelraft.host.internal.threads.Worker;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
@@ -45,6 +46,11 @@ public abstract class StoreHooks {
     /** Declares that the state machines of a class have hooks. */
     public static <M extends StateMachine> void register(Class<M> kind, Function<M, StoreHooks> hooks) {
         KINDS.put(kind, machine -> hooks.apply(kind.cast(machine)));
+    }
+
+    /** Tells the watchdog that a restore gets further, although it has read all of its snapshot. */
+    public static void noteProgress() {
+        Worker.current().works();
     }
 
     public static Optional<StoreHooks> of(StateMachine machine) {
