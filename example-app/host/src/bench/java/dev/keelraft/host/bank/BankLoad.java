@@ -52,7 +52,7 @@ public final class BankLoad {
             case "fill" -> {
                 // Random letters, which no store can compress much.
                 byte[] owner = new byte[Integer.parseInt(words[2]) * 3 / 4];
-                return run(1024, Long.parseLong(words[1]), Long.MAX_VALUE, number -> {
+                return run(256, Long.parseLong(words[1]), Long.MAX_VALUE, number -> {
                     random.nextBytes(owner);
                     return "open " + account(number) + " 1000000 "
                             + Base64.getEncoder().encodeToString(owner);
@@ -107,7 +107,9 @@ public final class BankLoad {
             room.acquireUninterruptibly();
             var unused = proposal.apply(sent++).whenComplete((answer, failure) -> {
                 long now = System.nanoTime();
-                if (failure == null) {
+                if (answer instanceof byte[] bytes && new String(bytes, UTF_8).startsWith("error")) {
+                    failed.incrementAndGet();
+                } else if (failure == null) {
                     longestGap.accumulateAndGet(now - lastAnswer.getAndSet(now), Math::max);
                 } else {
                     failed.incrementAndGet();
