@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -47,12 +48,16 @@ final class Judge {
     private static final Set<String> BEFORE_NAME =
             Set.of("table", "index", "view", "trigger", "exists", "on", "to", "references", "savepoint", "release");
 
+    private static final List<String> OF_SEARCH =
+            List.of("bm25(", "highlight(", "snippet(", "fts5_get_locale(", "match(");
+
     private static final Set<String> WITH_LENGTH = Set.of("replicate", "padl", "padr", "padc");
 
     private static final int MAIN = 0;
     private static final int SCHEMA_ROOT = 1;
     private static final int ROOTPAGE_COLUMN = 3;
     private static final int ON_ERROR_ROLLBACK = 1;
+    private static final int FLAG_UNCHANGED = 0x01;
     private static final int FLAG_UPDATE = 0x04;
     private static final int FLAG_LAST_ROWID = 0x20;
 
@@ -223,6 +228,11 @@ final class Judge {
         private final Set<Integer> getNewRowids = new TreeSet<>();
         private final Set<String> virtualTables = new HashSet<>();
 
+        /** The address of the table of each virtual cursor, and the "address column" that was read into each register. */
+        private final Map<Integer, String> virtualCursors = new HashMap<>();
+
+        private final Map<Integer, String> virtualColumns = new HashMap<>();
+
         Reading(Sql sql, Program program) {
             this.sql = sql;
             this.program = program;
@@ -249,6 +259,7 @@ final class Judge {
             // ALTER TABLE checks its rows with a pragma.
             if (readsForUser && !virtualTables.isEmpty()) {
                 checkVirtualTables();
+                checkSearchCursors();
             }
         }
 
@@ -281,14 +292,29 @@ final class Judge {
                 case "MustBeInt" -> program.add(Effect.ASSIGNS_ROWID, true);
                 case "MemMax" -> program.add(Effect.USES_AUTOINCREMENT, true);
                 case "FkCounter" -> program.add(Effect.DEFERS_KEYS, step.getInt("p1") != 0);
-                case "VOpen" -> virtualTables.add(step.getString("p4"));
+                case "VOpen" -> {
+                    virtualTables.add(step.getString("p4"));
+                    virtualCursors.put(step.getInt("p1"), step.getString("p4"));
+                }
+                case "VColumn" -> {
+                    if ((step.getInt("p5") & FLAG_UNCHANGED) == 0) {
+                        virtualColumns.put(
+                                step.getInt("p3"), virtualCursors.get(step.getInt("p1")) + " " + step.getInt("p2"));
+                    }
+                }
                 case "VUpdate" -> {
                     program.effects.addAll(
                             List.of(Effect.WRITES_VIRTUAL_TABLE, Effect.ASSIGNS_ROWID, Effect.SETS_LAST_ROWID));
                     checkOnError(step.getInt("p5"));
                 }
                 case "Halt", "HaltIfNull" -> checkOnError(step.getInt("p2"));
-                case "Function" -> note(step.getString("p4"), program.otherCalls);
+                case "Function" -> {
+                    String call = step.getString("p4");
+                    note(call, program.otherCalls);
+                    if (OF_SEARCH.stream().anyMatch(call::startsWith)) {
+                        virtualColumns.remove(step.getInt("p2") + (call.startsWith("match(") ? 1 : 0));
+                    }
+                }
                 case "PureFunc" -> note(step.getString("p4"), program.pureCalls);
                 default -> {}
             }
@@ -345,6 +371,22 @@ final class Judge {
                         + Long.MAX_VALUE + ": change that row");
             }
             haveFreeRowids.add(root);
+        }
+
+        /* The column with the name of an FTS5 table counts the cursors of a connection. Only its functions may get it. */
+        private void checkSearchCursors() throws SQLException {
+            for (Catalog.Table table : catalog.tables()) {
+                if (table.isShadow() && table.name().endsWith("_idx") && !virtualColumns.isEmpty()) {
+                    String name = Sql.quoted(table.owner());
+                    String column = link.rows("EXPLAIN SELECT " + name + " FROM main." + name).stream()
+                            .filter(step -> step.get(1).matches("VOpen|VColumn"))
+                            .map(step -> step.get(step.get(1).equals("VOpen") ? 5 : 3))
+                            .collect(Collectors.joining(" "));
+                    if (virtualColumns.containsValue(column)) {
+                        throw differs("the hidden column " + table.owner());
+                    }
+                }
+            }
         }
 
         /* A program names a virtual table only by its address. SQLite lists each pragma that has been used as a table. */

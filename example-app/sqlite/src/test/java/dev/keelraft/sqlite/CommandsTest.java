@@ -248,4 +248,21 @@ class CommandsTest extends Stores {
         store.run("UPDATE t SET a = 1");
         assertThat(store.run(sql)).contains("must be below");
     }
+
+    @ParameterizedTest
+    @CsvSource(delimiterString = " -> ", quoteCharacter = '~', textBlock = """
+            SELECT f FROM f -> the hidden column f would differ
+            SELECT abs(f), a FROM f('*reads') -> the hidden column f would differ
+            SELECT highlight(f, 0, '<', '>'), snippet(f, 0, '', '', '', 1) FROM f('x') ORDER BY bm25(f), rank -> <x>|x
+            SELECT count(a) FROM f WHERE f MATCH 'x' OR f MATCH 'y' OR rowid = 7 -> 1
+            SELECT count(g.a) FROM f LEFT JOIN f g ON g.f = f.a WHERE f.f IN ('x', 'y') -> 1
+            UPDATE f SET a = 'y' WHERE f = 'x' -> changed 1
+            UPDATE f SET a = b FROM (SELECT 'y' AS b) -> changed 1
+            DELETE FROM f WHERE f MATCH 'x' -> changed 1
+            """)
+    void a_search_works_and_shows_no_number_of_a_cursor(String sql, String expected) throws IOException {
+        assertThat(open("CREATE VIRTUAL TABLE f USING fts5(a); INSERT INTO f VALUES ('x')")
+                        .run(sql))
+                .contains(expected);
+    }
 }
