@@ -86,7 +86,7 @@ public record Health(
 
     /** Returns the components, and the {@link #reason} if there is one. */
     @Override
-    public String toString() {
+    public final String toString() {
         return "Health[state=" + state + ", sinceLeader=" + sinceLeader + ", lag=" + lag + ", logEntries=" + logEntries
                 + ", sessions=" + sessions + ", followers=" + followers
                 + (reason().isEmpty() ? "" : ", reason=" + reason()) + "]";
