@@ -6,6 +6,7 @@ import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.host.StateMachine;
 import dev.keelraft.host.TimedStateMachine;
 import dev.keelraft.host.VersionedStateMachine;
+import dev.keelraft.host.internal.state.StoreHooks;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -66,7 +67,7 @@ final class Reference<M extends StateMachine> implements AutoCloseable {
     }
 
     boolean needsTime() {
-        return original instanceof TimedStateMachine;
+        return original instanceof TimedStateMachine || StoreHooks.of(original).isPresent();
     }
 
     /** Returns how many commands and steps of the version the group has executed. */

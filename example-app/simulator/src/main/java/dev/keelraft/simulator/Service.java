@@ -78,6 +78,7 @@ record Service<M extends StateMachine>(
     }
 
     static void useTime(StateMachine machine, Optional<Instant> time) {
+        StoreHooks.of(machine).ifPresent(hooks -> hooks.useTime(time));
         if (machine instanceof TimedStateMachine timed) {
             run("useTime", () -> timed.useTime(time));
         }

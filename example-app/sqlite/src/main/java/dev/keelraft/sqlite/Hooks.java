@@ -3,6 +3,7 @@ package dev.keelraft.sqlite;
 import dev.keelraft.host.internal.state.StoreHooks;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Optional;
@@ -55,6 +56,11 @@ final class Hooks extends StoreHooks {
     <T> T query(SqliteStateMachine.Query<T> query) throws SQLException {
         Reading reading = reading();
         return reading == null ? database.query(query) : reading.reader.query(query, reading.isOver);
+    }
+
+    @Override
+    public void useTime(Optional<Instant> time) {
+        database.useTime(time);
     }
 
     @Override

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.keelraft.host.DiskStateMachine;
 import dev.keelraft.host.SnapshotWriter;
-import dev.keelraft.host.TimedStateMachine;
 import dev.keelraft.host.VersionedStateMachine;
 import dev.keelraft.host.internal.state.StoreHooks;
 import java.io.IOException;
@@ -53,7 +52,7 @@ import java.util.regex.Pattern;
  *
  * @since 0.4.0
  */
-public abstract class SqliteStateMachine implements DiskStateMachine, VersionedStateMachine, TimedStateMachine {
+public abstract class SqliteStateMachine implements DiskStateMachine, VersionedStateMachine {
     /**
      * A read-only query of the database.
      *
@@ -153,8 +152,11 @@ public abstract class SqliteStateMachine implements DiskStateMachine, VersionedS
         return database.execute(db -> apply(db, index, command.clone()), this::refusal);
     }
 
-    /** Sets the time that SQL sees. The host calls this method; a test without a host can call it too. */
-    @Override
+    /**
+     * Sets the time that SQL sees, for a test without a host. A host sets the time of each entry.
+     *
+     * @since 0.5.0
+     */
     public final void useTime(Optional<Instant> time) {
         database.useTime(time);
     }

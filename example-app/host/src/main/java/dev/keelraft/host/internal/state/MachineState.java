@@ -19,12 +19,14 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,7 +40,7 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
 
     final StateMachine machine;
     final Self self;
-    private final @Nullable TimedStateMachine timed;
+    private final @Nullable Consumer<Optional<Instant>> timed;
     private final @Nullable StoreHooks hooks;
     private final SessionTable sessions;
     private final SessionTable clients;
@@ -69,8 +71,9 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
         this.version = known(data.version());
         this.format = knownFormat(data.format());
         this.extraIndexes = data.extraIndexes();
-        this.timed = machine instanceof TimedStateMachine asking ? asking : null;
         this.hooks = StoreHooks.of(machine).orElse(null);
+        this.timed =
+                machine instanceof TimedStateMachine asking ? asking::useTime : hooks == null ? null : hooks::useTime;
         if (hooks != null) {
             hooks.attach(true);
         }
@@ -143,7 +146,7 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
         byte kind = in.get();
         CommandName name = new CommandName(in.getLong(), in.getLong(), in.getLong());
         if (timed != null && kind != Proposal.REGISTRATION) {
-            timed.useTime(TimedEntry.timeOf(entry.data()));
+            timed.accept(TimedEntry.timeOf(entry.data()));
         }
         if (kind == Proposal.PLANNED_RISE) {
             lastRise = new PlannedRise.Result(index, rise(PlannedRise.decode(data)));

@@ -1,8 +1,10 @@
 package dev.keelraft.host.internal.state;
 
 import dev.keelraft.host.StateMachine;
+import dev.keelraft.host.TimedStateMachine;
 import dev.keelraft.host.internal.threads.Worker;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -47,6 +49,9 @@ public abstract class StoreHooks {
     public static <M extends StateMachine> void register(Class<M> kind, Function<M, StoreHooks> hooks) {
         KINDS.put(kind, machine -> hooks.apply(kind.cast(machine)));
     }
+
+    /** See {@link TimedStateMachine#useTime}. */
+    public abstract void useTime(Optional<Instant> time);
 
     /** Tells the watchdog that a restore gets further, although it has read all of its snapshot. */
     public static void noteProgress() {
