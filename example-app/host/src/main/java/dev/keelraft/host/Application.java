@@ -40,7 +40,7 @@ public interface Application<S, C, R> {
     /**
      * Encodes commands that acknowledge the results in the sessions of processes that have ended. Without them, each
      * restart leaves its last results in the state. The leader proposes these commands after a registration. Give them
-     * the sequence 0, for which no process waits.
+     * the sequence 0, for which no process waits. This method must not change the state.
      *
      * @param recent how many of the most recently used sessions must keep their results
      * @since 0.5.0

@@ -93,12 +93,15 @@ import org.jspecify.annotations.Nullable;
  * <table class="striped">
  *   <caption>Where the host calls application code, and what happens if that code fails</caption>
  *   <tr><th>Code<th>Runs on<th>If it throws an exception or an {@code Error}<th>While it blocks
- *   <tr><td>{@link StateMachine#apply}, {@link SplittableStateMachine#split}; {@code apply}, {@code members},
- *       {@code withMember}, {@code hasTakenPart} and {@code encodeRegistration} of an {@link Application}
+ *   <tr><td>{@link StateMachine#apply}, {@link SplittableStateMachine#split}, {@link TimedStateMachine#useTime};
+ *       {@code apply}, {@code members}, {@code withMember}, {@code hasTakenPart} and {@code encodeRegistration}
+ *       of an {@link Application}
  *       <td>the loop thread <td>the group stops on this member. An {@code OutOfMemoryError} stops the host
  *       <td>the groups of that thread stall on this member
  *   <tr><td>{@link Application#encode}, the query of a read <td>the loop thread <td>that request fails
  *       <td>as for {@code apply}
+ *   <tr><td>{@link Application#encodeAcknowledgements} <td>the loop thread
+ *       <td>logged once; the host retries after the next registration <td>as for {@code apply}
  *   <tr><td>{@link StateMachine#snapshot} <td>the loop thread <td>logged; the host retries later
  *       <td>as for {@code apply}
  *   <tr><td>{@link SnapshotWriter} <td>a snapshot thread <td>logged; the host retries later

@@ -72,7 +72,7 @@ class WrongArgumentsTest {
     private long nanos;
 
     /** Sums bytes, with a format of its own. */
-    private static final class Sum implements Application<Long, byte[], Long> {
+    static class Sum implements Application<Long, byte[], Long> {
         @Override
         public Long initialState() {
             return 0L;

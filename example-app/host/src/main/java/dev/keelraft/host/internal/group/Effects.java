@@ -21,6 +21,7 @@ import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.Snapshot;
 import java.lang.System.Logger.Level;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +52,8 @@ final class Effects implements Applier.Group {
 
     /** Whether a process has registered in this member's term as leader. An earlier process has then probably ended. */
     private boolean hasNewProcess;
+
+    private boolean hasWarnedOfAcknowledgements;
 
     Effects(
             GroupContext context,
@@ -144,9 +147,20 @@ final class Effects implements Applier.Group {
     private void dropAbandonedResults() {
         if (hasNewProcess) {
             hasNewProcess = false;
-            applied.state()
-                    .encodeAcknowledgements(2 * view.members().size())
-                    .forEach(data -> forwarding.propose(data, attempt -> {}));
+            encodeAcknowledgements().forEach(data -> forwarding.propose(data, attempt -> {}));
+        }
+    }
+
+    private List<byte[]> encodeAcknowledgements() {
+        try {
+            return applied.state().encodeAcknowledgements(2 * view.members().size());
+        } catch (Throwable thrown) {
+            context.log(
+                    hasWarnedOfAcknowledgements ? Level.DEBUG : Level.WARNING,
+                    "Application.encodeAcknowledgements has failed, so the results of ended processes stay in the state: "
+                            + thrown);
+            hasWarnedOfAcknowledgements = true;
+            return List.of();
         }
     }
 
