@@ -44,9 +44,10 @@ public record PeerOptions(
     public static final Duration DEFAULT_CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
     /**
-     * Longer than the pauses of a disk that makes a file durable, and of a network that retransmits: these can take seconds.
+     * A transfer resumes after a shorter outage, as in keel-host. This time must also cover the loading of a state of several
+     * GB, which a member does before it acknowledges the snapshot.
      */
-    public static final Duration DEFAULT_SNAPSHOT_STALL_TIMEOUT = Duration.ofSeconds(10);
+    public static final Duration DEFAULT_SNAPSHOT_STALL_TIMEOUT = Duration.ofMinutes(1);
 
     /** Longer than the pauses of a process that collects garbage, or that waits for a processor. */
     public static final Duration DEFAULT_KEEPALIVE_TIMEOUT = Duration.ofSeconds(5);

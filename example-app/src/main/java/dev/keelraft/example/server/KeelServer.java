@@ -54,9 +54,6 @@ public final class KeelServer implements AutoCloseable {
      */
     private static final int MAX_ENTRY_BYTES = RequestValidator.MAX_REQUEST_BYTES + (512 << 10);
 
-    /** A member loads a received state before it acknowledges the snapshot. This takes long for a state of several GB. */
-    private static final Duration SNAPSHOT_STALL_TIMEOUT = Duration.ofSeconds(60);
-
     private static final long CLOSE_SECONDS = 10;
 
     /** The only group of the server. */
@@ -220,7 +217,7 @@ public final class KeelServer implements AutoCloseable {
                 PeerOptions.DEFAULT_QUEUE_MESSAGES,
                 PeerOptions.DEFAULT_QUEUE_BYTES,
                 PeerOptions.DEFAULT_CONNECT_TIMEOUT,
-                SNAPSHOT_STALL_TIMEOUT,
+                PeerOptions.DEFAULT_SNAPSHOT_STALL_TIMEOUT,
                 PeerOptions.DEFAULT_KEEPALIVE_TIMEOUT);
         List<Peer> others = cluster.members().stream()
                 .filter(member -> member.id() != cluster.self())
