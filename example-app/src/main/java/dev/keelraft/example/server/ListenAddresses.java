@@ -2,12 +2,15 @@ package dev.keelraft.example.server;
 
 import dev.keelraft.example.net.Endpoint;
 import dev.keelraft.example.server.ServerFailure.Kind;
+import dev.keelraft.host.internal.net.Address;
+import dev.keelraft.host.internal.net.OwnAddress;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.URI;
-import java.net.UnknownHostException;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -36,14 +39,14 @@ record ListenAddresses(String flag, List<InetSocketAddress> addresses, Set<InetS
     /**
      * Looks up the addresses, and waits until each name leads to this machine.
      *
-     * @throws ServerFailure if an IP address is malformed, or the thread is interrupted
+     * @throws ServerFailure if an IP address is malformed or of another machine, or the thread is interrupted
      */
     static ListenAddresses of(String flag, List<URI> urls) throws ServerFailure {
         List<InetSocketAddress> addresses = new ArrayList<>();
         Set<InetSocketAddress> secure = new HashSet<>();
         for (URI url : urls) {
             Endpoint endpoint = Endpoint.of(url);
-            InetSocketAddress address = new InetSocketAddress(await(flag, endpoint.host()), endpoint.port());
+            InetSocketAddress address = await(flag, new Address(endpoint.host(), endpoint.port()));
             addresses.add(address);
             if (endpoint.isSecure()) {
                 secure.add(address);
@@ -52,18 +55,23 @@ record ListenAddresses(String flag, List<InetSocketAddress> addresses, Set<InetS
         return new ListenAddresses(flag, addresses, secure);
     }
 
-    private static InetAddress await(String flag, String host) throws ServerFailure {
+    private static InetSocketAddress await(String flag, Address address) throws ServerFailure {
         try {
-            return OwnName.SYSTEM.await(flag, host);
-        } catch (UnknownHostException e) {
-            throw failure(flag + ": " + host + " is not an address of this machine. Use 0.0.0.0 for all of them.", e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new ServerFailure(Kind.OTHER, flag + ": the wait for the name " + host + " was interrupted", e);
+            return new OwnAddress(InetAddress::getAllByName, System::nanoTime, Thread::sleep)
+                    .await(address, ChronoUnit.FOREVER.getDuration());
+        } catch (InterruptedIOException e) {
+            throw failure(flag + ": " + e.getMessage(), e);
+        } catch (IOException e) {
+            throw failure(flag + " " + address + ": " + notOfThisMachine(e), e);
         }
     }
 
-    static void listenBriefly(InetAddress host, int port) throws IOException {
+    private static String notOfThisMachine(IOException cause) {
+        return "this machine does not have that address (" + cause.getMessage()
+                + "). Use one that it has, or 0.0.0.0 for all of them.";
+    }
+
+    private static void listenBriefly(InetAddress host, int port) throws IOException {
         new ServerSocket(port, 1, host).close();
     }
 
@@ -86,10 +94,7 @@ record ListenAddresses(String flag, List<InetSocketAddress> addresses, Set<InetS
             try {
                 attempt.listen(host, 0);
             } catch (IOException e) {
-                return failure(
-                        where + "this machine does not have that address (" + e.getMessage()
-                                + "). Use one that it has, or 0.0.0.0 for all of them.",
-                        thrown);
+                return failure(where + notOfThisMachine(e), thrown);
             }
             try {
                 attempt.listen(host, address.getPort());

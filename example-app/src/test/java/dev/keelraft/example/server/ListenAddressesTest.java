@@ -4,11 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.net.BindException;
-import java.net.InetAddress;
 import java.net.URI;
-import java.net.UnknownHostException;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** Tests the reasons why a server cannot listen, also when the operating system gives them in the user's language. */
@@ -39,22 +36,5 @@ class ListenAddressesTest {
         assertThat(explained("http://127.0.0.1:2380", (host, port) -> refuse(false)))
                 .as("the port is free again")
                 .contains("cannot listen there: Adresse schon belegt");
-    }
-
-    @Test
-    void a_server_waits_while_its_name_is_unknown_or_stale_but_not_for_an_ip_address() throws Exception {
-        InetAddress own = InetAddress.getLoopbackAddress();
-        InetAddress stale = InetAddress.getByName("127.0.0.9");
-        AtomicInteger lookups = new AtomicInteger();
-        OwnName.Lookup late = host -> switch (lookups.incrementAndGet()) {
-            case 1 -> throw new UnknownHostException(host);
-            case 2, 4 -> new InetAddress[] {stale};
-            case 3 -> new InetAddress[] {stale, own};
-            default -> throw new AssertionError("one lookup too many");
-        };
-        OwnName name = new OwnName(late, (host, port) -> refuse(host.equals(stale)), 0);
-
-        assertThat(name.await("--listen-peer-urls", "kv-0")).isEqualTo(own);
-        assertThat(name.await("--listen-peer-urls", "127.0.0.9")).isEqualTo(stale);
     }
 }
