@@ -43,11 +43,11 @@ final class SnapshotSender implements Runnable {
     private final long transfer;
     private final OutgoingSnapshot snapshot;
     private final Message message;
-    private final Progress progress;
+
     private final BooleanSupplier othersWait;
 
-    /** Stalls when the transfer should no longer hold up others. */
-    private final Progress recentProgress;
+    /** When the receiver last got further, over any connection. */
+    private long progressNanos;
 
     /** Where the receiver has last asked to continue, and how often in a row that was no further than before. */
     private long resumedAt = -1;
@@ -73,11 +73,10 @@ final class SnapshotSender implements Runnable {
         this.throttle = throttle;
         this.links = links;
         this.othersWait = othersWait;
-        this.recentProgress = new Progress(context.options.snapshotSilence().multipliedBy(2), System::nanoTime);
+
         this.transfer = transfer;
         this.snapshot = snapshot;
         this.message = snapshot.message();
-        this.progress = new Progress(context.options.snapshotTimeout, System::nanoTime);
     }
 
     @Override
@@ -132,9 +131,9 @@ final class SnapshotSender implements Runnable {
             if (context.awaitClose(context.pauseMillis(failures++))) {
                 throw new IOException("the transport is closed");
             }
-            if (progress.isStalled()
+            if (isStalledFor(context.options.snapshotTimeout)
                     || fruitless >= MAX_FRUITLESS
-                    || (recentProgress.isStalled() && othersWait.getAsBoolean())) {
+                    || (isStalledFor(context.options.snapshotSilence().multipliedBy(2)) && othersWait.getAsBoolean())) {
                 throw new IOException("no progress; the last connection began at " + Math.max(0, resumedAt) + " of "
                         + offer.fileBytes() + " bytes: " + problem);
             }
@@ -192,14 +191,19 @@ final class SnapshotSender implements Runnable {
     }
 
     private void noteProgress() {
-        progress.made();
-        recentProgress.made();
+        progressNanos = System.nanoTime();
+    }
+
+    private boolean isStalledFor(Duration timeout) {
+        return System.nanoTime() - progressNanos >= timeout.toNanos();
     }
 
     /** The transfer over one connection, which is non-blocking so that the receiver is heard while the socket is full. */
     private final class Attempt {
         private final Connection connection;
         private final long fileBytes;
+
+        /** Begins again with each connection. Its stall ends only the connection, and not the transfer. */
         private final Progress heard;
 
         /** Before release 0.5.0, a receiver says nothing while the file arrives. The socket is then the only witness. */
