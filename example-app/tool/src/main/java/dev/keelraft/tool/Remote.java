@@ -4,6 +4,7 @@ import dev.keelraft.host.RequestFailure;
 import dev.keelraft.host.internal.admin.AdminWire;
 import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.host.internal.net.Lookup;
+import dev.keelraft.host.internal.net.Names;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -27,9 +28,6 @@ import picocli.CommandLine.Option;
 final class Remote {
     private static final long USUAL_SECONDS = 60;
 
-    /** For the requests that transfer a whole state. */
-    private static final long LONG_SECONDS = 3600;
-
     /** Unless it is the last one, a member that sends no part of its backup for so long is left for the next. */
     private static final long BACKUP_IDLE_NANOS = TimeUnit.SECONDS.toNanos(60);
 
@@ -49,7 +47,7 @@ final class Remote {
             names = "--timeout",
             paramLabel = "SECONDS",
             description = "Time for the whole command, at all members together. Default: " + USUAL_SECONDS + ", and "
-                    + LONG_SECONDS + " for add and backup.")
+                    + Deadline.LONG_SECONDS + " for add and backup.")
     @Nullable
     Integer timeoutSeconds;
 
@@ -79,14 +77,14 @@ final class Remote {
     /** The members in the order in which they are tried; empty before the first request. */
     private final List<Target> members = new ArrayList<>();
 
-    private final Lookup lookup;
+    private final Names names;
 
     Remote() {
         this(InetAddress::getAllByName);
     }
 
     Remote(Lookup lookup) {
-        this.lookup = lookup;
+        names = new Names(lookup, Deadline::startDaemon, System::nanoTime);
     }
 
     /** What a command does with one member. */
@@ -112,7 +110,7 @@ final class Remote {
             InetAddress ip;
             try {
                 ip = resolve(i, verb);
-            } catch (Failure e) {
+            } catch (IOException e) {
                 problems.add(members.get(i) + ": " + e.getMessage());
                 continue;
             }
@@ -155,10 +153,10 @@ final class Remote {
      * Gives each IP address of a name its own turn, and returns the first one. A name is looked up only in its turn, so
      * that a slow lookup does not delay the members before it.
      */
-    private InetAddress resolve(int turn, String verb) {
+    private InetAddress resolve(int turn, String verb) throws IOException {
         long begin = System.nanoTime();
         try {
-            members.addAll(turn + 1, members.get(turn).resolve(lookup, idleNanos(verb, members.size() - turn)));
+            members.addAll(turn + 1, members.get(turn).resolve(names, idleNanos(verb, members.size() - turn)));
             members.remove(turn);
             return Objects.requireNonNull(members.get(turn).ip());
         } finally {
@@ -166,7 +164,10 @@ final class Remote {
         }
     }
 
-    /* Another member would give the same answer, and would run a failed migration once more for it. */
+    /*
+     * Another member would give the same answer, and would run a failed migration once more for it. The reply of an
+     * admin port names its failure only by this text.
+     */
     private static boolean isFinal(Failure failure, String verb) {
         String text = String.valueOf(failure.getMessage());
         return text.startsWith(RequestFailure.CHANGE_REFUSED.text())
@@ -196,11 +197,13 @@ final class Remote {
     }
 
     private long nanosLeft(String verb) {
-        if (timeoutSeconds != null && timeoutSeconds < 1) {
-            throw new Failure(Failure.USAGE, "--timeout must be at least 1: " + timeoutSeconds);
-        }
-        long usual = verb.equals("add") || verb.equals("backup") ? LONG_SECONDS : USUAL_SECONDS;
-        return TimeUnit.SECONDS.toNanos(timeoutSeconds == null ? usual : timeoutSeconds) - spentNanos;
+        return TimeUnit.SECONDS.toNanos(seconds(verb)) - spentNanos;
+    }
+
+    /** Returns the time for all requests of the command. */
+    long seconds(String verb) {
+        long usual = verb.equals("add") || verb.equals("backup") ? Deadline.LONG_SECONDS : USUAL_SECONDS;
+        return timeoutSeconds == null ? usual : Deadline.checked(timeoutSeconds);
     }
 
     /* A stuck member must leave time for the others. */

@@ -164,6 +164,9 @@ final class RunningCommands {
             name = "backup",
             description = "Writes a backup to a file on this machine. Exits with 1 if the backup is not current.")
     static final class TakeBackup extends Asking {
+        /** For the local file, after the members have had their time. */
+        private static final long STORE_SECONDS = 60;
+
         @Parameters(
                 paramLabel = "FILE",
                 description =
@@ -173,7 +176,11 @@ final class RunningCommands {
         private long bytes;
 
         @Override
-        public Integer call() throws IOException {
+        public Integer call() throws Exception {
+            return Deadline.run(remote.seconds("backup") + STORE_SECONDS, terminal()::isAsking, this::run);
+        }
+
+        private int run() throws IOException {
             Backup backup = remote.ask(this::receive, Backup::isCurrent, "backup");
             print(backup);
             if (!backup.isCurrent()) {

@@ -36,6 +36,20 @@ final class StoppedCommands {
         @Parameters(index = "0", paramLabel = "DIRECTORY", description = "Data directory of the member.")
         Path directory = Path.of("");
 
+        @Option(
+                names = "--timeout",
+                paramLabel = "SECONDS",
+                description = "Time for the whole command. Default: " + Deadline.LONG_SECONDS + ".")
+        long timeoutSeconds = Deadline.LONG_SECONDS;
+
+        @Override
+        public final Integer call() throws Exception {
+            return Deadline.run(Deadline.checked(timeoutSeconds), terminal()::isAsking, this::run);
+        }
+
+        /** Does the work, and returns the exit code. */
+        abstract int run() throws Exception;
+
         final WalIdentity identity() throws IOException {
             if (!Files.isDirectory(directory)) {
                 throw new Failure(Failure.FAILED, directory + " is not a directory");
@@ -61,7 +75,7 @@ final class StoppedCommands {
         boolean asReport;
 
         @Override
-        public Integer call() throws Exception {
+        int run() throws Exception {
             if (Files.isRegularFile(directory) && !asReport) {
                 return print(terminal().during("checking the backup", () -> BackupFile.check(directory)));
             }
@@ -144,7 +158,7 @@ final class StoppedCommands {
         Cluster cluster = new Cluster();
 
         @Override
-        public Integer call() throws Exception {
+        int run() throws Exception {
             if (Files.isRegularFile(directory)) {
                 throw new Failure(
                         Failure.USAGE,
@@ -213,7 +227,7 @@ final class StoppedCommands {
         boolean isConfirmed;
 
         @Override
-        public Integer call() throws Exception {
+        int run() throws Exception {
             WalIdentity own = identity();
             List<String> reports = new ArrayList<>();
             for (Path file : files) {

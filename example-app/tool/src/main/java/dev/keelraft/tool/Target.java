@@ -1,14 +1,11 @@
 package dev.keelraft.tool;
 
 import dev.keelraft.host.internal.net.Address;
-import dev.keelraft.host.internal.net.Lookup;
+import dev.keelraft.host.internal.net.Names;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.util.List;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,30 +15,16 @@ import org.jspecify.annotations.Nullable;
  * @param ip one IP address of that host, or null before the lookup
  */
 record Target(Address address, @Nullable InetAddress ip) {
-    private static final long MAX_LOOKUP_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long MAX_LOOKUP_MILLIS = 10_000;
 
-    /** Returns a target for each IP address, or throws a {@link Failure}. */
-    List<Target> resolve(Lookup lookup, long timeoutNanos) {
+    /** Returns a target for each IP address. */
+    List<Target> resolve(Names names, long timeoutNanos) throws IOException {
         if (ip != null) {
             return List.of(this);
         }
-        // Nothing interrupts a lookup, so it runs on a thread that the tool can leave behind.
-        FutureTask<InetAddress[]> task = new FutureTask<>(() -> lookup.addressesOf(address.host()));
-        Thread thread = new Thread(task, "keel-lookup");
-        thread.setDaemon(true);
-        thread.start();
-        try {
-            return Stream.of(task.get(Math.min(timeoutNanos, MAX_LOOKUP_NANOS), TimeUnit.NANOSECONDS))
-                    .map(each -> new Target(address, each))
-                    .toList();
-        } catch (ExecutionException e) {
-            throw new Failure(Failure.UNREACHABLE, "the host name is unknown");
-        } catch (TimeoutException e) {
-            throw new Failure(Failure.UNREACHABLE, "the lookup of the host name has timed out");
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new Failure(Failure.UNREACHABLE, "the tool was interrupted");
-        }
+        return names.find(address, Math.min(TimeUnit.NANOSECONDS.toMillis(timeoutNanos), MAX_LOOKUP_MILLIS)).stream()
+                .map(each -> new Target(address, each.getAddress()))
+                .toList();
     }
 
     @Override

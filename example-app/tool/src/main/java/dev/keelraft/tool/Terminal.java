@@ -30,6 +30,7 @@ final class Terminal {
     private final PrintWriter out;
     private final PrintWriter err;
     private long progressNanos = System.nanoTime();
+    private volatile boolean isAsking;
 
     Terminal(BufferedReader in, PrintWriter out, PrintWriter err) {
         this.in = in;
@@ -133,8 +134,16 @@ final class Terminal {
             return;
         }
         note("This cannot be undone. Type yes to continue.");
-        if (!Objects.requireNonNullElse(in.readLine(), "").strip().equalsIgnoreCase("yes")) {
+        isAsking = true;
+        String answer = in.readLine();
+        isAsking = false;
+        if (!Objects.requireNonNullElse(answer, "").strip().equalsIgnoreCase("yes")) {
             throw new Failure(Failure.NOT_CONFIRMED, "not confirmed, so nothing was changed. In a script, use --yes");
         }
+    }
+
+    /** Returns whether {@link #confirm} waits for the operator. Any thread. */
+    boolean isAsking() {
+        return isAsking;
     }
 }

@@ -3,6 +3,7 @@ package dev.keelraft.host.tcp;
 import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.host.internal.net.Address;
+import dev.keelraft.host.internal.net.Names;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,10 +1,8 @@
-package dev.keelraft.host.tcp;
+package dev.keelraft.host.internal.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.keelraft.host.internal.net.Address;
-import dev.keelraft.host.internal.net.Lookup;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,7 +1,5 @@
-package dev.keelraft.host.tcp;
+package dev.keelraft.host.internal.net;
 
-import dev.keelraft.host.internal.net.Address;
-import dev.keelraft.host.internal.net.Lookup;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
@@ -26,7 +24,7 @@ import java.util.function.LongSupplier;
  * Finds the IP addresses of other processes, and the order in which to try them. The JDK's lookup has no timeout, so
  * it runs on another thread, once at a time for each name. Any thread.
  */
-final class Names {
+public final class Names {
     private static final int MAX_REMEMBERED = 1024;
 
     /** How long a caller waits for the name server if it can use an earlier result instead. */
@@ -47,14 +45,14 @@ final class Names {
     /** The latest is at the end. */
     private final List<InetSocketAddress> postponed = new ArrayList<>();
 
-    Names(Lookup lookup, Executor threads, LongSupplier nanoTime) {
+    public Names(Lookup lookup, Executor threads, LongSupplier nanoTime) {
         this.lookup = lookup;
         this.threads = threads;
         this.nanoTime = nanoTime;
     }
 
     /** Returns where to connect, the best first. While the name server is slow or fails, its last result counts. */
-    List<InetSocketAddress> find(Address address, long timeoutMillis) throws IOException {
+    public List<InetSocketAddress> find(Address address, long timeoutMillis) throws IOException {
         List<InetAddress> found = address.hasName()
                 ? await(address.host(), timeoutMillis)
                 : List.of(InetAddress.getByName(address.host()));
@@ -120,12 +118,12 @@ final class Names {
     }
 
     /** Returns the IP addresses that a name had at its last successful lookup; empty if there was none. */
-    synchronized List<InetAddress> lastResult(String host) {
+    public synchronized List<InetAddress> lastResult(String host) {
         return known.getOrDefault(host, List.of());
     }
 
     /** Lets the next attempt try the other IP addresses of the name first. */
-    synchronized void postpone(InetSocketAddress target) {
+    public synchronized void postpone(InetSocketAddress target) {
         postponed.remove(target);
         postponed.add(target);
         if (postponed.size() > MAX_REMEMBERED) {
@@ -134,12 +132,12 @@ final class Names {
     }
 
     /** Undoes {@link #postpone}, because the right process has answered there. */
-    synchronized void confirm(InetSocketAddress target) {
+    public synchronized void confirm(InetSocketAddress target) {
         postponed.remove(target);
     }
 
     /** Ends the wait of all callers. The lookups themselves cannot be interrupted. */
-    synchronized void close() {
+    public synchronized void close() {
         running.values().forEach(result -> result.completeExceptionally(new IOException("the transport is closed")));
     }
 }
