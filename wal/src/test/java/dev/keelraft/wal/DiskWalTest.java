@@ -476,6 +476,8 @@ class DiskWalTest {
                         "ulimit -n 64 && exec \"$@\"",
                         "sh",
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-Xint",
+                        "-XX:+UseSerialGC",
                         "-cp",
                         System.getProperty("java.class.path"),
                         OutOfDescriptors.class.getName(),
@@ -488,18 +490,19 @@ class DiskWalTest {
     }
 
     /**
-     * Uses all file descriptors, and appends until the log needs a new segment; then frees the descriptors, and appends
+     * Uses all file descriptors, and appends until the log needs a new segment; then frees one descriptor, and appends
      * again.
      *
-     * <p>The JVM also opens files, for example to read the limits of its container. When it closes one, the log can
-     * take that descriptor. So the program takes the free descriptors again before each append.
+     * <p>The JVM's compilers also open files, to read the limits of the container, so this program runs without them.
+     * If the JVM still frees a descriptor, the log can take it. So the program takes the free ones before each append.
      */
     static final class OutOfDescriptors {
-        public static void main(String[] args) throws IOException {
+        public static void main(String[] args) throws Exception {
+            loadClassesOfLog();
             Path data = Path.of(args[0]);
             Wal wal = Wal.create(data, IDENTITY, OPTIONS);
             append(wal, 1, 3000);
-            append(wal, 2, 3000); // Loads the classes that the log needs for a new segment.
+            append(wal, 2, 3000);
             List<OpenFile> hoard = new ArrayList<>();
             int next = 3;
             boolean refused = false;
@@ -513,13 +516,31 @@ class DiskWalTest {
                     refused = true;
                 }
             }
+            hoard.remove(0).close();
+            append(wal, next, 3000);
             for (OpenFile file : hoard) {
                 file.close();
             }
-            append(wal, next, 3000);
             wal.sync();
             wal.close();
             System.out.println("stored");
+        }
+
+        /* From a jar, they would need no descriptor. */
+        private static void loadClassesOfLog() throws Exception {
+            Path classes = Path.of(Wal.class
+                    .getProtectionDomain()
+                    .getCodeSource()
+                    .getLocation()
+                    .toURI());
+            try (Stream<Path> files = Files.walk(classes)) {
+                for (Path file : files.toList()) {
+                    String name = classes.relativize(file).toString();
+                    if (name.matches("[^-]+\\.class")) {
+                        Class.forName(name.replace(".class", "").replace('/', '.'), false, Wal.class.getClassLoader());
+                    }
+                }
+            }
         }
 
         private static void takeAllDescriptors(Path file, List<OpenFile> hoard) throws IOException {
