@@ -33,6 +33,9 @@ final class Budget {
     /** The price of a row that Java reads, and of a function for dates. */
     static final int STEPS_PER_CALL = 200;
 
+    /** The price of SQL and parameters, which limits the {@link Journal}. */
+    static final int BYTES_PER_STEP = 8;
+
     /** By how much a count can be wrong: a cached statement continues to count where an earlier command has left it. */
     static final long TOLERANCE = (Statements.MAX_IDLE + 64L) * Link.STEPS_PER_CHECK;
 

@@ -2,6 +2,7 @@ package dev.keelraft.sqlite;
 
 import dev.keelraft.sqlite.Program.Effect;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -38,6 +39,7 @@ final class CommandSession extends Session {
     /** What all statements so far can have done. */
     private final Program all = new Program();
 
+    private @Nullable Journal journal;
     private @Nullable GuardedStatement lastInsert;
     private @Nullable StoredDates storedDates;
 
@@ -53,6 +55,11 @@ final class CommandSession extends Session {
         super(writer.link, writer.statements);
         this.writer = writer;
         this.budget = budget;
+    }
+
+    /** Makes this session note its SQL. */
+    void useJournal(Journal next) {
+        journal = next;
     }
 
     /** Runs the user's code. Its result counts only if there is no {@link #refusal}. */
@@ -177,6 +184,32 @@ final class CommandSession extends Session {
         writer.functions.runs(program);
         if (program.has(Effect.CHANGES_ROWS) || program.has(Effect.CHANGES_SCHEMA)) {
             writer.watchRows(storedDates != null || program.has(Effect.ASSIGNS_ROWID));
+        }
+    }
+
+    @Override
+    @Nullable
+    Object execute(Statement real, String method, String sql, Execution execution) throws SQLException {
+        if (journal == null) {
+            return execution.run();
+        }
+        budget.spend(journal.calls(real, method, sql) / Budget.BYTES_PER_STEP);
+        Exception failure = null;
+        try {
+            return execution.run();
+        } catch (SQLException | RuntimeException e) {
+            failure = e;
+            throw e;
+        } finally {
+            journal.ended(failure);
+        }
+    }
+
+    @Override
+    void runForSavepoint(String sql) throws SQLException {
+        super.runForSavepoint(sql);
+        if (journal != null) {
+            budget.spend(journal.savepoint(sql) / Budget.BYTES_PER_STEP);
         }
     }
 

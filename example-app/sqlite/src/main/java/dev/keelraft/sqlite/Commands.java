@@ -3,27 +3,23 @@ package dev.keelraft.sqlite;
 import dev.keelraft.sqlite.Program.Effect;
 import java.sql.SQLException;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs the commands of one transaction, each in a savepoint. SQLite ends a runaway write by rolling back the whole
- * transaction, so this class keeps the earlier commands, and then runs them again.
- */
+/** Runs the commands of one transaction, each in a savepoint. */
 final class Commands {
-    /** The user's code for one command, which can run more than once. */
+    /** The user's code for one command. It runs twice only if it comes close to a limit. */
     record Command(Optional<Instant> time, SqliteStateMachine.Query<byte[]> work) {}
 
     private final Writer writer;
-    private final List<Command> uncommitted = new ArrayList<>();
+    private final Journal journal;
     private boolean isLastRowidClear;
     private boolean defersAllKeys;
     private byte @Nullable [] result;
 
-    Commands(Writer writer) {
+    Commands(Writer writer, Journal journal) {
+        this.journal = journal;
         this.writer = writer;
     }
 
@@ -33,15 +29,15 @@ final class Commands {
      * @throws SQLException if the store has failed
      */
     byte[] execute(Command command, Function<Exception, byte[]> refuse) throws SQLException {
-        CommandSession session = run(command, writer.limits, false);
+        CommandSession session = runAndNote(command, false);
         if (session.budget().isUncertain()) {
             takeBack(session);
             writer.forgetSchema();
-            session = run(command, writer.limits, true);
+            session = runAndNote(command, true);
         }
         Optional<Exception> refusal = writer.refusalOf(session, () -> {
             repeatUncommitted();
-            return run(command, writer.limits, false);
+            return run(command, writer.newSession(writer.limits, false));
         });
         if (refusal.isEmpty() && session.has(Effect.DEFERS_KEYS)) {
             refusal = writer.violatedKey();
@@ -51,18 +47,25 @@ final class Commands {
             return refuse.apply(refusal.get());
         }
         writer.link.step("RELEASE keel_command");
-        uncommitted.add(command);
+        journal.keep();
         return result == null ? new byte[0] : result;
     }
 
-    private CommandSession run(Command command, Budget.Limits limits, boolean isExact) throws SQLException {
+    private CommandSession runAndNote(Command command, boolean isExact) throws SQLException {
+        journal.begin(command.time);
+        CommandSession session = writer.newSession(writer.limits, isExact);
+        session.useJournal(journal);
+        return run(command, session);
+    }
+
+    private CommandSession run(Command command, CommandSession session) throws SQLException {
         if (defersAllKeys) {
             writer.link.run("PRAGMA defer_foreign_keys = OFF");
         }
         writer.clearCounters(isLastRowidClear);
         writer.link.step("SAVEPOINT keel_command");
         writer.functions.useTime(command.time);
-        CommandSession session = writer.newSession(limits, isExact);
+
         result = session.run(command.work);
         isLastRowidClear = !session.has(Effect.SETS_LAST_ROWID);
         defersAllKeys = session.has(Effect.DEFERS_ALL_KEYS);
@@ -82,19 +85,19 @@ final class Commands {
     private void repeatUncommitted() throws SQLException {
         writer.begin(true);
         isLastRowidClear = false;
-        for (Command command : uncommitted) {
-            Optional<Exception> refusal = run(command, Budget.Limits.NONE, true).refusal();
+        journal.replay(writer, command -> {
+            Optional<Exception> refusal =
+                    run(command, writer.newSession(Budget.Limits.NONE, true)).refusal();
             if (refusal.isPresent()) {
-                throw new SQLException(
-                        "a command has failed at its second run, so it depends on more than the database",
-                        refusal.get());
+                throw new SQLException("the SQL of an earlier command cannot be repeated", refusal.get());
             }
             writer.link.step("RELEASE keel_command");
-        }
+        });
     }
 
-    void committed() {
-        uncommitted.clear();
+    /** Notes the end of the transaction. */
+    void ended() throws SQLException {
+        journal.clear();
         isLastRowidClear = false;
     }
 }

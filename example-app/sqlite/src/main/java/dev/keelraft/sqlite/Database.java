@@ -107,7 +107,7 @@ final class Database {
         link().run("PRAGMA synchronous = " + (syncsEachCommit ? "FULL" : "NORMAL"));
         old = arePresent ? null : new OldCommands(link());
         writer = arePresent ? new Writer(link(), limits, file::logBytes) : null;
-        commands = writer == null ? null : new Commands(writer);
+        commands = writer == null ? null : new Commands(writer, new Journal(file.path));
     }
 
     private void leaveOldRules() throws SQLException {
@@ -235,7 +235,7 @@ final class Database {
 
     private Migration.Result migrate(int from, List<String> texts, Optional<Instant> now) throws SQLException {
         requireNonNull(writer).functions.useTime(now);
-        requireNonNull(commands).committed();
+        requireNonNull(commands).ended();
         Migration.Result result = Migration.run(writer, from + 1, texts);
         hasMigrated = result.failure().isEmpty();
         if (hasMigrated) {
@@ -373,7 +373,7 @@ final class Database {
     private void commit() throws SQLException {
         file.commit();
         if (commands != null) {
-            commands.committed();
+            commands.ended();
         }
         if (hasMigrated) {
             hasMigrated = false;
@@ -425,6 +425,9 @@ final class Database {
     void close() throws IOException {
         try {
             file.close();
+            if (commands != null) {
+                commands.ended();
+            }
 
         } catch (SQLException e) {
             throw failure("close", e);

@@ -47,10 +47,10 @@ final class GuardedConnection extends Guarded {
             case "setSavepoint" -> {
                 Point point = new Point(
                         ++savepoints, arguments.length > 0 ? (String) arguments[0] : "savepoint " + savepoints);
-                session.link.run("SAVEPOINT " + nameOf(point));
+                session.runForSavepoint("SAVEPOINT " + nameOf(point));
                 return point;
             }
-            case "releaseSavepoint" -> session.link.run("RELEASE " + nameOf(arguments[0]));
+            case "releaseSavepoint" -> session.runForSavepoint("RELEASE " + nameOf(arguments[0]));
             case "setAutoCommit" -> switchTo(!(boolean) arguments[0]);
             case "commit" -> {
                 boolean was = session.isInTransaction;
@@ -68,7 +68,7 @@ final class GuardedConnection extends Guarded {
 
     private void switchTo(boolean inTransaction) throws SQLException {
         if (inTransaction != session.isInTransaction) {
-            session.link.run((inTransaction ? "SAVEPOINT " : "RELEASE ") + TRANSACTION);
+            session.runForSavepoint((inTransaction ? "SAVEPOINT " : "RELEASE ") + TRANSACTION);
             session.isInTransaction = inTransaction;
             session.hasUncommitted = false;
         }
@@ -79,7 +79,7 @@ final class GuardedConnection extends Guarded {
             throw new SQLException(
                     "rollback needs setAutoCommit(false) first. To roll a whole command back, throw an exception");
         }
-        session.link.run("ROLLBACK TO " + (arguments.length == 0 ? TRANSACTION : nameOf(arguments[0])));
+        session.runForSavepoint("ROLLBACK TO " + (arguments.length == 0 ? TRANSACTION : nameOf(arguments[0])));
         session.rolledBack();
         session.hasUncommitted &= arguments.length > 0;
     }

@@ -21,10 +21,6 @@ import org.sqlite.core.DB;
 
 /** A statement that the user gets. The driver's statement may come from a cache, and must behave like a new one. */
 final class GuardedStatement extends Guarded implements Session.Resource {
-    private interface Execution {
-        @Nullable
-        Object run() throws SQLException;
-    }
 
     private final Statement real;
 
@@ -102,6 +98,12 @@ final class GuardedStatement extends Guarded implements Session.Resource {
 
             return forward(method, arguments, this);
         }
+        // The driver refuses a text for a prepared statement, and any call after most errors.
+        if (name.startsWith("execute")
+                && real instanceof Prepared prepared
+                && (arguments.length > 0 || Link.isFinalized(prepared))) {
+            return forward(method, arguments, this);
+        }
         if (name.startsWith("execute")) {
             return source == null ? executeText(method, arguments) : execute(source, method, arguments);
         }
@@ -177,8 +179,10 @@ final class GuardedStatement extends Guarded implements Session.Resource {
         long count = 0;
         for (Sql sql : Sql.all(text)) {
             session.check();
-            count += (long)
-                    requireNonNull(run(session.statements.of(sql.text()), () -> real.executeLargeUpdate(sql.text())));
+            count += (long) requireNonNull(run(
+                    session.statements.of(sql.text()),
+                    "executeLargeUpdate",
+                    () -> real.executeLargeUpdate(sql.text())));
         }
         updateCount = count;
         return method.getReturnType() == long.class ? (Object) count : (Object) (int) count;
@@ -201,7 +205,7 @@ final class GuardedStatement extends Guarded implements Session.Resource {
     }
 
     private @Nullable Object execute(Statements.Judged judged, Method method, Object[] arguments) throws SQLException {
-        Object result = run(judged, () -> forward(method, arguments, this));
+        Object result = run(judged, method.getName(), () -> forward(method, arguments, this));
         if (result instanceof Number count) {
             updateCount = count.longValue();
         } else if (Objects.equals(result, false)) {
@@ -212,14 +216,15 @@ final class GuardedStatement extends Guarded implements Session.Resource {
         return result;
     }
 
-    private @Nullable Object run(Statements.Judged judged, Execution execution) throws SQLException {
+    private @Nullable Object run(Statements.Judged judged, String method, Session.Execution execution)
+            throws SQLException {
         program = (judged.isValid() ? judged : session.statements.of(judged.text)).program;
         updateCount = -1;
         deadlineNanos = timeoutSeconds > 0 ? System.nanoTime() + TimeUnit.SECONDS.toNanos(timeoutSeconds) : 0;
         session.starts(this);
         boolean hasSucceeded = false;
         try {
-            Object result = execution.run();
+            Object result = session.execute(real, method, judged.text, execution);
             hasSucceeded = true;
             if (program().has(Program.Effect.CHANGES_ROWS)) {
                 session.link.closeKeysOf(real);

@@ -2,6 +2,7 @@ package dev.keelraft.sqlite;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
@@ -15,6 +16,12 @@ abstract class Session {
     /** Something that holds a cursor or a statement. */
     interface Resource {
         void close() throws SQLException;
+    }
+
+    /** A call of the driver that executes a statement. */
+    interface Execution {
+        @Nullable
+        Object run() throws SQLException;
     }
 
     final Link link;
@@ -73,6 +80,17 @@ abstract class Session {
 
     /** Comes before each execution of a statement. */
     abstract void starts(GuardedStatement statement) throws SQLException;
+
+    /** Executes a statement, with this method of the driver. */
+    @Nullable
+    Object execute(Statement real, String method, String sql, Execution execution) throws SQLException {
+        return execution.run();
+    }
+
+    /** Runs the SQL for a transaction or a savepoint of JDBC. */
+    void runForSavepoint(String sql) throws SQLException {
+        link.run(sql);
+    }
 
     /** Comes before a statement computes its next row. */
     abstract void continues(GuardedStatement statement);

@@ -48,7 +48,6 @@ import java.util.regex.Pattern;
  * begin with {@code keel_} are reserved.
  *
  * <p><b>Keep all state in the database, and none in fields.</b> Reads run on other threads, concurrently with commands.
- * After runaway SQL, SQLite drops the uncommitted commands, and this class executes them again.
  *
  * @since 0.4.0
  */

@@ -42,21 +42,12 @@ final class Statements {
         }
 
         PreparedStatement take() throws SQLException {
-            return idle.isEmpty() ? prepare() : idle.pop();
+            return idle.isEmpty() ? new Prepared(link, executable()) : idle.pop();
         }
 
         /** Returns the text for the driver. A PRAGMA would act when it is prepared, and so not if it is cached. */
         String executable() {
             return program.has(Program.Effect.DEFERS_ALL_KEYS) ? "PRAGMA keel_nothing" : text;
-        }
-
-        /* The driver tells a statement whose parameters are cleared from one that has never had any. */
-        private PreparedStatement prepare() throws SQLException {
-            PreparedStatement statement = link.connection.prepareStatement(executable());
-            if (statement.getParameterMetaData().getParameterCount() > 0) {
-                statement.setObject(1, null);
-            }
-            return statement;
         }
 
         /** Takes a statement back that is reset, and has no parameters. Returns false if the caller must close it. */

@@ -10,6 +10,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** The bytes of a value: its type, and nothing, an i64, an f64, or bytes. Texts and bytes have a u32 length. */
 final class Values {
@@ -27,19 +28,26 @@ final class Values {
     /* A text travels as bytes, which need not be valid UTF-8. */
     static void write(ResultSet row, int column, DataOutputStream out) throws IOException, SQLException {
         Object value = row.getObject(column);
+        if (value instanceof String) {
+            out.writeByte(TEXT);
+            write(Objects.requireNonNullElse(row.getBytes(column), new byte[0]), out);
+        } else {
+            writeObject(value, out);
+        }
+    }
+
+    static void writeObject(@Nullable Object value, DataOutputStream out) throws IOException {
         if (value == null) {
             out.writeByte(NULL);
-        } else if (value instanceof Double real) {
+        } else if (value instanceof Double || value instanceof Float) {
             out.writeByte(REAL);
-            out.writeDouble(real);
+            out.writeDouble(((Number) value).doubleValue());
         } else if (value instanceof Number integer) {
             out.writeByte(INTEGER);
             out.writeLong(integer.longValue());
         } else {
             out.writeByte(value instanceof byte[] ? BLOB : TEXT);
-            write(
-                    value instanceof byte[] blob ? blob : Objects.requireNonNullElse(row.getBytes(column), new byte[0]),
-                    out);
+            write(value instanceof byte[] blob ? blob : value.toString().getBytes(UTF_8), out);
         }
     }
 
@@ -62,6 +70,16 @@ final class Values {
             default -> throw new IOException("invalid type of a value in a snapshot: " + type);
         }
         return bytes.length;
+    }
+
+    static @Nullable Object readObject(DataInputStream in) throws IOException {
+        return switch (in.readByte()) {
+            case INTEGER -> in.readLong();
+            case REAL -> in.readDouble();
+            case TEXT -> text(in);
+            case BLOB -> bytes(in);
+            default -> null;
+        };
     }
 
     static String text(DataInputStream in) throws IOException {

@@ -1,5 +1,7 @@
 package dev.keelraft.sqlite;
 
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -32,6 +34,8 @@ final class Writer {
     /* A write to this table cannot fail, and leaves last_insert_rowid() alone. */
     private static final String TEMPORARIES = KEY_PROBE
             + "; CREATE TEMP TABLE keel_changes (id NOT NULL ON CONFLICT IGNORE PRIMARY KEY ON CONFLICT REPLACE) WITHOUT ROWID";
+
+    private static final Logger LOG = System.getLogger(Writer.class.getName());
 
     /** Runs a command or a migration again, and returns its last session. */
     interface Rerun {
@@ -206,6 +210,9 @@ final class Writer {
         String reason = code == Codes.SQLITE_NOMEM
                 ? "the SQL needs more memory than SQLite can get"
                 : "an AUTOINCREMENT has reached " + Long.MAX_VALUE + ": lower it in sqlite_sequence";
+        if (failsAlike && code == Codes.SQLITE_NOMEM) {
+            LOG.log(Level.WARNING, "a command is refused: " + reason + ". A member with more memory may execute it");
+        }
         return failsAlike ? Optional.of(new SQLException(reason)) : ended.refusal();
     }
 

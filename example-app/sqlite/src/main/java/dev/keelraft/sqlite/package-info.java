@@ -6,7 +6,8 @@
  * For readers of the source:
  *
  *   a command     Database > Commands > CommandSession > the user's code > GuardedStatement > Statements > Judge.
- *                 Writer is their connection, with LocalFunctions for the time, and a Budget against runaway SQL
+ *                 Writer is their connection, with LocalFunctions for the time, and a Budget against runaway SQL.
+ *                 The Journal brings back what SQLite rolls back with such SQL
  *   a query       Hooks > Readers > QuerySession > the user's code
  *   a migration   Schema > Plan, through the log > Database > Migration > Facts
  *   the files     StoreFile commits and syncs, Pages are the snapshots, and RowDigest compares the members

@@ -3,6 +3,7 @@ package dev.keelraft.sqlite;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -10,6 +11,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.sql.Statement;
+import java.sql.Timestamp;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.util.Calendar;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TimeZone;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -82,6 +85,67 @@ class CommandsTest extends Stores {
         store.run("INSERT INTO t VALUES ('later')");
         store.save();
         assertThat(store.ask("SELECT a FROM t")).isEqualTo("2031-02-03,later");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {10, 700_000})
+    void runaway_sql_leaves_earlier_commands_as_they_were_without_their_code(int bytes) throws IOException {
+        Store store = open("CREATE TABLE t (a UNIQUE); CREATE TABLE kept (a REFERENCES t (a))");
+        AtomicInteger calls = new AtomicInteger();
+        assertThat(store.run(db -> {
+                    PreparedStatement insert = db.prepareStatement("INSERT INTO t VALUES (?)");
+                    byte[] reused = {1};
+                    for (Object value : List.of(calls.incrementAndGet(), 0.1f, "é", new Timestamp(5), reused)) {
+                        insert.setObject(1, value);
+                        insert.addBatch();
+                    }
+                    insert.executeBatch();
+                    reused[0] = 2;
+                    insert.setBinaryStream(1, new ByteArrayInputStream(new byte[bytes]), bytes);
+                    insert.executeUpdate();
+                    assertThatThrownBy(() -> insert.execute("DELETE FROM t")).isInstanceOf(SQLException.class);
+                    db.setAutoCommit(false);
+                    db.createStatement().executeUpdate("DELETE FROM t; DROP TABLE kept");
+                    db.rollback();
+                    return "ok";
+                }))
+                .isEqualTo("ok");
+        assertThat(store.run("INSERT INTO t VALUES (?), (1) <- " + "x".repeat(bytes)))
+                .contains("UNIQUE");
+        assertThat(store.run(db -> {
+                    db.createStatement().executeQuery("SELECT * FROM t");
+                    PreparedStatement broken = db.prepareStatement("INSERT INTO t VALUES (json(?))");
+                    for (String value : List.of("{", "[]")) {
+                        assertThatThrownBy(() -> Store.rows(broken, " <- " + value))
+                                .isInstanceOf(SQLException.class);
+                    }
+                    for (String sql : List.of(
+                            "DROP TABLE kept",
+                            "INSERT OR FAIL INTO t VALUES (7), (1)",
+                            "INSERT INTO kept VALUES (-1) RETURNING a")) {
+                        assertThatThrownBy(() -> Store.rows(db, sql)).isInstanceOf(SQLException.class);
+                    }
+                    // The driver executes this one, and then misses the rows.
+                    assertThatThrownBy(() -> db.createStatement().executeQuery("INSERT INTO t VALUES (8)"))
+                            .isInstanceOf(SQLException.class);
+                    db.prepareStatement("INSERT INTO t VALUES (9), (10) RETURNING a")
+                            .execute();
+                    return "ok";
+                }))
+                .isEqualTo("ok");
+
+        for (int i = 0; i < 2; i++) {
+            assertThat(store.run(ENDLESS + "INSERT INTO t SELECT max(i) FROM n"))
+                    .contains("too long");
+        }
+        store.save();
+
+        assertThat(calls).hasValue(1);
+        assertThat(store.ask("SELECT iif(length(a) = " + bytes
+                        + ", 'stream', substr(quote(a), 1, 11)) FROM t ORDER BY rowid"))
+                .isEqualTo("1,0.100000001,'é',5,X'01',stream,7,8,9,10");
+        assertThat(store.ask("SELECT count(*) FROM kept")).isEqualTo("0");
+        assertThat(store.directory).isDirectoryNotContaining("glob:**.tmp");
     }
 
     @Test

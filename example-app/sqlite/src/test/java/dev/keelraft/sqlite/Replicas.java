@@ -6,6 +6,7 @@ import dev.keelraft.host.internal.disk.StoreDirectories;
 import dev.keelraft.host.internal.state.StoreHooks;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -98,8 +99,15 @@ final class Replicas implements AutoCloseable {
                 members.get(2).restore(new ByteArrayInputStream(members.get(1).bytes()));
             }
             case 2, 3, 4, 5, 6 -> members.get(1).save();
+            case 7 -> members.get(0).run(Replicas::loseTransaction);
             default -> {}
         }
+    }
+
+    /** Has the effect of a runaway write, without its time. */
+    private static String loseTransaction(Connection db) throws SQLException {
+        ((Guarded) Proxy.getInvocationHandler(db)).session.link.run("ROLLBACK");
+        throw new SQLException("interrupted");
     }
 
     /** Runs any SQL as a query, and leaves its cursors open. */
