@@ -278,6 +278,7 @@ final class Strangers {
         for (int i = 0; i < addresses.size(); i++) {
             first.pods.get(i).address = addresses.get((i + 1) % addresses.size());
         }
+        first.fleet.list(first.pods, List.of());
         Pod wiped = run.any(first.pods);
         first.admit(wiped, first.wipe(wiped));
     }

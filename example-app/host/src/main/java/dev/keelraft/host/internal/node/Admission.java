@@ -34,7 +34,7 @@ final class Admission {
     private final RaftGroup<?> group;
     private final Transport transport;
     private final Greetings greetings;
-    private final int mostVoters;
+    private final CommandLine line;
 
     /** The processes whose change is under way. */
     private final Set<Long> admitted = ConcurrentHashMap.newKeySet();
@@ -42,8 +42,8 @@ final class Admission {
     /** The processes that have asked, and were members then. */
     private final Set<List<Long>> added = ConcurrentHashMap.newKeySet();
 
-    Admission(RaftGroup<?> group, HostParts parts, int mostVoters) {
-        this.mostVoters = mostVoters;
+    Admission(RaftGroup<?> group, HostParts parts, CommandLine line) {
+        this.line = line;
         this.group = group.withTimeout(TIMEOUT);
         this.transport = parts.transport();
         this.greetings = parts.greetings();
@@ -78,7 +78,7 @@ final class Admission {
             Optional<GroupMember> old = group.status().members().stream()
                     .filter(taken::contains)
                     .min(Comparator.comparing(GroupMember::isVoter))
-                    .or(() -> displaced(member));
+                    .or(() -> displaced(member, address));
             if (old.isPresent() && !taken.contains(old.get()) && !admitted.isEmpty()) {
                 // Another process may be replacing the same member.
                 return "";
@@ -131,19 +131,27 @@ final class Admission {
                         .toList());
     }
 
-    /** Returns an absent member whose address a connected member has now, as when addresses rotate. */
-    private Optional<GroupMember> displaced(long joining) {
+    /**
+     * Returns an absent member whose address a connected member has now, as when addresses rotate. It could be on its way
+     * to another address with its data, unless the joining process takes the last free address of the list.
+     */
+    private Optional<GroupMember> displaced(long joining, String address) {
         List<GroupMember> members = group.status().members();
         List<String> used = members.stream()
-                .filter(this::isConnected)
+                .filter(member -> member.id() != joining && isConnected(member))
                 .map(member -> greetings.of(member.id()).address())
-                .filter(address -> !address.isEmpty())
+                .filter(known -> !known.isEmpty())
                 .map(InitialMembers::normal)
                 .toList();
-        return members.stream()
+        List<String> free = line.initial().values().stream()
+                .filter(listed -> !used.contains(listed))
+                .toList();
+        List<GroupMember> absent = members.stream()
                 .filter(member -> member.id() != joining && !isConnected(member))
-                .filter(member -> used.contains(InitialMembers.normal(member.address())))
-                .findFirst();
+                .toList();
+        return free.equals(List.of(address)) && absent.size() == 1
+                ? Optional.of(absent.get(0)).filter(member -> used.contains(InitialMembers.normal(member.address())))
+                : Optional.empty();
     }
 
     private boolean isConnected(GroupMember other) {
@@ -153,7 +161,7 @@ final class Admission {
     /* The leader would refuse the vote anyway. But a learner is ready, and would hide the problem from the operator. */
     private boolean isFull() {
         Stream<Long> members = group.status().members().stream().map(GroupMember::id);
-        return Stream.concat(members, admitted.stream()).distinct().count() >= mostVoters;
+        return Stream.concat(members, admitted.stream()).distinct().count() >= line.maxVoters();
     }
 
     private CompletableFuture<List<GroupMember>> change(long member, String address, Optional<GroupMember> old) {

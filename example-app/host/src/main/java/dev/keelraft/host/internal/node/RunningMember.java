@@ -34,7 +34,7 @@ final class RunningMember {
         this.address = address;
         this.ended = group.ended();
         this.line = line;
-        this.admission = new Admission(group, parts, line.maxVoters());
+        this.admission = new Admission(group, parts, line);
     }
 
     long id() {

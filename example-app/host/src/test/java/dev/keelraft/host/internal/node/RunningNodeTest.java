@@ -274,6 +274,21 @@ class RunningNodeTest {
     }
 
     @Test
+    void a_member_that_may_be_moving_to_a_free_address_is_not_replaced_by_a_further_process() throws IOException {
+        hosts.kill(1);
+        RaftGroup<Diary> group = node.start(ONE, 3).awaitOpen().group();
+        hosts.deployment.point(THREE, hosts.deployment.placeOf(ONE));
+        hosts.network.run(5_000);
+        hosts.answer(hosts.group(2).transferLeadership(3));
+        hosts.network.run(1_000);
+        startAt(4, FOUR);
+
+        assertThat(askToJoin(4, FOUR)).isEmpty();
+
+        assertThat(idsIn(group)).containsExactly(1L, 2L, 3L, 4L);
+    }
+
+    @Test
     void a_learner_that_asks_gets_its_vote_and_a_removal_is_not_taken_back() throws IOException {
         node.list = List.of(ONE, TWO);
         RaftGroup<Diary> group = startWithLeader(3);
