@@ -9,8 +9,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.RaftFailedException;
 import dev.keelraft.host.fixtures.Diary;
+import dev.keelraft.host.fixtures.LogLines;
 import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.fixtures.VirtualHosts;
+import dev.keelraft.host.internal.member.Claims;
 import dev.keelraft.host.internal.state.LogEnds;
 import dev.keelraft.host.internal.state.RescuePlan;
 import dev.keelraft.testkit.SimulatedDisk;
@@ -21,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.logging.Level;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -206,7 +209,10 @@ class LostDataTest {
         assertThat(group(2).status().term()).isEqualTo(term);
 
         hosts.network.isolate(1);
-        hosts.network.run(LONG_MILLIS);
+        try (LogLines log = new LogLines(Claims.class, Level.WARNING)) {
+            hosts.network.run(LONG_MILLIS);
+            assertThat(log.messages).singleElement().asString().contains("serves its own, new cluster");
+        }
         assertThat(hosts.answer(group(1).read(Diary::lines))).containsExactly("new");
         assertThat(Files.exists(hosts.directory(1).resolve("known-groups"))).isFalse();
     }

@@ -57,6 +57,9 @@ final class Backup implements Runnable {
     /* After the loss of a majority, what this member has applied is all that can be saved. */
     private KeyValueState newestState() {
         KeyValueBackend backend = services.backend();
+        if (backend.isInDoubt()) {
+            return backend.linearizableState(services.deadline()).join();
+        }
         if (backend.status().leader() == 0) {
             return backend.currentState();
         }

@@ -180,7 +180,7 @@ public final class EtcdServices {
      * @param serializable whether the current state of this member is enough, even if newer writes are missing in it
      */
     CompletableFuture<KeyValueState> state(boolean serializable) {
-        return serializable
+        return serializable && !backend.isInDoubt()
                 ? CompletableFuture.completedFuture(backend.currentState())
                 : backend.linearizableState(deadline());
     }

@@ -34,6 +34,11 @@ public interface KeyValueBackend {
     /** Returns the state after the last entry that this member has applied. */
     KeyValueState currentState();
 
+    /** Returns whether the current state may be of another history than the one that clients expect. */
+    default boolean isInDoubt() {
+        return false;
+    }
+
     /** Returns the last changes of the keys, for clients that watch them. */
     History history();
 

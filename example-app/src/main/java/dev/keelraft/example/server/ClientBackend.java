@@ -18,6 +18,7 @@ import dev.keelraft.host.GroupMember;
 import dev.keelraft.host.GroupStatus;
 import dev.keelraft.host.RequestFailedException;
 import dev.keelraft.host.RequestFailure;
+import dev.keelraft.host.internal.member.Greetings;
 import io.grpc.Deadline;
 import java.time.Duration;
 import java.util.List;
@@ -33,13 +34,16 @@ final class ClientBackend implements KeyValueBackend {
     private final ClusterMembers members;
     private final MemberMemory memory;
     private final OtherMembers others;
+    private final Greetings greetings;
 
     ClientBackend(
             Cluster cluster,
             GroupClient<KeyValueState, Command.Builder, Result> group,
             MemberMemory memory,
             OtherMembers others,
-            HeapBudget heap) {
+            HeapBudget heap,
+            Greetings greetings) {
+        this.greetings = greetings;
         this.memory = memory;
         this.others = others;
         this.cluster = cluster;
@@ -117,6 +121,11 @@ final class ClientBackend implements KeyValueBackend {
     @Override
     public KeyValueState currentState() {
         return group.state();
+    }
+
+    @Override
+    public boolean isInDoubt() {
+        return greetings.isCopy() || greetings.claims().exist();
     }
 
     @Override

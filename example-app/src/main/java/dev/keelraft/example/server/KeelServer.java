@@ -19,6 +19,7 @@ import dev.keelraft.host.HostListener;
 import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.MemberDataLostException;
 import dev.keelraft.host.RaftHost;
+import dev.keelraft.host.internal.member.HostAccess;
 import dev.keelraft.wal.Recovered;
 import dev.keelraft.wal.Wal;
 import java.io.IOException;
@@ -292,7 +293,13 @@ public final class KeelServer implements AutoCloseable {
         int others =
                 peers.maxConnections() + (options.listenMetricsUrls().isEmpty() ? 0 : MonitorServer.MAX_CONNECTIONS);
         int connections = Math.min(OpenFiles.ofThisProcess().clientConnections(others), heap.clientConnections());
-        ClientBackend backend = new ClientBackend(cluster, group, memory, new OtherMembers(peers), heap);
+        ClientBackend backend = new ClientBackend(
+                cluster,
+                group,
+                memory,
+                new OtherMembers(peers),
+                heap,
+                HostAccess.partsOf(host).greetings());
         MonitorPages pages = new MonitorPages(backend, measurements, options.requestTimeout());
         clients.start(
                 ListenAddresses.of("--listen-client-urls", options.listenClientUrls()),

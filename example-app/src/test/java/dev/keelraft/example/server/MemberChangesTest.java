@@ -10,7 +10,9 @@ import dev.keelraft.testsupport.LongRun;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.cluster.Member;
+import io.etcd.jetcd.options.GetOption;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -235,6 +237,13 @@ class MemberChangesTest {
                 "a refused write",
                 () -> String.valueOf(catchThrowable(() -> put("c", "3"))).contains("too many requests"));
         assertThatThrownBy(() -> client.getKVClient().get(bytes("b")).join()).hasMessageContaining("too many requests");
+        GetOption local = GetOption.builder().withSerializable(true).build();
+        assertThatThrownBy(() -> client.getKVClient().get(bytes("b"), local).join())
+                .hasMessageContaining("too many requests");
+        assertThatThrownBy(() -> client.getMaintenanceClient()
+                        .snapshot(OutputStream.nullOutputStream())
+                        .join())
+                .hasMessageContaining("too many requests");
         assertThat(server(4).ended()).isNotDone();
 
         assertThat(server(5).ended()).isNotDone();

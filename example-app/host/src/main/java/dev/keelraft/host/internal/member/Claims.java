@@ -55,7 +55,10 @@ public final class Claims {
     void askAgain() {
         claims.replaceAll((member, claim) -> new Claim(claim.group, claim.question, claim.timeouts + 1));
         if (claims.values().removeIf(claim -> claim.timeouts > LASTING_TIMEOUTS) && !exist()) {
-            LOG.log(Level.INFO, "no older group claims this sole founder any more, so it serves its clients");
+            LOG.log(
+                    Level.WARNING,
+                    "the older group has become silent, so this sole founder serves its own, new cluster. If it has lost its disk,"
+                            + " its clients now miss the old data: stop it, and replace it under a new id");
         }
         claims.values().forEach(claim -> transport.send(claim.group, claim.question.encode()));
     }

@@ -68,7 +68,7 @@ public final class Greetings {
     }
 
     /** Returns whether this process is known to run on a copy of a member's directory. */
-    boolean isCopy() {
+    public boolean isCopy() {
         return copies.isSelf();
     }
 
