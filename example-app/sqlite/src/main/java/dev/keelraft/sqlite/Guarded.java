@@ -8,10 +8,16 @@ import java.sql.ParameterMetaData;
 import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
+import java.time.LocalDate;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
 import java.time.temporal.Temporal;
 import java.util.Calendar;
 import java.util.Date;
+import java.util.GregorianCalendar;
+import java.util.Locale;
 import java.util.Set;
+import java.util.TimeZone;
 import org.jspecify.annotations.Nullable;
 
 /** Stands between the user and an object of the driver. This class is for results and metadata. */
@@ -104,6 +110,7 @@ class Guarded implements InvocationHandler {
         Object result = forward(method, arguments, origin);
         if (session.isReplicated() && (result instanceof Date || result instanceof Temporal)) {
             checkZone((ResultSet) real, arguments, result);
+            return result instanceof Temporal local ? withoutZone((ResultSet) real, arguments[0], local) : result;
         }
         if (real instanceof DatabaseMetaData && result instanceof ResultSet) {
             session.opened(((ResultSet) ((Guarded) Proxy.getInvocationHandler(result)).real)::close);
@@ -122,6 +129,23 @@ class Guarded implements InvocationHandler {
             throw new SQLException("the time in column " + column + " would differ between members in different zones:"
                     + " use getString or getLong, or pass a Calendar for a text");
         }
+    }
+
+    /* The driver parses a local time in the zone of the JVM, which moves one that the clocks have skipped there. */
+    private static Temporal withoutZone(ResultSet row, Object column, Temporal parsed) {
+        Calendar utc = new GregorianCalendar(TimeZone.getTimeZone("UTC"), Locale.ROOT);
+        try {
+            utc.setTime(
+                    column instanceof String label
+                            ? row.getTimestamp(label, utc)
+                            : row.getTimestamp((int) column, utc));
+        } catch (SQLException otherFormat) {
+            // The driver has parsed it as ISO 8601, without a zone.
+            return parsed;
+        }
+        LocalDate date = LocalDate.of(utc.get(Calendar.YEAR), utc.get(Calendar.MONTH) + 1, utc.get(Calendar.DATE));
+        LocalTime time = LocalTime.ofInstant(utc.toInstant(), ZoneOffset.UTC);
+        return parsed instanceof LocalDate ? date : parsed instanceof LocalTime ? time.withNano(0) : date.atTime(time);
     }
 
     /** Calls the driver. */

@@ -292,6 +292,25 @@ class CommandsTest extends Stores {
                 .isEqualTo("1970-01-01T00:00:01Z");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "America/Denver, 2024-03-10 02:30:00.250, java.time.LocalDateTime, 2024-03-10T02:30:00.250",
+        "America/Denver, 2024-03-10T02:30, java.time.LocalDateTime, 2024-03-10T02:30",
+        "America/Denver, 2024-03-10 02:30:00, java.time.LocalTime, 02:30",
+        "Pacific/Apia, 2011-12-30 12:00:00, java.time.LocalDate, 2011-12-30"
+    })
+    void a_local_time_that_the_zone_of_the_member_has_skipped_stays(
+            String zone, String text, Class<?> type, String expected) throws IOException {
+        TimeZone before = TimeZone.getDefault();
+        TimeZone.setDefault(TimeZone.getTimeZone(zone));
+        try {
+            assertThat(open(TABLE).run(db -> row(db, "'" + text + "'").getObject(1, type)))
+                    .isEqualTo(expected);
+        } finally {
+            TimeZone.setDefault(before);
+        }
+    }
+
     private static ResultSet row(Connection db, String value) throws SQLException {
         return db.createStatement().executeQuery("SELECT " + value);
     }
