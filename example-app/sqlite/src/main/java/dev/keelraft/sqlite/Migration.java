@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.sqlite.core.Codes;
 
 /**
@@ -117,7 +118,7 @@ final class Migration {
 
     private static boolean writesRows(String text) {
         for (Sql sql : Sql.all(text)) {
-            if (List.of("INSERT", "REPLACE", "UPDATE", "DELETE", "WITH").contains(sql.verb())) {
+            if (sql.changesRows()) {
                 return true;
             }
         }
@@ -126,15 +127,15 @@ final class Migration {
 
     /* With foreign keys, DROP TABLE first deletes all rows, and that cascades. */
     private boolean needsKeysOff(Sql sql) throws SQLException {
-        if (sql.at(0).is("DROP") && sql.at(1).is("TABLE")) {
-            String dropped = sql.at(sql.tokens().size() - 1).name();
+        if (sql.droppedTable().isPresent()) {
+            String dropped = sql.droppedTable().orElseThrow();
             return link
                     .texts(
                             "SELECT k.[table] FROM sqlite_schema t, pragma_foreign_key_list(t.name, 'main') k WHERE t.type = 'table'")
                     .stream()
                     .anyMatch(parent -> parent.toLowerCase(Locale.ROOT).equals(dropped));
         }
-        return sql.at(0).is("PRAGMA") && sql.pragma().equals("foreign_keys") && sql.hasArgument() && !sql.switchesOn();
+        return sql.setsForeignKeys() && !sql.switchesOn();
     }
 
     private Optional<Exception> attempt(int count, boolean enforcesKeys) throws SQLException {
@@ -154,11 +155,15 @@ final class Migration {
         Budget.Limits limits = limits();
         for (current = 0; current < count; current++) {
             writer.clearCounters(false);
+            MissedActions missed = enforcesKeys ? null : new MissedActions(link);
             try {
                 for (Sql sql : Sql.all(texts.get(current))) {
                     needsKeysOff = enforcesKeys && needsKeysOff(sql);
+                    if (missed != null) {
+                        missed.before(sql);
+                    }
                     CommandSession session = writer.newSession(limits, true);
-                    session.run(db -> execute(sql, db));
+                    session.run(db -> execute(sql, db, missed));
                     if (session.ambiguousFailure().isPresent()
                             || session.refusal().isPresent()) {
                         statement = '"'
@@ -191,23 +196,25 @@ final class Migration {
         return writer.limits.forData(rows, link.number("PRAGMA page_count") * link.number("PRAGMA page_size"));
     }
 
-    private byte[] execute(Sql sql, Connection db) throws SQLException {
+    private byte[] execute(Sql sql, Connection db, @Nullable MissedActions missed) throws SQLException {
         if (needsKeysOff) {
             throw new SQLException("the statement needs foreign keys off");
         }
         String pragma = sql.at(0).is("PRAGMA") ? sql.pragma() : "";
-        if (EXECUTED_PRAGMAS.contains(pragma)) {
-            try {
+        try {
+            if (EXECUTED_PRAGMAS.contains(pragma)) {
                 link.run(sql.text());
-            } catch (SQLException e) {
-                writer.session().orElseThrow().failed(e);
-                throw e;
+            } else if (!SKIPPED.contains(sql.verb()) && !SKIPPED_PRAGMAS.contains(pragma)) {
+                long rows = db.createStatement().executeLargeUpdate(sql.text());
+                if (sql.at(0).is("ROLLBACK")) {
+                    writer.forgetSchema();
+                } else if (missed != null && sql.changesRows() && rows > 0) {
+                    missed.check(sql, writer.statements.of(sql.text()).program);
+                }
             }
-        } else if (!SKIPPED.contains(sql.verb()) && !SKIPPED_PRAGMAS.contains(pragma)) {
-            db.createStatement().executeUpdate(sql.text());
-            if (sql.at(0).is("ROLLBACK")) {
-                writer.forgetSchema();
-            }
+        } catch (SQLException e) {
+            writer.session().orElseThrow().failed(e);
+            throw e;
         }
         return new byte[0];
     }

@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -198,5 +199,19 @@ record Sql(String text, List<Sql.Token> tokens) {
             int found = text.indexOf(end, from);
             return found < 0 ? text.length() : found + end.length();
         }
+    }
+
+    boolean changesRows() {
+        return List.of("INSERT", "REPLACE", "UPDATE", "DELETE", "WITH").contains(verb());
+    }
+
+    boolean setsForeignKeys() {
+        return at(0).is("PRAGMA") && pragma().equals("foreign_keys") && hasArgument();
+    }
+
+    Optional<String> droppedTable() {
+        return at(0).is("DROP") && at(1).is("TABLE")
+                ? Optional.of(at(tokens().size() - 1).name())
+                : Optional.empty();
     }
 }

@@ -157,4 +157,28 @@ class MigrationTest extends Stores {
         assertThat(store.raise(6)).isEmpty();
         assertThat(store.ask("SELECT * FROM orders")).isEqualTo("4");
     }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            OFF; ON; DELETE FROM t WHERE i = 2; INSERT INTO t VALUES (NULL, 0) | an action of a foreign key | 1,2
+            REPLACE INTO t SELECT * FROM t; REBUILD | an action of a foreign key | 1,2
+            CREATE TEMP TABLE k AS SELECT * FROM c; REBUILD; INSERT INTO c SELECT * FROM k | still has its old rows | 1,2
+            OFF; REBUILD; ON; UPDATE t SET a = 1; INSERT INTO t VALUES (3, 0); INSERT INTO c VALUES (3) | migrated | 1,2,3
+            OFF; REBUILD; REPLACE INTO t SELECT * FROM t | migrated | 1,2
+            """)
+    void a_version_that_counts_on_a_cascade_while_keys_are_off_is_refused(String steps, String outcome, String rows)
+            throws IOException {
+        String sql = steps.replaceAll("(OFF|ON);", "PRAGMA foreign_keys = $0")
+                .replace(
+                        "REBUILD",
+                        "CREATE TABLE n (i INTEGER PRIMARY KEY, a); INSERT INTO n SELECT * FROM t; DROP TABLE t; ALTER TABLE n RENAME TO t");
+        Store store = open(
+                "CREATE TABLE t (i INTEGER PRIMARY KEY, a); CREATE TABLE c (p REFERENCES t ON DELETE CASCADE ON UPDATE CASCADE)",
+                sql);
+        store.run("INSERT INTO t VALUES (1, 0), (2, 0)");
+        store.run("INSERT INTO c VALUES (1), (2)");
+
+        assertThat(store.raise(2).orElse("migrated")).contains(outcome);
+        assertThat(store.ask("SELECT p FROM c")).isEqualTo(rows);
+    }
 }
