@@ -26,8 +26,10 @@ import java.util.stream.Stream;
  * {@code speed ACCOUNTS TURNS [JARS]}. The jars are those of an earlier release, for one more bank on SQLite.
  */
 public final class BankBenchmark {
-    private static final List<String> OPTIONS =
-            List.of("-XX:TieredStopAtLevel=4", "-Xmx" + System.getenv().getOrDefault("BANK_HEAP", "256m"));
+    private static final List<String> OPTIONS = List.of(
+            "-XX:TieredStopAtLevel=4",
+            "-Dbank.compare.seconds=60",
+            "-Xmx" + System.getenv().getOrDefault("BANK_HEAP", "256m"));
     private static final long LOG_BYTES = HostOptions.defaults().snapshotLogBytes();
 
     private BankBenchmark() {}
@@ -58,7 +60,8 @@ public final class BankBenchmark {
         try (BankProcesses bank =
                 new BankProcesses(directory, BankLoad.class, OPTIONS, store, LOG_BYTES).startThree()) {
             long begin = System.nanoTime();
-            String filled = describe(bank.ask(bank.leader(), "fill " + accounts + " " + ownerBytes));
+            String filled = describe(
+                    bank.ask(bank.leader(), (store == Store.SQLITE ? "bulk " : "fill ") + accounts + " " + ownerBytes));
             System.out.printf(
                     "%d accounts after %.0f s: %s; a store has %d MB%n",
                     accounts, secondsSince(begin), filled, megabytesOf(bank, 1));

@@ -22,6 +22,8 @@ public final class BankLoad {
     /** About what an account takes in a store, without the name of its owner. */
     private static final int ACCOUNT_BYTES = 45;
 
+    private static final long FIRST_ACCOUNT = 1_000_000_000;
+
     private final BankMember member;
     private volatile boolean mustStop;
     private CompletableFuture<Object> background = new CompletableFuture<>();
@@ -32,7 +34,7 @@ public final class BankLoad {
 
     public static void main(String[] arguments) throws IOException {
         BankMember member = arguments[5].equals(BankMember.Store.SQLITE.name())
-                ? new BankMember(arguments, Bank::new, (bank, account) -> ((Bank) bank).balance(account))
+                ? new BankMember(arguments, BulkBank::new, (bank, account) -> ((Bank) bank).balance(account))
                 : BankMember.of(arguments);
         Console.run(new BankLoad(member)::answer);
     }
@@ -43,7 +45,7 @@ public final class BankLoad {
     }
 
     private static String account(long number) {
-        return Long.toString(1_000_000_000 + number);
+        return Long.toString(FIRST_ACCOUNT + number);
     }
 
     private Object answer(String[] words) {
@@ -57,6 +59,16 @@ public final class BankLoad {
                     return "open " + account(number) + " 1000000 "
                             + Base64.getEncoder().encodeToString(owner);
                 });
+            }
+            case "bulk" -> {
+                long each = BulkBank.ACCOUNTS_PER_COMMAND;
+                return run(
+                        8,
+                        Long.MAX_VALUE,
+                        sent -> sent * each < Long.parseLong(words[1]),
+                        sent -> member.group()
+                                .propose(BulkBank.open(
+                                        FIRST_ACCOUNT + sent * each, Integer.parseInt(words[2]), random)));
             }
             case "transfers" -> {
                 int accounts = Integer.parseInt(words[1]);

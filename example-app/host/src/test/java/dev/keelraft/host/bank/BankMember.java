@@ -77,7 +77,7 @@ public final class BankMember {
                 HostOptions.builder()
                         .tick(Duration.ofMillis(Long.getLong("bank.tick", 100)))
                         .snapshotLogBytes(Long.parseLong(arguments[6]))
-                        .compareStatesEvery(Duration.ofSeconds(1))
+                        .compareStatesEvery(Duration.ofSeconds(Long.getLong("bank.compare.seconds", 1)))
                         .listener(Boolean.getBoolean("bank.audited") ? listener : HostListener.NONE)
                         .build());
         Runtime.getRuntime().addShutdownHook(new Thread(host::close));
