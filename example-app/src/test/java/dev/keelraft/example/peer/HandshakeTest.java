@@ -12,7 +12,6 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -198,7 +197,7 @@ class HandshakeTest {
             assertThat(a.isReachable(TestNet.B)).isFalse();
             assertThat(host.unreachable).containsExactly(TestNet.B);
             assertThat(a.counters().sent()).isZero();
-            assertThatThrownBy(() -> a.propose(PeerTransport.GROUP, TestNet.B, new byte[1], Duration.ofSeconds(1))
+            assertThatThrownBy(() -> a.propose(PeerTransport.GROUP, TestNet.B, new byte[1], Await.PATIENCE)
                             .get(Await.SECONDS, TimeUnit.SECONDS))
                     .hasMessageContainingAll(words);
             assertThat(net.logged(words)).as("log lines of three attempts").isEqualTo(1);

@@ -298,7 +298,7 @@ class MessagesTest {
             // The operating system accepts connections for this socket, but no program reads from them.
             try (ServerSocket hole =
                     new ServerSocket(b.urls().get(0).getPort(), 50, InetAddress.getLoopbackAddress())) {
-                atA = net.start(a, List.of(b), hostA);
+                atA = net.start(TestNet.CLUSTER, a, List.of(b), TestNet.CONNECT_TIMEOUT, hostA);
                 for (int i = 0; i < 1000; i++) {
                     atA.send(PeerTransport.GROUP, TestNet.heartbeat(TestNet.A, TestNet.B, i));
                 }

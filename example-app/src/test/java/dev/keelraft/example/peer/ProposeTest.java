@@ -54,10 +54,14 @@ class ProposeTest {
                 seen.complete(timeout);
                 return new CompletableFuture<>();
             };
-            CompletableFuture<ProposalResult> future =
-                    a.propose(PeerTransport.GROUP, TestNet.B, new byte[1], Duration.ofMillis(300));
-            assertThatThrownBy(() -> future.get(Await.SECONDS, TimeUnit.SECONDS))
-                    .hasMessageContaining("DEADLINE_EXCEEDED");
+            // On a busy machine, a proposal can reach its deadline before it reaches the peer.
+            Await.that("a proposal at the peer", () -> {
+                CompletableFuture<ProposalResult> future =
+                        a.propose(PeerTransport.GROUP, TestNet.B, new byte[1], Duration.ofMillis(300));
+                assertThatThrownBy(() -> future.get(Await.SECONDS, TimeUnit.SECONDS))
+                        .hasMessageContaining("DEADLINE_EXCEEDED");
+                return seen.isDone();
+            });
             assertThat(seen.get(Await.SECONDS, TimeUnit.SECONDS)).isLessThanOrEqualTo(Duration.ofMillis(300));
         }
     }

@@ -27,7 +27,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -40,9 +39,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 class SnapshotTest {
     private static final int MEGABYTES_5 = 5_000_011;
-    private static final Duration NEVER = Duration.ofHours(1);
-    private static final PeerOptions NO_TIMEOUTS =
-            new PeerOptions(1 << 20, 64 << 20, 256, 4 << 20, NEVER, NEVER, NEVER);
 
     /** More than the largest window of HTTP/2 in gRPC, so that an early break loses a part of the file. */
     private static final int MEGABYTES_16 = 16_000_011;
@@ -55,6 +51,8 @@ class SnapshotTest {
     private final Sink sink = new Sink();
     private final List<Integer> answerBytes = new CopyOnWriteArrayList<>();
     private boolean readsReceipts;
+    private PeerOptions optionsA = TestNet.OPTIONS;
+    private PeerOptions optionsB = TestNet.OPTIONS;
 
     /** Keeps the received bytes, and counts the results. */
     private static final class Sink implements SnapshotSink {
@@ -115,8 +113,8 @@ class SnapshotTest {
         hostB.receiving = (message, bytes) -> sink;
         Peer a = TestNet.peer(TestNet.A, TestNet.freePort());
         Peer b = TestNet.peer(TestNet.B, TestNet.freePort());
-        PeerTransport atB = net.start(b, List.of(a), hostB);
-        PeerTransport atA = net.start(a, List.of(b), hostA);
+        PeerTransport atB = net.start(TestNet.CLUSTER, b, List.of(a), optionsB, hostB);
+        PeerTransport atA = net.start(TestNet.CLUSTER, a, List.of(b), optionsA, hostA);
         Await.that("both ways", () -> atA.isReachable(TestNet.B) && atB.isReachable(TestNet.A));
         return atA;
     }
@@ -189,10 +187,11 @@ class SnapshotTest {
 
     @Test
     void a_sender_that_dies_midway_aborts_the_receiver_once() throws Exception {
+        optionsB = TestNet.STALL_TIMEOUT;
         try (TestNet net = new TestNet()) {
             PeerTransport a = connected(net);
             sink.gate = new CountDownLatch(1);
-            FileChannel file = file(content(MEGABYTES_5));
+            FileChannel file = file(content(MEGABYTES_16));
             CountDownLatch begun = new CountDownLatch(1);
             hostB.receiving = (message, bytes) -> {
                 begun.countDown();
@@ -223,7 +222,7 @@ class SnapshotTest {
             };
             hostB.receiving = (message, bytes) -> sink;
             Peer a = TestNet.peer(TestNet.A, TestNet.freePort());
-            net.start(TestNet.CLUSTER, TestNet.peer(TestNet.B, port), List.of(a), NO_TIMEOUTS, hostB);
+            net.start(TestNet.peer(TestNet.B, port), List.of(a), hostB);
             PeerTransport atA = sender(net, a, TestNet.peer(TestNet.B, line.port()));
             byte[] content = content(MEGABYTES_16);
             FileChannel file = file(content);
@@ -242,7 +241,7 @@ class SnapshotTest {
         try (TestNet net = new TestNet()) {
             Peer a = TestNet.peer(TestNet.A, TestNet.freePort());
             Peer b = TestNet.peer(TestNet.B, TestNet.freePort());
-            net.start(TestNet.CLUSTER, b, List.of(a), NO_TIMEOUTS, hostB);
+            net.start(b, List.of(a), hostB);
             PeerTransport first = sender(net, a, b);
             CountDownLatch begun = new CountDownLatch(1);
             sink.gate = new CountDownLatch(1);
@@ -275,17 +274,19 @@ class SnapshotTest {
     }
 
     private PeerTransport sender(TestNet net, Peer self, Peer receiver) throws IOException {
-        PeerTransport sender = net.start(TestNet.CLUSTER, self, List.of(receiver), NO_TIMEOUTS, hostA);
+        PeerTransport sender = net.start(self, List.of(receiver), hostA);
         Await.that("reached", () -> sender.isReachable(receiver.id()));
         return sender;
     }
 
     @Test
     void a_receiver_that_stalls_is_given_up_and_a_second_snapshot_is_refused_at_once() throws Exception {
+        optionsA = TestNet.STALL_TIMEOUT;
+        optionsB = TestNet.STALL_TIMEOUT;
         try (TestNet net = new TestNet()) {
             PeerTransport a = connected(net);
             sink.gate = new CountDownLatch(1);
-            FileChannel file = file(content(MEGABYTES_5));
+            FileChannel file = file(content(MEGABYTES_16));
             a.sendSnapshot(PeerTransport.GROUP, TestNet.snapshot(TestNet.A, TestNet.B), file);
             FileChannel second = file(content(1));
             a.sendSnapshot(PeerTransport.GROUP, TestNet.snapshot(TestNet.A, TestNet.B), second);
@@ -328,10 +329,11 @@ class SnapshotTest {
 
     @Test
     void a_file_that_shrinks_is_not_sent_as_a_whole() throws Exception {
+        optionsB = TestNet.STALL_TIMEOUT;
         try (TestNet net = new TestNet()) {
             PeerTransport a = connected(net);
             sink.gate = new CountDownLatch(1);
-            Path path = Files.write(folder.resolve("shrinks"), content(MEGABYTES_5));
+            Path path = Files.write(folder.resolve("shrinks"), content(MEGABYTES_16));
             FileChannel file = FileChannel.open(path, StandardOpenOption.READ);
             CountDownLatch begun = new CountDownLatch(1);
             hostB.receiving = (message, bytes) -> {
@@ -353,7 +355,12 @@ class SnapshotTest {
         try (TestNet net = new TestNet()) {
             int port = TestNet.freePort();
             hostA.receiving = (message, bytes) -> sink;
-            net.start(TestNet.peer(TestNet.A, port), List.of(TestNet.peer(TestNet.B, TestNet.freePort())), hostA);
+            net.start(
+                    TestNet.CLUSTER,
+                    TestNet.peer(TestNet.A, port),
+                    List.of(TestNet.peer(TestNet.B, TestNet.freePort())),
+                    optionsA,
+                    hostA);
             Metadata headers = new Metadata();
             headers.put(
                     Handshake.HELLO,
@@ -446,6 +453,7 @@ class SnapshotTest {
 
     @Test
     void a_sender_that_stalls_is_given_up() throws Exception {
+        optionsA = TestNet.STALL_TIMEOUT;
         Status status = frames(false, head(TestNet.snapshot(TestNet.B, TestNet.A), 10), chunk(6));
         assertThat(status.getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
         assertThat(status.getDescription()).contains("no progress", "after 6 bytes");

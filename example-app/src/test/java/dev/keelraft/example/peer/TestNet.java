@@ -40,15 +40,16 @@ final class TestNet implements AutoCloseable {
     static final long B = 0xbL;
     static final long C = 0xcL;
 
-    /** Options with short times and small queues, so that tests reach these limits quickly. */
-    static final PeerOptions OPTIONS = new PeerOptions(
-            1 << 20,
-            64 << 20,
-            256,
-            4 << 20,
-            Duration.ofSeconds(1),
-            Duration.ofMillis(600),
-            PeerOptions.DEFAULT_KEEPALIVE_TIMEOUT);
+    private static final Duration NEVER = Duration.ofHours(1);
+
+    /** Small queues, which tests fill quickly, and no timeout that a busy machine could reach. */
+    static final PeerOptions OPTIONS = options(NEVER, NEVER);
+
+    /** For a member that must give up a silent address. */
+    static final PeerOptions CONNECT_TIMEOUT = options(Duration.ofSeconds(2), NEVER);
+
+    /** For a member that must give up a snapshot. */
+    static final PeerOptions STALL_TIMEOUT = options(NEVER, Duration.ofSeconds(2));
 
     private final Deque<Runnable> open = new ArrayDeque<>();
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
@@ -59,6 +60,10 @@ final class TestNet implements AutoCloseable {
         logger().setLevel(Level.INFO);
         open.push(() -> logger().setLevel(null));
         open.push(() -> logger().detachAppender(log));
+    }
+
+    private static PeerOptions options(Duration connectTimeout, Duration stallTimeout) {
+        return new PeerOptions(1 << 20, 64 << 20, 256, 4 << 20, connectTimeout, stallTimeout, NEVER);
     }
 
     private static Logger logger() {
