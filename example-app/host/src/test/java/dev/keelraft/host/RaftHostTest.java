@@ -72,7 +72,7 @@ class RaftHostTest {
     }
 
     private RaftHost open(long member) throws IOException {
-        return open(member, 50);
+        return open(member, 100);
     }
 
     private RaftHost open(long member, int electionTicks) throws IOException {

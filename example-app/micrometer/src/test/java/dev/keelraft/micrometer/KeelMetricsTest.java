@@ -42,6 +42,7 @@ class KeelMetricsTest {
     void start() throws IOException {
         HostOptions options = HostOptions.builder()
                 .tick(Duration.ofMillis(10))
+                .electionTicks(MeasuredHost.ELECTION_TICKS)
                 .requestTimeout(Await.PATIENCE)
                 .listener(metrics)
                 .build();

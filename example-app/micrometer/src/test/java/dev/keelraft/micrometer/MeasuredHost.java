@@ -20,6 +20,9 @@ import java.util.function.Supplier;
 final class MeasuredHost implements AutoCloseable {
     static final Duration PAUSE = Duration.ofMillis(5);
 
+    /** A host refuses requests when a sync takes two election timeouts, or an election three. */
+    static final int ELECTION_TICKS = 300;
+
     final KeelMetrics metrics;
     final String address;
     final RaftHost host;
@@ -33,6 +36,7 @@ final class MeasuredHost implements AutoCloseable {
         this.address = address;
         HostOptions options = HostOptions.builder()
                 .tick(Duration.ofMillis(10))
+                .electionTicks(ELECTION_TICKS)
                 .requestTimeout(Await.PATIENCE)
                 .listener(metrics)
                 .build();

@@ -12,6 +12,7 @@ import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RaftHost;
 import dev.keelraft.host.fixtures.Diary;
 import dev.keelraft.host.fixtures.QuietHosts;
+import dev.keelraft.host.fixtures.SingleMember;
 import dev.keelraft.host.internal.client.Answer;
 import dev.keelraft.host.internal.client.Request;
 import dev.keelraft.host.internal.client.ServedReads;
@@ -58,6 +59,7 @@ class ClientPortTest {
         transport = new TcpTransport(CLUSTER, 1, "127.0.0.1:0", TcpOptions.defaults());
         HostOptions options = HostOptions.builder()
                 .tick(Duration.ofMillis(10))
+                .electionTicks(SingleMember.PATIENT_ELECTION)
                 .requestTimeout(Await.PATIENCE)
                 .maxSessions(2)
                 .loopThreads(2)
