@@ -23,7 +23,12 @@ public final class Await {
 
     /** Waits until the condition is true. */
     public static void that(String what, BooleanSupplier condition) {
-        value(what, () -> condition.getAsBoolean() ? Optional.of(true) : Optional.empty());
+        that(what, PAUSE, condition);
+    }
+
+    /** Waits until the condition is true, with this pause after each check. A costly check needs a long pause. */
+    public static void that(String what, Duration pause, BooleanSupplier condition) {
+        value(what, pause, () -> condition.getAsBoolean() ? Optional.of(true) : Optional.empty());
     }
 
     /** Waits until an attempt has a value, and returns the value. */

@@ -70,7 +70,7 @@ class DemoTest {
     @Test
     @LongRun
     void servers_that_are_kept_run_until_they_are_ended() throws IOException, InterruptedException {
-        boolean good = run(DemoCommand.serverCommand(), true);
+        boolean good = run(DemoCommand.commandOf(List.of("-XX:TieredStopAtLevel=1"), "server"), true);
         Matcher pids = PIDS.matcher(out.toString());
         assertThat(pids.find()).as(out.toString()).isTrue();
         for (int i = 1; i <= Servers.COUNT; i++) {

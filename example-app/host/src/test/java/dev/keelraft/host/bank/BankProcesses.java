@@ -30,6 +30,9 @@ import java.util.stream.IntStream;
  * ends, until {@link #stop} or {@link #kill} disables its member.
  */
 public final class BankProcesses implements AutoCloseable {
+    /** Frequent questions would take the processors from the members. */
+    static final Duration POLL_PAUSE = Duration.ofMillis(50);
+
     private static final int MOST = 5;
     private static final Executor AFTER_PAUSE = CompletableFuture.delayedExecutor(300, TimeUnit.MILLISECONDS);
 
@@ -185,20 +188,23 @@ public final class BankProcesses implements AutoCloseable {
     public String ask(int member, String line) {
         return Await.value(
                 "an answer to " + line,
-                Duration.ofMillis(20),
+                POLL_PAUSE,
                 () -> member(member).tryAsk(line).filter(answer -> !answer.startsWith(Console.FAILED)));
     }
 
     /** Waits until a member says that its health is so. */
     void await(int member, Health.State state) {
         Await.that(
-                "member " + member + " is " + state, () -> ask(member, "health").contains("state=" + state + ","));
+                "member " + member + " is " + state,
+                POLL_PAUSE,
+                () -> ask(member, "health").contains("state=" + state + ","));
     }
 
     /** Returns the member that leads, as soon as a running one does. */
     public int leader() {
         return Await.value(
                 "a leader",
+                POLL_PAUSE,
                 () -> members().stream()
                         .filter(id -> ask(id, "status").contains("leader=" + id + ","))
                         .findFirst());

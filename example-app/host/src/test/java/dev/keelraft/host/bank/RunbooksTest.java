@@ -59,6 +59,7 @@ class RunbooksTest {
     private static void awaitInLog(BankProcesses bank, int member, String text) {
         Await.that(
                 "\"" + text + "\" in the log of member " + member,
+                BankProcesses.POLL_PAUSE,
                 () -> bank.logOf(member).contains(text));
     }
 
@@ -128,6 +129,7 @@ class RunbooksTest {
 
             Await.that(
                     "the new addresses",
+                    BankProcesses.POLL_PAUSE,
                     () -> bank.upTo(3).values().stream().allMatch(bank.ask(1, "status")::contains));
             customers.check("new addresses", bank);
         }
@@ -145,6 +147,7 @@ class RunbooksTest {
                 customers.propose("audit").join();
                 Await.that(
                         "the comparisons",
+                        BankProcesses.POLL_PAUSE,
                         () -> bank.ask(3, "differing").equals("[1, 2]")
                                 && bank.ask(1, "differing").equals("[3]"));
 

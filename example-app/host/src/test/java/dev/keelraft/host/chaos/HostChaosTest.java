@@ -25,6 +25,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -44,6 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 class HostChaosTest {
     private static final int MEMBERS = 3;
     private static final int CLIENTS = 6;
+    private static final Duration UPGRADE_PAUSE = Duration.ofMillis(100);
 
     private enum Fault {
         KILL,
@@ -80,6 +82,9 @@ class HostChaosTest {
     private final AtomicInteger highest = new AtomicInteger();
     private final AtomicInteger reads = new AtomicInteger();
     private volatile boolean isOver;
+
+    /** While a member starts with another release, the clients pause between writes, and leave it the processors. */
+    private volatile boolean isUpgrading;
 
     HostChaosTest(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws IOException {
         this.directory = directory;
@@ -174,6 +179,7 @@ class HostChaosTest {
             requireNonNull(processes.get(member)).destroyForcibly().waitFor();
             IntStream.range(0, 6).forEach(any -> awaitWrites(clients));
             releases.set(member, step < MEMBERS ? Release.THIS_BUILD : old);
+            isUpgrading = true;
             if (replacingSteps.contains(step)) {
                 replace(member);
             } else {
@@ -183,6 +189,7 @@ class HostChaosTest {
                 int before = highest.get();
                 assertThat(Integer.parseInt(client.ask("size"))).isGreaterThanOrEqualTo(before);
             }
+            isUpgrading = false;
         }
         finish(clients, "after the way back to " + old);
         for (Release release : List.of(old, Release.THIS_BUILD)) {
@@ -285,6 +292,9 @@ class HostChaosTest {
                 highest.accumulateAndGet(size, Math::max);
                 reads.incrementAndGet();
                 finished.put(id, number);
+                if (isUpgrading) {
+                    LockSupport.parkNanos(UPGRADE_PAUSE.toNanos());
+                }
             }
         }
     }

@@ -38,6 +38,7 @@ public final class Certificates {
         Path file = directory.resolve(name);
         Process process = new ProcessBuilder(
                         keytool.toString(),
+                        "-J-XX:TieredStopAtLevel=1",
                         "-genkeypair",
                         "-alias",
                         name,
