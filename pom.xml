@@ -69,6 +69,8 @@
     <keel.test.phase>test</keel.test.phase>
     <!-- How many JVMs run the tests of a module at a time. -->
     <keel.test.forks>1</keel.test.forks>
+    <!-- The same order on each machine. A module whose longest classes would come last reverses it. -->
+    <surefire.runOrder>alphabetical</surefire.runOrder>
     <!-- Which tests run, by their tags, and with how many cases. The profile "long" changes these. -->
     <keel.tests.only/>
     <keel.tests.excluded>long | faults</keel.tests.excluded>
@@ -78,8 +80,14 @@
     <keel.versions.phase>none</keel.versions.phase>
     <!-- It also compares the API with that of the last release. -->
     <keel.api.phase>none</keel.api.phase>
-    <!-- In a JVM that runs for seconds, the optimizing compiler takes more time than it saves. -->
-    <keel.test.jvm>-XX:TieredStopAtLevel=1 -XX:+UseParallelGC</keel.test.jvm>
+    <!--
+      For most tests, the optimizing compiler takes more time than it saves. Where a little code runs for minutes, it pays if it
+      inlines less. Several JVMs share the processors, so each collects its garbage on one thread.
+    -->
+    <keel.jvm.quick>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</keel.jvm.quick>
+    <keel.jvm.optimizing>-XX:+UseSerialGC -XX:FreqInlineSize=50 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=5</keel.jvm.optimizing>
+    <keel.test.jvm>${keel.jvm.quick}</keel.test.jvm>
+    <keel.long.jvm>${keel.jvm.quick}</keel.long.jvm>
 
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
@@ -697,7 +705,7 @@
         <keel.tests.excluded>faults</keel.tests.excluded>
         <keel.long>true</keel.long>
         <keel.test25.phase>${keel.test.phase}</keel.test25.phase>
-        <keel.test.jvm/>
+        <keel.test.jvm>${keel.long.jvm}</keel.test.jvm>
       </properties>
     </profile>
     <profile>
@@ -1068,7 +1076,7 @@
                     <keel.long>false</keel.long>
                     <keel.test.logs>${project.build.directory}/test-logs-25</keel.test.logs>
                   </systemPropertyVariables>
-                  <argLine>@{argLine} -ea --sun-misc-unsafe-memory-access=deny --enable-native-access=ALL-UNNAMED</argLine>
+                  <argLine>@{argLine} -ea ${keel.jvm.optimizing} --sun-misc-unsafe-memory-access=deny --enable-native-access=ALL-UNNAMED</argLine>
                 </configuration>
               </execution>
             </executions>

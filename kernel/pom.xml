@@ -17,6 +17,7 @@
     <keel.mutants.skip>false</keel.mutants.skip>
     <keel.test25.skip>false</keel.test25.skip>
     <keel.test.forks>2</keel.test.forks>
+    <keel.long.jvm>${keel.jvm.optimizing}</keel.long.jvm>
   </properties>
 
   <build>

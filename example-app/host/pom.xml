@@ -17,6 +17,7 @@
   <properties>
     <!-- More JVMs than processors: many of these tests wait for time-outs. -->
     <keel.test.forks>4</keel.test.forks>
+    <surefire.runOrder>reversealphabetical</surefire.runOrder>
     <keel.mutants.skip>false</keel.mutants.skip>
     <keel.test25.skip>false</keel.test25.skip>
     <!-- What a newer JVM can change: sockets and TLS. -->

@@ -17,6 +17,7 @@
   <properties>
     <!-- The tests wait for processes and timeouts. -->
     <keel.test.forks>2</keel.test.forks>
+    <surefire.runOrder>reversealphabetical</surefire.runOrder>
     <keel.mutants.skip>false</keel.mutants.skip>
   </properties>
 
