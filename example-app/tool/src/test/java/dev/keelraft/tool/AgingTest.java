@@ -2,17 +2,13 @@ package dev.keelraft.tool;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import bank.Bank;
-import com.sun.management.UnixOperatingSystemMXBean;
 import dev.keelraft.host.AdminPort;
 import dev.keelraft.host.CommandName;
 import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RaftHost;
-import dev.keelraft.host.SnapshotWriter;
-import dev.keelraft.host.StateMachine;
 import dev.keelraft.host.internal.disk.StoreDirectories;
 import dev.keelraft.host.tcp.ClientPort;
 import dev.keelraft.host.tcp.FreePorts;
@@ -21,13 +17,9 @@ import dev.keelraft.host.tcp.RaftNode;
 import dev.keelraft.host.tcp.RemoteGroup;
 import dev.keelraft.host.tcp.TcpOptions;
 import dev.keelraft.testsupport.Await;
-import dev.keelraft.testsupport.Needs;
-import java.io.File;
+import dev.keelraft.testsupport.Usage;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.lang.management.ManagementFactory;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -44,42 +37,22 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Repeats the calls of a service on three real members, with restarts, failed requests, and clients, ports, groups and
- * members that come and go. The first member never restarts. Ten times the work must take no more resources. The test
- * measures its whole JVM, so it runs alone: {@code -Dtest=AgingTest -Dkeel.aging.rounds=10}.
+ * members that come and go. The first member never restarts. {@link ChangingGroups} adds the calls that a node makes
+ * for itself, or never. Ten times the work must take no more resources.
  */
 class AgingTest {
-    private static final int ROUNDS = Integer.getInteger("keel.aging.rounds", 0);
+
     private static final long CLUSTER = 9;
     private static final String ANY_PORT = "127.0.0.1:0";
     private static final int BURST = 100;
-    private static final byte[] COMMAND = new byte[16 << 10];
-    private static final int RESULT_BYTES = 1024;
-    private static final long SEGMENT_BYTES = 64 << 20;
+    private static final byte[] COMMAND = new byte[128];
+    private static final byte[] LARGE_COMMAND = new byte[16 << 10];
 
     @TempDir
     Path directory;
 
     private final List<String> addresses = new ArrayList<>();
     private final List<RaftNode<Echo>> nodes = new ArrayList<>();
-
-    /** Has no state, so all growth is that of Keel. */
-    private static final class Echo implements StateMachine {
-        @Override
-        public byte[] apply(long index, byte[] command) {
-            return new byte[RESULT_BYTES];
-        }
-
-        @Override
-        public SnapshotWriter snapshot() {
-            return out -> {};
-        }
-
-        @Override
-        public void restore(InputStream in) {}
-    }
-
-    private record Usage(
-            long heapBytes, long threads, long descriptors, long diskBytes, long files, long snapshotBytes) {}
 
     @AfterEach
     void close() {
@@ -88,23 +61,20 @@ class AgingTest {
 
     @Test
     void ten_times_the_work_takes_no_more_resources() throws Exception {
-        assumeTrue(ROUNDS > 0, "skipped: runs with -Dkeel.aging.rounds=10");
-        Needs.posixFiles();
+        int rounds = Usage.rounds();
         FreePorts.find(4).forEach(port -> addresses.add("127.0.0.1:" + port));
         IntStream.range(0, 3)
                 .mapToObj(node -> CompletableFuture.supplyAsync(() -> start(node), task -> new Thread(task).start()))
                 .toList()
                 .forEach(started -> nodes.add(started.join()));
 
-        Usage young = work(0, ROUNDS);
-        Usage old = work(ROUNDS, 10 * ROUNDS);
+        try (ChangingGroups others = new ChangingGroups(directory.resolve("others"))) {
+            Usage young = work(others, 0, rounds);
+            Usage old = work(others, rounds, 10 * rounds);
 
-        assertThat(old.heapBytes).isLessThan(young.heapBytes + (4 << 20));
-        assertThat(old.threads).isLessThan(young.threads + 20);
-        assertThat(old.descriptors).isLessThan(young.descriptors + 20);
-        assertThat(old.diskBytes).isLessThan(young.diskBytes + 3 * SEGMENT_BYTES);
-        assertThat(old.files).isLessThan(young.files + 10);
-        assertThat(old.snapshotBytes).isLessThan(8L * BURST * RESULT_BYTES);
+            old.assertNoGrowthSince(young);
+            assertThat(old.snapshotBytes()).isLessThan(8L * BURST * Echo.RESULT_BYTES);
+        }
     }
 
     private RaftNode<Echo> start(int node) {
@@ -119,7 +89,7 @@ class AgingTest {
         }
     }
 
-    private Usage work(int from, int to) throws Exception {
+    private Usage work(ChangingGroups others, int from, int to) throws Exception {
         RaftNode<Echo> lasting = nodes.get(0);
         for (int round = from; round < to; round++) {
             succeed(() -> leader().transferLeadership(lasting.host().member()));
@@ -129,11 +99,12 @@ class AgingTest {
             serveVisitors(lasting);
             addAndDeleteGroup(lasting.host(), 100 + round);
             addAndRemoveMember(lasting.group(), 100 + round);
-            restart(1 + round % 2, round % 10 == 4);
+            restart(1 + round % 2, round % 10 == 4, round % 10 == 7);
+            others.change();
         }
-        Usage usage = measure();
-        System.out.println("AgingTest: after " + to + " rounds: " + usage);
-        return usage;
+        Path backup = directory.resolve("backup");
+        succeed(() -> leader().backup(backup));
+        return Usage.measure(to, backup, directory.resolve("node0"), directory.resolve("others"));
     }
 
     private RaftGroup<Echo> leader() {
@@ -165,6 +136,10 @@ class AgingTest {
     }
 
     private static void request(RaftGroup<Echo> group) throws Exception {
+        // One at a time: large batches would leave megabytes in the pools of buffers, and blur the figure of the heap.
+        for (int i = 0; i < 3 * BURST; i++) {
+            succeed(() -> group.propose(LARGE_COMMAND));
+        }
         burst(() -> group.propose(COMMAND));
         burst(() -> group.read(echo -> 1));
         burst(() -> group.readLocal(0, echo -> 1));
@@ -205,6 +180,9 @@ class AgingTest {
                     RemoteGroup remote = client.group(RaftNode.GROUP).withTimeout(Await.PATIENCE);
                     burst(() -> remote.propose(new byte[1]));
                     burst(() -> remote.read(new byte[1]));
+                    succeed(remote::closeSession);
+                    remote.renewSession();
+                    succeed(() -> remote.propose(new byte[1]));
                 }
             }
             String at = "--at=127.0.0.1:" + admin.port();
@@ -226,12 +204,18 @@ class AgingTest {
         succeed(() -> group.remove(id));
     }
 
-    private void restart(int node, boolean losesDisk) throws IOException {
+    private void restart(int node, boolean losesDisk, boolean leaves) throws IOException {
         RaftNode<Echo> old = nodes.get(node);
         succeed(() -> leader().transferLeadership(old.host().member()));
         burst(() -> old.group().propose(new byte[1]));
+        if (leaves) {
+            // If the answer is lost, the new process replaces the member.
+            old.leave().handle((any, failure) -> true).join();
+        } else {
+            old.host().handOver();
+        }
         old.close();
-        if (losesDisk) {
+        if (losesDisk || leaves) {
             StoreDirectories.delete(directory.resolve("node" + node));
         }
         nodes.set(node, start(node));
@@ -241,43 +225,20 @@ class AgingTest {
                         && leader().status().members().size() == 3);
     }
 
-    private static void burst(Supplier<CompletableFuture<?>> request) {
+    static void burst(Supplier<CompletableFuture<?>> request) {
         succeed(() ->
                 CompletableFuture.allOf(Stream.generate(request).limit(BURST).toArray(CompletableFuture<?>[]::new)));
     }
 
-    private static void succeed(Supplier<CompletableFuture<?>> request) {
-        Await.that(
-                "a request",
-                () -> request.get().handle((any, failure) -> failure == null).join());
-    }
-
-    private Usage measure() throws IOException {
-        Path backup = directory.resolve("backup");
-        succeed(() -> leader().backup(backup));
-        long heap = Long.MAX_VALUE;
-        // The serial collector compacts fully only every fourth time.
-        for (int i = 0; i < 4; i++) {
-            ManagementFactory.getMemoryMXBean().gc();
-            heap = Math.min(
-                    heap,
-                    ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
-        }
-        List<File> files = filesIn(directory.resolve("node0").toFile()).toList();
-        return new Usage(
-                heap,
-                ManagementFactory.getThreadMXBean().getThreadCount(),
-                ((UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getOpenFileDescriptorCount(),
-                files.stream().mapToLong(File::length).sum(),
-                files.size(),
-                Files.size(backup));
-    }
-
-    /* Files.walk would fail if the host deletes a file meanwhile. */
-    private static Stream<File> filesIn(File file) {
-        File[] children = file.listFiles();
-        return Stream.concat(
-                Stream.of(file),
-                children == null ? Stream.empty() : Stream.of(children).flatMap(AgingTest::filesIn));
+    static void succeed(Supplier<CompletableFuture<?>> request) {
+        Await.that("a request; its failures are in the log", () -> {
+            try {
+                request.get().join();
+                return true;
+            } catch (CompletionException e) {
+                System.out.println("Repeating after " + e.getCause());
+                return false;
+            }
+        });
     }
 }
