@@ -10,6 +10,7 @@ import dev.keelraft.quorum.VoteAnswer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A candidate (paper, figure 2) or a pre-candidate (thesis 9.6). Both count votes, and become followers when another
@@ -27,9 +28,13 @@ final class Candidate extends Role implements LongFunction<VoteAnswer> {
     /** True if a voter knows a commit index that is after the end of this node's log. */
     private boolean lacksCommitted;
 
+    /** Null if no pre-vote has shown which voters run. */
+    private @Nullable Rivals rivals;
+
     Candidate(Raft raft, boolean pre) {
         super(raft);
         this.pre = pre;
+        this.rivals = pre && raft.config().deviates(Deviation.SPLIT_VOTE_NEEDS_NO_TIMEOUT) ? new Rivals(raft) : null;
     }
 
     @Override
@@ -51,7 +56,7 @@ final class Candidate extends Role implements LongFunction<VoteAnswer> {
                 yield raft.role().step(message);
             }
             // An answer of the other type belongs to an earlier round.
-            case PRE_VOTE_RESPONSE -> pre ? count(message) : StepResult.UNEXPECTED;
+            case PRE_VOTE_RESPONSE -> pre ? count(message) : noteRunning(message.from());
             case VOTE_RESPONSE -> pre ? StepResult.UNEXPECTED : count(message);
             case PROPOSE -> StepResult.PROPOSAL_REFUSED;
             case READ_INDEX, TRANSFER_LEADER -> StepResult.NO_LEADER;
@@ -60,7 +65,16 @@ final class Candidate extends Role implements LongFunction<VoteAnswer> {
         };
     }
 
+    private StepResult noteRunning(long voter) {
+        if (rivals == null) {
+            return StepResult.UNEXPECTED;
+        }
+        rivals.heard(voter);
+        return StepResult.HANDLED;
+    }
+
     private StepResult count(Message message) {
+        noteRunning(message.from());
         Body.VoteResponse answer = (Body.VoteResponse) message.body();
         raft.learnCommit(answer.commit(), answer.commitTerm());
         if (raft.role() != this) {
@@ -68,10 +82,14 @@ final class Candidate extends Role implements LongFunction<VoteAnswer> {
         }
         lacksCommitted |= answer.commit() > raft.log().lastIndex();
         record(message.from(), answer.rejected() ? VoteAnswer.REJECTED : VoteAnswer.GRANTED);
+        if (triesAgain()) {
+            return StepResult.HANDLED;
+        }
         switch (raft.membership().voters().voteResult(this)) {
             case WON -> {
                 if (pre) {
                     raft.startCampaign(Raft.Campaign.ELECTION);
+                    ((Candidate) raft.role()).rivals = rivals;
                 } else {
                     raft.becomeLeader();
                 }
@@ -87,6 +105,27 @@ final class Candidate extends Role implements LongFunction<VoteAnswer> {
             case PENDING -> {}
         }
         return StepResult.HANDLED;
+    }
+
+    /** Notes the request of another node for a vote or a pre-vote, after this node has answered it. */
+    void meet(Message message) {
+        if (rivals == null || !raft.membership().voters().contains(message.from())) {
+            return;
+        }
+        Body.Vote request = (Body.Vote) message.body();
+        rivals.heard(message.from());
+        if (pre && message.term() > raft.term() && rivals.outranks(message.from(), request)) {
+            raft.becomeFollower(raft.term(), NodeId.NONE);
+        } else if (!pre && message.type() == MessageType.VOTE) {
+            rivals.add(message.from(), request);
+            triesAgain();
+        }
+    }
+
+    private boolean triesAgain() {
+        return rivals != null
+                && rivals.mustTryAgain(this)
+                && raft.campaign(Raft.Campaign.PRE_ELECTION) == CampaignResult.STARTED;
     }
 
     /** Records a voter's first answer. A message that arrives twice must not count twice, and must not change a vote. */

@@ -84,5 +84,8 @@ enum Deviation {
     LEADER_COUNTS_ITS_DISK,
 
     /** A follower does not answer an append that has nothing new but a commit index. */
-    COMMIT_NEEDS_NO_ANSWER
+    COMMIT_NEEDS_NO_ANSWER,
+
+    /** A pre-candidate gives way to a better one. If the votes split nevertheless, the best candidate tries again at once. */
+    SPLIT_VOTE_NEEDS_NO_TIMEOUT
 }

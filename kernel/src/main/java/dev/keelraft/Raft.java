@@ -496,6 +496,9 @@ final class Raft {
         } else {
             refuseVote(answer, candidate);
         }
+        if (role instanceof Candidate own) {
+            own.meet(message);
+        }
         return StepResult.HANDLED;
     }
 

@@ -85,7 +85,8 @@ class TermTest {
             HardState before = asked.raw.status().hardState();
             asked.step(MessageType.PRE_VOTE, 3, 9, body(MessageType.PRE_VOTE, false));
             assertThat(asked.raw.status().hardState()).isEqualTo(before);
-            assertThat(asked.role()).isEqualTo(role);
+            // A pre-candidate gives way to this better log.
+            assertThat(asked.role()).isEqualTo(role == RaftRole.PRE_CANDIDATE ? RaftRole.FOLLOWER : role);
 
             TestNode granted = node(role, UnaryOperator.identity());
             granted.step(

@@ -74,15 +74,16 @@ class FailoverTest {
         assertThat(hosts.group(2).status().term()).isEqualTo(term + 1);
     }
 
-    @Test
-    void a_leader_that_closes_nothing_costs_an_election_timeout() {
-        Trio hosts = new Trio(1);
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void a_leader_that_closes_nothing_costs_an_election_timeout(long seed) {
+        Trio hosts = new Trio(seed);
         hosts.lead(1);
 
         hosts.losePower(1);
 
         assertThat(hosts.millisOf(hosts.group(2).propose(new byte[1])))
-                .isBetween(VirtualHosts.ELECTION_MILLIS - 200, 2 * VirtualHosts.ELECTION_MILLIS + 200);
+                .isBetween(VirtualHosts.ELECTION_MILLIS - 200, VirtualHosts.ELECTION_MILLIS * 13 / 10);
     }
 
     @ParameterizedTest

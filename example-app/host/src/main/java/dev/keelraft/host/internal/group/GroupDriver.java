@@ -97,7 +97,6 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
     private @Nullable Formats formats;
 
     /** Null unless the process of the leader is gone, and there is no next one yet. */
-    private @Nullable Failover failover;
 
     /** Null unless this member has a priority, or has heard of one. */
     private @Nullable PreferredLeader preferred;
@@ -170,7 +169,6 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
             campaigns.tick();
         }
 
-        failover = failover == null || failover.isOver() ? null : failover;
         reports.tick();
         if (versions != null) {
             versions.tick();
@@ -214,7 +212,6 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
     @Override
     public void step(Message message) {
         if (!storing.admits(message)
-                || (failover != null && failover.drops(message))
                 || (message.type() == MessageType.TIMEOUT_NOW && !context.isTrusted())
                 || !bootstrapper.step(message)) {
             return;
@@ -234,8 +231,7 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
 
     @Override
     public void gone(long member) {
-        Failover begun = Failover.begin(context, member, context.loop().hasManyGroups() && !isAwaited());
-        failover = begun == null ? failover : begun;
+        campaigns.gone(member, context.loop().hasManyGroups() && !isAwaited());
     }
 
     @Override
@@ -488,7 +484,6 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
         apply();
         if (view.follow(ready.softState())) {
             campaigns.end();
-            failover = null;
             reports.forget();
             forwarding.leaderChanged();
             writes.leaderChanged();
@@ -529,10 +524,8 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
 
     private void send(Message message) {
         MessageType type = message.type();
-        if (failover != null) {
-            failover.sent(message);
-        } else if (type == MessageType.PRE_VOTE_RESPONSE && ((Body.VoteResponse) message.body()).rejected()) {
-            campaigns.refusedPreVote();
+        if (type == MessageType.PRE_VOTE_RESPONSE) {
+            campaigns.answered(((Body.VoteResponse) message.body()).rejected());
         }
         if (leadershipTransfers.withholds(type)) {
             return;

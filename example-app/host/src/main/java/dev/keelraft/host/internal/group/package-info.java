@@ -29,7 +29,7 @@
  *       stop.
  *   <li>{@link dev.keelraft.host.internal.group.LeadershipTransfers} transfers the leadership. If that
  *       fails, {@link dev.keelraft.host.internal.group.Abdication} ends it.
- *   <li>{@link dev.keelraft.host.internal.group.Failover} elects a leader at once if the last one is gone.
+ *   <li>{@link dev.keelraft.host.internal.member.Campaigns} elects a leader at once if the last one is gone.
  *   <li>{@link dev.keelraft.host.internal.group.PreferredLeader} claims the leadership for a higher priority.
  *   <li>{@link dev.keelraft.host.internal.group.Bootstrap} keeps founders without data from bootstrapping a group
  *       again.

@@ -289,7 +289,7 @@ public final class QuiescibleGroup {
     /** Gives a group that has woken a turn. If this member is to lead, it campaigns before its next tick. */
     void resume() {
         if (!context.disk().standsStill()) {
-            scheduler().guard(campaigns::campaignFirst);
+            scheduler().guard(campaigns::ask);
         }
         scheduler().requestTurn();
     }

@@ -4,7 +4,6 @@ import static dev.keelraft.host.internal.group.GroupParts.ELECTION;
 import static dev.keelraft.host.internal.group.GroupParts.SELF;
 import static dev.keelraft.host.internal.group.GroupParts.TERM;
 import static dev.keelraft.host.internal.group.GroupParts.TICK;
-import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.fixtures.QuietHosts;
@@ -21,18 +20,22 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** Each rule of {@link Failover} alone. The survivors of this group ask in the order of their ids. */
+/** Each rule of {@link Campaigns} alone. The survivors of this group ask in the order of their ids. */
 @ExtendWith(QuietHosts.class)
 class FailoverRulesTest {
     private static final long GONE = 20;
     private static final long STEP = TICK / 5;
 
     private final GroupParts parts;
+    private final Campaigns campaigns;
 
     FailoverRulesTest(@TempDir Path directory) {
         parts = new GroupParts(directory);
         parts.unreachable.add(GONE);
+        campaigns = new Campaigns(parts.context, parts.view);
     }
 
     private void followAmong(Long... voters) {
@@ -47,9 +50,9 @@ class FailoverRulesTest {
     }
 
     /** Begins as the second of three survivors. */
-    private Failover begin(boolean mayWait) {
+    private void begin(boolean mayWait) {
         followAmong(6L, SELF, 8L, GONE);
-        return requireNonNull(Failover.begin(parts.context, GONE, mayWait));
+        campaigns.gone(GONE, mayWait);
     }
 
     private boolean hasAskedAfter(long nanos) {
@@ -57,8 +60,9 @@ class FailoverRulesTest {
         return parts.context.node().status().softState().role() != RaftRole.FOLLOWER;
     }
 
-    private static Message preVote(long to, boolean isRejected) {
-        return new Message(MessageType.PRE_VOTE_RESPONSE, SELF, to, TERM, new Body.VoteResponse(isRejected));
+    private boolean asksAtTick() {
+        campaigns.tick();
+        return hasAskedAfter(0);
     }
 
     @Test
@@ -74,11 +78,11 @@ class FailoverRulesTest {
         GroupContext same = parts.context;
         long group = 2;
         assertThat(Campaigns.chosen(group, List.of(6L, SELF, 8L))).isEqualTo(SELF);
-        Failover.begin(
-                new GroupContext(
-                        group, 0, same.host(), same.loop(), parts, same.node(), same.storage(), same.applied()),
-                GONE,
-                false);
+        new Campaigns(
+                        new GroupContext(
+                                group, 0, same.host(), same.loop(), parts, same.node(), same.storage(), same.applied()),
+                        parts.view)
+                .gone(GONE, false);
         assertThat(hasAskedAfter(0)).isTrue();
     }
 
@@ -92,24 +96,27 @@ class FailoverRulesTest {
     @Test
     void the_loss_of_a_follower_changes_nothing() {
         followAmong(SELF, 8L, GONE);
-        assertThat(Failover.begin(parts.context, 8, false)).isNull();
+        campaigns.gone(8, false);
+        assertThat(parts.context.node().status().softState().lead()).isEqualTo(GONE);
     }
 
     @Test
     void a_member_that_follows_no_leader_has_none_to_lose() {
-        assertThat(Failover.begin(parts.context, NodeId.NONE, false)).isNull();
+        campaigns.gone(NodeId.NONE, false);
+        assertThat(hasAskedAfter(ELECTION)).isFalse();
     }
 
     @Test
     void a_learner_that_loses_the_only_voter_has_nothing_to_do() {
         followAmong(GONE);
-        assertThat(Failover.begin(parts.context, GONE, false)).isNull();
+        campaigns.gone(GONE, false);
+        assertThat(hasAskedAfter(ELECTION)).isFalse();
     }
 
     @Test
     void a_sole_survivor_does_not_ask() {
         followAmong(SELF, GONE);
-        Failover.begin(parts.context, GONE, false);
+        campaigns.gone(GONE, false);
         assertThat(hasAskedAfter(ELECTION)).isFalse();
     }
 
@@ -129,52 +136,39 @@ class FailoverRulesTest {
 
     @Test
     void it_is_over_when_the_leader_is_back() {
-        Failover failover = begin(false);
+        begin(false);
         hearLeader(TERM);
-        assertThat(failover.isOver()).isTrue();
         assertThat(hasAskedAfter(ELECTION)).isFalse();
     }
 
     @Test
     void it_is_over_when_a_term_has_begun() {
-        Failover failover = begin(false);
+        begin(false);
         hearLeader(TERM + 1);
         parts.context.node().forgetLeader();
-        assertThat(failover.isOver()).isTrue();
+        assertThat(hasAskedAfter(ELECTION)).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"9, true", "10, false"})
+    void a_member_asks_at_each_tick_of_one_election_timeout(int ticks, boolean asks) {
+        begin(false);
+        parts.unreachable.clear();
+        parts.pass(STEP);
+        for (int i = 0; i < ticks; i++) {
+            campaigns.tick();
+        }
+        parts.unreachable.add(GONE);
+        assertThat(asksAtTick()).isEqualTo(asks);
     }
 
     @Test
-    void it_is_over_after_an_election_timeout() {
-        Failover failover = begin(false);
-        parts.pass(ELECTION - 1);
-        assertThat(failover.isOver()).isFalse();
-        parts.pass(1);
-        assertThat(failover.isOver()).isTrue();
-    }
-
-    @Test
-    void only_the_first_refusal_of_a_pre_vote_makes_a_member_ask_at_once() {
-        Failover failover = begin(true);
-        failover.sent(preVote(6, true));
+    void a_member_that_grants_a_pre_vote_asks_only_after_it_has_refused_one() {
+        begin(false);
+        campaigns.answered(false);
+        parts.pass(TICK);
+        assertThat(asksAtTick()).isFalse();
+        campaigns.answered(true);
         assertThat(hasAskedAfter(0)).isTrue();
-
-        hearLeader(TERM);
-        parts.context.node().forgetLeader();
-        failover.sent(preVote(6, true));
-        assertThat(hasAskedAfter(0)).isFalse();
-    }
-
-    @Test
-    void a_member_that_grants_a_pre_vote_waits_and_yields_only_to_an_earlier_one() {
-        Failover failover = begin(false);
-        Message vote = new Message(MessageType.VOTE_RESPONSE, SELF, 6, TERM, Body.VoteResponse.GRANTED);
-        failover.sent(vote);
-        failover.sent(preVote(8, false));
-        assertThat(failover.drops(preVote(SELF, false))).isFalse();
-
-        failover.sent(preVote(6, false));
-        assertThat(failover.drops(preVote(SELF, false))).isTrue();
-        assertThat(List.of(preVote(SELF, true), vote)).noneMatch(failover::drops);
-        assertThat(hasAskedAfter(TICK - 1)).isFalse();
     }
 }
