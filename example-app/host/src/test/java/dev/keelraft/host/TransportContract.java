@@ -840,7 +840,7 @@ public abstract class TransportContract {
         public final List<Long> unreachable = new CopyOnWriteArrayList<>();
 
         /** The members that were reported as gone. */
-        private final List<Long> gone = new CopyOnWriteArrayList<>();
+        public final List<Long> gone = new CopyOnWriteArrayList<>();
 
         /** The longest time for which a message was reported as arriving. */
         private volatile Duration longestArrival = Duration.ZERO;

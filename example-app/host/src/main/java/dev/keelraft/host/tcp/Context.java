@@ -29,6 +29,9 @@ final class Context {
 
     final LogOnce log = new LogOnce();
 
+    /** Those of the port, once there is one. */
+    volatile @Nullable Handshakes handshakes;
+
     private final CountDownLatch closed = new CountDownLatch(1);
     private volatile @Nullable TransportHandler handler;
 

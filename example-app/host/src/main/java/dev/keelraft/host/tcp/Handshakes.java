@@ -2,9 +2,11 @@ package dev.keelraft.host.tcp;
 
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The connections of a port that are not admitted yet. Each has a thread and a file descriptor, so they are few. If
@@ -14,7 +16,8 @@ import java.util.Set;
 final class Handshakes {
     private final int max;
     private final long timeoutNanos;
-    private final Set<Wire> wires = new HashSet<>();
+    private final Map<Wire, Long> arrivalNanos = new HashMap<>();
+    private final Set<Wire> wires = arrivalNanos.keySet();
 
     Handshakes(int max, Duration connectTimeout) {
         this.max = max;
@@ -41,10 +44,17 @@ final class Handshakes {
     }
 
     synchronized void add(Wire wire) {
-        wires.add(wire);
+        arrivalNanos.put(wire, System.nanoTime());
     }
 
     synchronized void remove(Wire wire) {
         wires.remove(wire);
+    }
+
+    /** Returns whether a connection that is not admitted yet has arrived within this time. */
+    synchronized boolean hasRecent(long millis) {
+        long now = System.nanoTime();
+        return arrivalNanos.values().stream()
+                .anyMatch(arrival -> now - arrival < TimeUnit.MILLISECONDS.toNanos(millis));
     }
 }

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -68,6 +69,9 @@ final class Link {
 
     /** For how long a member that refuses a connection may open one itself. Only a proxy before it may have ended. */
     private static final long GRACE_MILLIS = 15;
+
+    /** For how much longer a handshake at the own port may turn out to be that member's. */
+    private static final long HANDSHAKE_MILLIS = 500;
 
     private static final int PROPOSALS_MAX = 4096;
 
@@ -307,6 +311,7 @@ final class Link {
      */
     private void connect(List<Address> tried, boolean followsClose) {
         List<String> problems = new ArrayList<>();
+        long begin = System.nanoTime();
         boolean isGone = followsClose;
         boolean needsOperator = false;
         for (Address address : tried) {
@@ -331,15 +336,27 @@ final class Link {
             report = isNeeded(tried) ? lose(String.join("; ", problems), needsOperator) : () -> {};
             if (wasClosed && isGone && isNeeded(tried)) {
                 long choicesBefore = choices;
-                context.network.runBlocking(GRACE_MILLIS, () -> reportGone(choicesBefore));
+                // The member's connection needs about as long as the refusal has taken.
+                long millis = Math.min(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin), HANDSHAKE_MILLIS);
+                context.network.runBlocking(
+                        GRACE_MILLIS + millis, () -> reportGone(choicesBefore, HANDSHAKE_MILLIS, false));
                 wasClosed = false;
             }
         }
         report.run();
     }
 
-    private synchronized void reportGone(long choicesBefore) {
-        if (!closed && !isConnected() && choices == choicesBefore) {
+    /* A handshake that has just ended gets one more pause to arrive here. */
+    private synchronized void reportGone(long choicesBefore, long millisLeft, boolean hadHandshake) {
+        if (closed || isConnected() || choices != choicesBefore) {
+            return;
+        }
+        Handshakes handshakes = context.handshakes;
+        boolean hasHandshake = handshakes != null && handshakes.hasRecent(HANDSHAKE_MILLIS);
+        if ((hasHandshake || hadHandshake) && millisLeft > 0) {
+            context.network.runBlocking(
+                    GRACE_MILLIS, () -> reportGone(choicesBefore, millisLeft - GRACE_MILLIS, hasHandshake));
+        } else {
             context.report(handler -> handler.gone(member));
         }
     }

@@ -48,6 +48,7 @@ final class Port {
         this.context = context;
         this.admission = admission;
         handshakes = new Handshakes(ProcessLimits.now().handshakes(), context.options.connectTimeout);
+        context.handshakes = handshakes;
         server = ServerSocketChannel.open();
         try {
             server.socket().setReuseAddress(true);

@@ -6,6 +6,8 @@ import dev.keelraft.host.Transport;
 import dev.keelraft.host.TransportContract;
 import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -73,5 +75,22 @@ class TcpTransportTest extends TransportContract {
         await("the heartbeat", () -> b.received.stream().anyMatch(received -> received.group() == 2));
         int before = b.received.size();
         await("the appends that have waited longer", () -> b.received.size() >= before + 5);
+    }
+
+    /* A slow machine only makes the wait longer. */
+    @Test
+    void a_member_is_not_gone_while_a_new_connection_may_be_its_own() throws Exception {
+        Member a = member(1);
+        Member b = member(2);
+        connect(a, b);
+        long begin = System.nanoTime();
+        try (Socket unfinished = new Socket(InetAddress.getLoopbackAddress(), a.port)) {
+            await(
+                    "a later connection is accepted",
+                    () -> b.transport.probe(1, address(unfinished.getPort())).join());
+            b.transport.close();
+            await("the report", () -> !a.gone.isEmpty());
+        }
+        assertThat(Duration.ofNanos(System.nanoTime() - begin)).isGreaterThan(Duration.ofMillis(400));
     }
 }
