@@ -159,9 +159,7 @@ final class Migration {
             try {
                 for (Sql sql : Sql.all(texts.get(current))) {
                     needsKeysOff = enforcesKeys && needsKeysOff(sql);
-                    if (missed != null) {
-                        missed.before(sql);
-                    }
+
                     CommandSession session = writer.newSession(limits, true);
                     session.run(db -> execute(sql, db, missed));
                     if (session.ambiguousFailure().isPresent()
@@ -202,6 +200,9 @@ final class Migration {
         }
         String pragma = sql.at(0).is("PRAGMA") ? sql.pragma() : "";
         try {
+            if (missed != null) {
+                missed.before(sql);
+            }
             if (EXECUTED_PRAGMAS.contains(pragma)) {
                 link.run(sql.text());
             } else if (!SKIPPED.contains(sql.verb()) && !SKIPPED_PRAGMAS.contains(pragma)) {

@@ -1,10 +1,11 @@
 package dev.keelraft.sqlite;
 
 import java.sql.SQLException;
-import java.util.HashSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import org.sqlite.core.Codes;
 
 /**
@@ -28,7 +29,7 @@ final class MissedActions {
     private final Link link;
 
     /** The tables whose rows a DROP TABLE would have deleted. */
-    private final Set<String> spared = new HashSet<>();
+    private final Set<String> spared = new TreeSet<>();
 
     private boolean hasAsked;
 
@@ -46,7 +47,11 @@ final class MissedActions {
             hasAsked = !sql.switchesOn();
         }
         Optional<String> dropped = sql.droppedTable();
-        dropped.ifPresent(spared::remove);
+        for (String table : List.copyOf(spared)) {
+            if (!hasRows(table)) {
+                spared.remove(table);
+            }
+        }
         if (dropped.isPresent() && !hasAsked) {
             for (String table : link.texts(DESCENDANTS, dropped.get())) {
                 if (hasRows(table)) {
@@ -64,7 +69,8 @@ final class MissedActions {
         boolean hasChildren = false;
         for (String table : program.writtenTables) {
             for (String child : link.texts(CHILDREN, table)) {
-                hasChildren |= hasRows(child);
+                // After other statements, a child may have got a new parent with the same key.
+                hasChildren |= sql.verb().equals("DELETE") ? hasOrphans(child) : hasRows(child);
             }
             if (program.has(Program.Effect.GENERATES_KEY) && spared.contains(table.toLowerCase(Locale.ROOT))) {
                 throw new SQLException("adding rows to " + table + " is not allowed: DROP TABLE has not cascaded, so it"
@@ -82,8 +88,16 @@ final class MissedActions {
         }
     }
 
+    private boolean hasOrphans(String table) throws SQLException {
+        return !link.texts("SELECT 1 FROM pragma_foreign_key_check(?, 'main') LIMIT 1", table)
+                .isEmpty();
+    }
+
     private boolean hasRows(String table) throws SQLException {
-        return !link.texts("SELECT 1 FROM " + Sql.quoted(table) + " LIMIT 1").isEmpty();
+        return !link.texts("SELECT 1 FROM sqlite_schema WHERE name = ? COLLATE NOCASE", table)
+                        .isEmpty()
+                && !link.texts("SELECT 1 FROM main." + Sql.quoted(table) + " LIMIT 1")
+                        .isEmpty();
     }
 
     /* This connection cannot switch its keys on during the transaction. */

@@ -165,6 +165,9 @@ class MigrationTest extends Stores {
             CREATE TEMP TABLE k AS SELECT * FROM c; REBUILD; INSERT INTO c SELECT * FROM k | still has its old rows | 1,2
             OFF; REBUILD; ON; UPDATE t SET a = 1; INSERT INTO t VALUES (3, 0); INSERT INTO c VALUES (3) | migrated | 1,2,3
             OFF; REBUILD; REPLACE INTO t SELECT * FROM t | migrated | 1,2
+            DELETE FROM c WHERE p = 2; DELETE FROM t WHERE i = 2; REBUILD | migrated | 1
+            REBUILD; DELETE FROM c; INSERT INTO c SELECT i FROM t | migrated | 1,2
+            CREATE TEMP VIEW c AS SELECT 1 FROM t WHERE json(char(123 + a)); DROP TABLE t | FOREIGN KEY | 1,2
             """)
     void a_version_that_counts_on_a_cascade_while_keys_are_off_is_refused(String steps, String outcome, String rows)
             throws IOException {
