@@ -193,7 +193,7 @@ final class CommandSession extends Session {
         if (journal == null) {
             return execution.run();
         }
-        budget.spend(journal.calls(real, method, sql) / Budget.BYTES_PER_STEP);
+        budget.spend(journal.calls(real, method, sql, writer.changes()) / Budget.BYTES_PER_STEP);
         Exception failure = null;
         try {
             return execution.run();

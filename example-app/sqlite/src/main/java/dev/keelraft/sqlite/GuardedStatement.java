@@ -239,8 +239,8 @@ final class GuardedStatement extends Guarded implements Session.Resource {
     public void close() throws SQLException {
         isClosed = true;
         session.closed(this);
-        if (source != null && isReusable && real instanceof PreparedStatement prepared && !Link.isFinalized(prepared)) {
-            if (mayHaveRows) {
+        if (source != null && isReusable && real instanceof Prepared prepared && !Link.isFinalized(prepared)) {
+            if (prepared.hasColumns()) {
                 // The driver resets the statement only if the user has asked for its result.
                 ((CoreResultSet) prepared.getMetaData()).open = true;
                 ((CoreResultSet) prepared.getMetaData()).close();

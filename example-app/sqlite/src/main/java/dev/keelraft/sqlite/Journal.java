@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.sqlite.SQLiteException;
 import org.sqlite.core.Codes;
 import org.sqlite.core.DB;
 
@@ -44,6 +45,9 @@ final class Journal {
     private long endOfCommands;
     private long startOfCall;
 
+    /** Whether the driver has executed nothing if it fails the present call with an error of its own. */
+    private boolean checksFirst;
+
     Journal(Path beside) {
         spool = new Spool(beside);
         out = new DataOutputStream(spool);
@@ -69,9 +73,12 @@ final class Journal {
     }
 
     /** Notes a call of the driver before it runs, and returns the bytes of that note. {@link #ended} must follow. */
-    long calls(Statement statement, String method, String sql) throws SQLException {
+    long calls(Statement statement, String method, String sql, long changes) throws SQLException {
+        checksFirst = statement instanceof Prepared && !method.endsWith("Batch");
         beginCall(statement instanceof Prepared ? PREPARED : PLAIN, sql);
         try {
+            // It depends on when the command has closed its cursors.
+            out.writeLong(changes);
             out.writeByte(METHODS.indexOf(method));
             if (statement instanceof Prepared prepared) {
                 int columns = prepared.getParameterCount();
@@ -101,8 +108,9 @@ final class Journal {
     /** Notes the end of a call. A failed one stays, because a batch or OR FAIL keeps its first rows. */
     void ended(@Nullable Exception thrown) throws SQLException {
         // An open cursor has prevented the statement, and a replay has none.
-        if (thrown instanceof SQLException coded
-                && (coded.getErrorCode() == Codes.SQLITE_LOCKED || coded.getErrorCode() == Codes.SQLITE_BUSY)) {
+        boolean wasBlocked = thrown instanceof SQLException coded
+                && (coded.getErrorCode() == Codes.SQLITE_LOCKED || coded.getErrorCode() == Codes.SQLITE_BUSY);
+        if (wasBlocked || (thrown != null && checksFirst && !(thrown instanceof SQLiteException))) {
             spool.truncate(startOfCall);
         } else {
             write(thrown == null ? 1 : 0);
@@ -132,7 +140,7 @@ final class Journal {
                 boolean hasTime = in.readBoolean();
                 Instant time = Instant.ofEpochSecond(in.readLong(), in.readInt());
                 runner.run(new Commands.Command(hasTime ? Optional.of(time) : Optional.empty(), db -> {
-                    replayCalls(in, writer.session().orElseThrow());
+                    replayCalls(in, writer);
                     return new byte[0];
                 }));
             }
@@ -141,14 +149,18 @@ final class Journal {
         }
     }
 
-    private static void replayCalls(DataInputStream in, Session session) throws SQLException {
+    private static void replayCalls(DataInputStream in, Writer writer) throws SQLException {
+        Session session = writer.session().orElseThrow();
         try {
             for (byte kind = in.readByte(); kind != END; kind = in.readByte()) {
                 String sql = Values.text(in);
                 if (kind == SAVEPOINT) {
                     session.runForSavepoint(sql);
                     session.rolledBack();
-                } else if (replayCall(kind, sql, in, session.connection()) != in.readBoolean()) {
+                    continue;
+                }
+                writer.restoreChanges(in.readLong());
+                if (replayCall(kind, sql, in, session.connection()) != in.readBoolean()) {
                     throw new SQLException("a statement ends otherwise than at its first run: " + sql);
                 }
             }

@@ -14,6 +14,10 @@ final class Prepared extends JDBC4PreparedStatement {
         }
     }
 
+    boolean hasColumns() {
+        return columnCount > 0;
+    }
+
     /** Returns how many rows of parameters the batch has. The present parameters are one more row. */
     int batchRows() {
         return batchQueryCount;

@@ -111,7 +111,7 @@ final class Writer {
     /* A member with the statement in its cache does not judge it, so that work must leave no trace. */
     private Program judge(Sql sql) throws SQLException {
         BooleanSupplier counting = link.stopWhen(Link.NEVER);
-        long changes = link.connection.getDatabase().changes();
+        long changes = changes();
         try {
             judge = judge == null ? new Judge(link, isMigrating) : judge;
             return judge.of(sql);
@@ -121,9 +121,13 @@ final class Writer {
         }
     }
 
+    long changes() throws SQLException {
+        return link.connection.getDatabase().changes();
+    }
+
     /* Even the EXPLAIN of a write sets changes() to 0. */
-    private void restoreChanges(long changes) throws SQLException {
-        if (link.connection.getDatabase().changes() != changes) {
+    void restoreChanges(long changes) throws SQLException {
+        if (changes() != changes) {
             PreparedStatement insert = link.kept(
                     "WITH n(id) AS (SELECT 0 UNION ALL SELECT 0 FROM n LIMIT ?) INSERT INTO keel_changes SELECT id FROM n");
             insert.setLong(1, changes);

@@ -130,6 +130,11 @@ class CommandsTest extends Stores {
                             .isInstanceOf(SQLException.class);
                     db.prepareStatement("INSERT INTO t VALUES (9), (10) RETURNING a")
                             .execute();
+                    Store.rows(db, "INSERT INTO t VALUES (20 + changes())");
+                    PreparedStatement once = db.prepareStatement("SELECT 1");
+                    once.closeOnCompletion();
+                    once.executeQuery();
+                    assertThatThrownBy(once::executeQuery).isInstanceOf(SQLException.class);
                     return "ok";
                 }))
                 .isEqualTo("ok");
@@ -143,9 +148,21 @@ class CommandsTest extends Stores {
         assertThat(calls).hasValue(1);
         assertThat(store.ask("SELECT iif(length(a) = " + bytes
                         + ", 'stream', substr(quote(a), 1, 11)) FROM t ORDER BY rowid"))
-                .isEqualTo("1,0.100000001,'é',5,X'01',stream,7,8,9,10");
+                .isEqualTo("1,0.100000001,'é',5,X'01',stream,7,8,9,10,21");
         assertThat(store.ask("SELECT count(*) FROM kept")).isEqualTo("0");
         assertThat(store.directory).isDirectoryNotContaining("glob:**.tmp");
+    }
+
+    @Test
+    void a_cursor_ends_with_its_command_whatever_its_statement_has_done_since() throws IOException {
+        Store store = open(TABLE);
+        assertThat(store.run(db -> {
+                    PreparedStatement insert = db.prepareStatement("INSERT INTO t VALUES (1), (2) RETURNING a");
+                    insert.executeQuery().next();
+                    return insert.executeBatch().length;
+                }))
+                .isEqualTo("0");
+        assertThat(store.run("DROP TABLE t")).doesNotContain("error");
     }
 
     @Test
