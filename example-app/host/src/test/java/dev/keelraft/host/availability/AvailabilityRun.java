@@ -7,7 +7,6 @@ import dev.keelraft.host.ToolRequests;
 import dev.keelraft.host.fixtures.RealFiles;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.model.Message;
-import dev.keelraft.model.MessageType;
 import dev.keelraft.simulator.internal.VirtualNetwork;
 import dev.keelraft.testkit.Dice;
 import java.io.IOException;
@@ -72,15 +71,10 @@ final class AvailabilityRun {
         dice = new Dice(seed);
         hosts = new VirtualHosts(dice.nextLong(), options -> options) {
             @Override
-            protected void left(Message message) {
-                if (message.type() == MessageType.INSTALL_SNAPSHOT) {
-                    histories
-                            .keySet()
-                            .forEach(group -> divergenceOf(group).ifPresent(each -> each.snapshotLeft(message)));
-                }
-            }
+            protected void left(Message message) {}
         };
         network = hosts.network;
+        network.watchSnapshots((message, group) -> divergenceOf(group).ifPresent(each -> each.snapshotLeft(message)));
         List<Theme> possible = shuffled(List.copyOf(allowed));
         themes.addAll(possible.subList(0, Math.min(possible.size(), dice.between(1, 4))));
         // These runs take five times as long.

@@ -34,6 +34,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -95,6 +96,7 @@ public final class VirtualNetwork {
     private final Set<Long> isolated = new TreeSet<>();
     private final Set<Link> cuts = new HashSet<>();
     private final Map<Link, Line> lines = new HashMap<>();
+    private ObjLongConsumer<Message> snapshots = (message, group) -> {};
     private long millis;
     private long eventCount;
     private int lossPermille;
@@ -112,6 +114,11 @@ public final class VirtualNetwork {
 
     public long millis() {
         return millis;
+    }
+
+    /** Sets what is notified of each snapshot whose last byte leaves, with its group. */
+    public void watchSnapshots(ObjLongConsumer<Message> watcher) {
+        snapshots = watcher;
     }
 
     public void in(long delayMillis, Runnable action) {
@@ -598,6 +605,7 @@ public final class VirtualNetwork {
                 in(line.freeAt(millis) - millis, () -> sendParts(group, message, bytes, left - SNAPSHOT_PART_BYTES));
                 return;
             }
+            snapshots.accept(message, group);
             boolean[] arrived = {false};
             carry(message, 0, connected -> {
                 Port other = listening(message.to(), known.get(message.to())).orElse(connected);
