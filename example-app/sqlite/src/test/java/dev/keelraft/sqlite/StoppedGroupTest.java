@@ -7,6 +7,7 @@ import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.Restore;
 import dev.keelraft.host.tcp.FreePorts;
 import dev.keelraft.host.tcp.RaftNode;
+import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -58,10 +59,10 @@ class StoppedGroupTest {
                 .startOnDisk(Numbers::new)) {
             // The first bursts make the group use batches.
             for (int last = BURST - 3; last <= BURST; last++) {
-                acknowledged += insertUpTo(last, node.group());
+                acknowledged += insertUpTo(last, node.group().withTimeout(Await.PATIENCE));
             }
             assertThat(node.group().ended().join()).isPresent();
-            node.group().backup(file).join();
+            node.group().withTimeout(Await.PATIENCE).backup(file).join();
         }
         Restore restore = Restore.of(List.of(file), Map.of(1L, address));
         restore.into(directory.resolve("new"), restore.newCluster(), 1);
@@ -69,6 +70,7 @@ class StoppedGroupTest {
         try (RaftNode<Numbers> node = RaftNode.builder(1, directory.resolve("new"), address, List.of(address))
                 .startOnDisk(Numbers::new)) {
             assertThat(node.group()
+                            .withTimeout(Await.PATIENCE)
                             .read(state -> state.select("SELECT count(*) FROM numbers"))
                             .join())
                     .containsExactly(Long.toString(acknowledged));
