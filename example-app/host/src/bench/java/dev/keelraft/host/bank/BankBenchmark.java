@@ -79,15 +79,17 @@ public final class BankBenchmark {
                         secondsSince(begin), bank.ask(follower, "opening"));
             }
 
+            bank.start(5);
+            bank.ask(5, "status");
+            System.out.printf("without load, a new member votes after %.1f s%n", secondsToAdd(bank, leader, 5));
+            bank.ask(leader, "remove 5");
+            bank.kill(5);
             String onDemand = "transfers " + accounts + " 16 ";
             System.out.println("before: " + describe(bank.ask(leader, onDemand + 10)));
             bank.start(4);
             bank.ask(4, "status");
             bank.ask(leader, "begin " + onDemand + 1_800);
-            begin = System.nanoTime();
-            bank.ask(leader, "add 4 " + bank.addressOf(4));
-            bank.ask(4, "balance cash");
-            double added = secondsSince(begin);
+            double added = secondsToAdd(bank, leader, 4);
             String load = bank.ask(leader, "stop");
             System.out.printf(
                     "a new member votes after %.1f s, with %s snapshot; meanwhile %s%n",
@@ -95,11 +97,18 @@ public final class BankBenchmark {
             for (int member : List.of(leader, 4)) {
                 try (Stream<String> lines = Files.lines(
                         Path.of("/proc", Long.toString(bank.member(member).pid()), "status"))) {
-                    lines.filter(line -> line.startsWith("VmHWM"))
+                    lines.filter(line -> line.startsWith("RssAnon"))
                             .forEach(line -> System.out.println((member == 4 ? "new member " : "leader ") + line));
                 }
             }
         }
+    }
+
+    private static double secondsToAdd(BankProcesses bank, int leader, int member) {
+        long begin = System.nanoTime();
+        bank.ask(leader, "add " + member + " " + bank.addressOf(member));
+        bank.ask(member, "balance cash");
+        return secondsSince(begin);
     }
 
     /** All banks run side by side, and get their load in turn. */
