@@ -159,9 +159,6 @@ public final class RaftHost implements AutoCloseable {
      */
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 
-    /** For how many election timeouts a member that was removed from its last group can still be reached. */
-    private static final int LEAVING_TIMEOUTS = 10;
-
     /** So many slow queries of keel-sqlite can run before other queries wait. */
     private static final int QUERY_THREADS = 16;
 
@@ -375,7 +372,8 @@ public final class RaftHost implements AutoCloseable {
                 timing,
                 options.clock(),
                 options.random(),
-                new AddressBook(moved::stored, member, LEAVING_TIMEOUTS * options.electionTicks()),
+                new AddressBook(
+                        moved::stored, member, AddressBook.leavingTicks(options.tick(), options.electionTicks())),
                 moved,
                 lost,
                 known,

@@ -1,6 +1,7 @@
 package dev.keelraft.host.internal.member;
 
 import dev.keelraft.host.Transport;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -20,6 +21,12 @@ import java.util.function.Consumer;
  * was removed.
  */
 public final class AddressBook {
+    private static final int LEAVING_TIMEOUTS = 10;
+    private static final int MIN_LEAVING_TICKS = 3;
+
+    /** A transport warns of a member that it has not reached for 30 s, and a planned replacement needs no warning. */
+    private static final Duration MAX_LEAVING = Duration.ofSeconds(10);
+
     private final Consumer<Map<Long, String>> transport;
     private final long self;
     private final int leavingTicks;
@@ -53,6 +60,12 @@ public final class AddressBook {
         this.transport = transport;
         this.self = self;
         this.leavingTicks = leavingTicks;
+    }
+
+    /** Returns for how many ticks a member that was removed from its last group can still be reached. */
+    public static int leavingTicks(Duration tick, int electionTicks) {
+        return (int) Math.min(
+                (long) LEAVING_TIMEOUTS * electionTicks, Math.max(MIN_LEAVING_TICKS, MAX_LEAVING.dividedBy(tick)));
     }
 
     private void sequential(Runnable change) {

@@ -2,10 +2,13 @@ package dev.keelraft.host.internal.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class AddressBookTest {
     private static final int LEAVING_TICKS = 3;
@@ -66,5 +69,13 @@ class AddressBookTest {
             book.tick();
         }
         assertThat(told).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10, 10, 100", "100, 10, 100", "100, 300, 100", "5000, 10, 3"})
+    void a_removed_member_is_forgotten_before_its_absence_becomes_a_warning(
+            long tickMillis, int electionTicks, int ticks) {
+        assertThat(AddressBook.leavingTicks(Duration.ofMillis(tickMillis), electionTicks))
+                .isEqualTo(ticks);
     }
 }
