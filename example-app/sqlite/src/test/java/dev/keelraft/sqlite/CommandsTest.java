@@ -147,7 +147,7 @@ class CommandsTest extends Stores {
 
         assertThat(calls).hasValue(1);
         assertThat(store.ask("SELECT iif(length(a) = " + bytes
-                        + ", 'stream', substr(quote(a), 1, 11)) FROM t ORDER BY rowid"))
+                        + ", 'stream', iif(typeof(a) = 'real', printf('%.9f', a), quote(a))) FROM t ORDER BY rowid"))
                 .isEqualTo("1,0.100000001,'é',5,X'01',stream,7,8,9,10,21");
         assertThat(store.ask("SELECT count(*) FROM kept")).isEqualTo("0");
         assertThat(store.directory).isDirectoryNotContaining("glob:**.tmp");
