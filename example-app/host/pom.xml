@@ -294,6 +294,11 @@
       </properties>
       <dependencies>
         <dependency>
+          <groupId>org.hdrhistogram</groupId>
+          <artifactId>HdrHistogram</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
           <groupId>io.aeron</groupId>
           <artifactId>aeron-all</artifactId>
           <version>1.49.3</version>

@@ -7,14 +7,15 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
-	"math/bits"
 	"math/rand"
 	"os"
 	"strconv"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"time"
 
+	"github.com/HdrHistogram/hdrhistogram-go"
 	"github.com/lni/dragonboat/v4"
 	"github.com/lni/dragonboat/v4/client"
 	"github.com/lni/dragonboat/v4/config"
@@ -69,7 +70,7 @@ func load(host *dragonboat.NodeHost, size, inFlight int, length time.Duration) s
 		sessions[i] = host.GetNoOPSession(uint64(i + 1))
 		lowest = min(lowest, states[i].commands.Load())
 	}
-	histogram := make([]int, 64<<7)
+	fastest := timeout
 	sentAt := make([]time.Duration, inFlight)
 	open := make([]*dragonboat.RequestState, inFlight)
 	lowest += uint64(min(size, 1))
@@ -102,21 +103,54 @@ func load(host *dragonboat.NodeHost, size, inFlight int, length time.Duration) s
 				panic(fmt.Sprint("an answer has a count below ", lowest))
 			}
 			now = time.Since(begin)
-			nanos := uint64(now - sentAt[slot])
-			shift := max(0, bits.Len64(nanos)-7)
-			histogram[shift<<7+int(nanos>>shift)]++
+			fastest = min(fastest, now-sentAt[slot])
 		} else {
-			return fmt.Sprint(done, int64(now), at(histogram, 1), at(histogram, (done*99+99)/100))
+			return fmt.Sprint(done, int64(now), int64(fastest))
 		}
 	}
 }
 
-func at(histogram []int, rank int) int {
-	i := 0
-	for seen := histogram[0]; seen < rank; seen += histogram[i] {
-		i++
+// fixedRate is FixedRate.java.
+func fixedRate(host *dragonboat.NodeHost, perMillisecond, millis int) string {
+	const size, maxInFlight = 128, 4096
+	open := make(chan *dragonboat.RequestState, maxInFlight)
+	begin := time.Now()
+	sinceDue := func(command int) time.Duration {
+		return time.Since(begin) - time.Duration(command/perMillisecond)*time.Millisecond
 	}
-	return (i & 127) << (i >> 7)
+	go func() {
+		session := host.GetNoOPSession(1)
+		for sent := 0; sent < perMillisecond*millis; {
+			// time.Sleep can be a millisecond late.
+			if late := sinceDue(sent); late < 0 {
+				pause := syscall.NsecToTimespec(int64(-late))
+				_ = syscall.Nanosleep(&pause, nil) // After a signal, the loop waits again.
+				continue
+			}
+			offset := sent * size % len(pool)
+			request, err := host.Propose(session, pool[offset:offset+size], timeout)
+			if err == dragonboat.ErrSystemBusy {
+				time.Sleep(time.Millisecond)
+				continue
+			}
+			open <- must(request, err)
+			sent++
+		}
+		close(open)
+	}()
+	micros := hdrhistogram.New(1, time.Hour.Microseconds(), 2)
+	for request := range open {
+		if result := <-request.AppliedC(); !result.Completed() {
+			panic(fmt.Sprintf("a request has failed: %+v", result))
+		}
+		request.Release()
+		must(0, micros.RecordValue(sinceDue(int(micros.TotalCount())).Microseconds()))
+	}
+	var pairs []string
+	for _, bar := range micros.Distribution() {
+		pairs = append(pairs, fmt.Sprint(bar.To, bar.Count))
+	}
+	return strings.Join(pairs, " ")
 }
 
 // leads returns 1 if this member leads all shards. With many shards, the other members hand theirs over to the first one.
@@ -173,6 +207,8 @@ func main() {
 			fmt.Println("= 0")
 		case "load":
 			fmt.Println("=", load(host, number(words[1]), number(words[2]), time.Duration(number(words[3]))*time.Millisecond))
+		case "rate":
+			fmt.Println("=", fixedRate(host, number(words[1]), number(words[2])))
 		default:
 			panic(words[0])
 		}

@@ -247,6 +247,14 @@ final class AeronMember extends Member {
     }
 
     @Override
+    boolean isAnswered(int slot, long nanos) {
+        if (taken == received) {
+            clientIdle.idle(client.pollEgress());
+        }
+        return taken < received;
+    }
+
+    @Override
     long await(int slot) {
         while (taken == received) {
             clientIdle.idle(client.pollEgress());

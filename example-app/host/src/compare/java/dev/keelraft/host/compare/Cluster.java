@@ -12,24 +12,31 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.DoubleStream;
+import org.HdrHistogram.Histogram;
 
 /** Three members of one library on 127.0.0.1. The leader's process makes the load. */
 final class Cluster implements AutoCloseable {
     /** What a member logs when it skips commands with a snapshot. */
     static final String SKIPPED = "this member has restored a snapshot";
 
+    static final String SAVED = "this member has written a snapshot";
+
+    /** A JVM is warm when its compilers take less than this part of its processor time. */
+    private static final double WARM = 0.05;
+
     /**
      * The result of one turn.
      *
-     * @param fastest the shortest latency, in milliseconds as {@code p99}
+     * @param fastest the shortest latency, in milliseconds
      * @param seconds the processor time of all members, until all have applied all commands
      */
-    record Turn(long requests, double rate, double fastest, double p99, double seconds) {}
+    record Turn(long requests, double rate, double fastest, double seconds) {}
 
     final Library library;
     final List<Child> members = new ArrayList<>();
@@ -102,8 +109,25 @@ final class Cluster implements AutoCloseable {
         askAll("waits 0");
         double before = seconds();
         long[] answer = members.get(0).ask("load " + row.size() + " " + row.inFlight() + " " + millis);
-        acknowledged[0] += row.size() == 0 ? 0 : answer[0];
-        acknowledged[1] += answer[0] * row.size();
+        settle(row.size() == 0 ? 0 : answer[0], row.size());
+        return new Turn(answer[0], answer[0] * 1e9 / answer[1], answer[2] / 1e6, seconds() - before);
+    }
+
+    /** Runs a {@link FixedRate} in the same way, and returns its latencies in microseconds. */
+    Histogram runAt(int perSecond, long millis) throws IOException {
+        askAll("waits 0");
+        long[] pairs = members.get(0).ask("rate " + perSecond / 1000 + " " + millis);
+        Histogram micros = new Histogram(FixedRate.SIGNIFICANT_DIGITS);
+        for (int i = 0; i < pairs.length; i += 2) {
+            micros.recordValueWithCount(pairs[i], pairs[i + 1]);
+        }
+        settle(micros.getTotalCount(), FixedRate.COMMAND_BYTES);
+        return micros;
+    }
+
+    private void settle(long commands, int size) throws IOException {
+        acknowledged[0] += commands;
+        acknowledged[1] += commands * size;
         for (Child member : members) {
             await("all commands", () -> Arrays.equals(member.ask("count"), acknowledged));
         }
@@ -111,7 +135,31 @@ final class Cluster implements AutoCloseable {
             throw new IOException("the leader of " + library.title + " has changed");
         }
         askAll("waits 1");
-        return new Turn(answer[0], answer[0] * 1e9 / answer[1], answer[2] / 1e6, answer[3] / 1e6, seconds() - before);
+    }
+
+    interface Load {
+        void run() throws IOException;
+    }
+
+    /** Repeats a load until the members are warm, and returns whether that took at most this time. */
+    boolean warmUp(int maxSeconds, Load load) throws IOException {
+        long begin = System.nanoTime();
+        double share;
+        long elapsed;
+        do {
+            double all = seconds();
+            double compilers = compilerSeconds();
+            load.run();
+            share = (compilerSeconds() - compilers) / (seconds() - all);
+            elapsed = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begin);
+        } while (share > WARM && elapsed < maxSeconds);
+        System.err.printf(
+                Locale.ROOT,
+                "%s: after %d s, the compilers take %.0f %% of the time%n",
+                library.title,
+                elapsed,
+                100 * share);
+        return share <= WARM;
     }
 
     /** Sends the leader a signal, and returns when another member leads and has answered a command. That one is first then. */
@@ -156,7 +204,7 @@ final class Cluster implements AutoCloseable {
         return all(Child::seconds).sum();
     }
 
-    double compilerSeconds() throws IOException {
+    private double compilerSeconds() throws IOException {
         return all(Child::compilerSeconds).sum();
     }
 
@@ -166,11 +214,12 @@ final class Cluster implements AutoCloseable {
 
     /** Returns how often a follower has skipped commands with a snapshot. */
     long snapshots() throws IOException {
-        return (long) all(member -> Files.readAllLines(member.log).stream()
-                        .filter(SKIPPED::equals)
-                        .mapToDouble(any -> 1)
-                        .sum())
+        return (long) all(member -> Collections.frequency(Files.readAllLines(member.log), SKIPPED))
                 .sum();
+    }
+
+    long snapshotsOfLeader() throws IOException {
+        return Collections.frequency(Files.readAllLines(members.get(0).log), SAVED);
     }
 
     @Override

@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
@@ -18,9 +17,6 @@ import java.util.stream.Collectors;
  * compares turns of the same round.
  */
 public final class Comparison {
-    /** A JVM is warm when its compilers take less than this part of its processor time. */
-    private static final double WARM = 0.05;
-
     private final Settings settings;
     private final Report report = new Report();
 
@@ -32,10 +28,11 @@ public final class Comparison {
         Settings settings = new Settings(arguments);
         switch (settings.text("mode")) {
             case "speed" -> compare(settings);
+            case "latency" -> Latencies.run(settings);
             case "syncs" -> SyncCheck.run(settings);
             case "failover" -> Failovers.run(settings);
             case "overload" -> Overload.run(settings);
-            default -> throw new IllegalArgumentException("the modes are speed, syncs, failover and overload");
+            default -> throw new IllegalArgumentException("the modes are speed, latency, syncs, failover and overload");
         }
     }
 
@@ -86,26 +83,13 @@ public final class Comparison {
 
     /* Large commands get less time, as they fill the disk. */
     private void warmUp(Cluster cluster, List<Row> rows) throws IOException {
-        long begin = System.nanoTime();
-        double share;
-        long seconds;
-        do {
-            double all = cluster.seconds();
-            double compilers = cluster.compilerSeconds();
+        boolean isWarm = cluster.warmUp(settings.number("warm"), () -> {
             for (Row row : rows) {
                 cluster.run(row, (row.size() > 1024 ? 1000 : 4000) / rows.size());
             }
-            share = (cluster.compilerSeconds() - compilers) / (cluster.seconds() - all);
-            seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begin);
-        } while (share > WARM && seconds < settings.number("warm"));
-        System.err.printf(
-                Locale.ROOT,
-                "%s: after %d s, the compilers take %.0f %% of the time%n",
-                cluster.library.title,
-                seconds,
-                100 * share);
-        if (share > WARM) {
-            report.note(cluster.library.title + " was NOT WARM after " + seconds + " s.");
+        });
+        if (!isWarm) {
+            report.note(cluster.library.title + " was NOT WARM.");
         }
     }
 

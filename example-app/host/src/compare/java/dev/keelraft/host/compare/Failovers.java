@@ -40,9 +40,10 @@ final class Failovers {
         List<Long> sorted = millis.stream().sorted().toList();
         return String.format(
                 Locale.ROOT,
-                "%,d (%,d to %,d)",
+                "%,d (%,d to %,d), p95 %,d",
                 sorted.get(sorted.size() / 2),
                 sorted.get(0),
-                sorted.get(sorted.size() - 1));
+                sorted.get(sorted.size() - 1),
+                sorted.get((sorted.size() * 95 - 1) / 100));
     }
 }

@@ -119,6 +119,12 @@ final class FloorMember extends Member {
         waiting++;
     }
 
+    /* The work is in await. Commands that become due meanwhile are the next batch. */
+    @Override
+    boolean isAnswered(int slot, long nanos) {
+        return true;
+    }
+
     @Override
     long await(int slot) throws IOException {
         if (answered == 0) {

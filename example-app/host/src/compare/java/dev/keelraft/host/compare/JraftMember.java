@@ -129,6 +129,11 @@ final class JraftMember extends Member {
     }
 
     @Override
+    boolean isAnswered(int slot, long nanos) {
+        return isDone(open[slot], nanos);
+    }
+
+    @Override
     long await(int slot) {
         return open[slot].join();
     }

@@ -51,7 +51,10 @@ final class KeelMember extends Member {
                     .putLong(counter.commands.get())
                     .putLong(counter.bytes.get())
                     .array();
-            return out -> out.write(state);
+            return out -> {
+                System.err.println(Cluster.SAVED);
+                out.write(state);
+            };
         }
 
         /* The other libraries keep their whole logs here, so each of their members executes each command. */
@@ -121,6 +124,11 @@ final class KeelMember extends Member {
     @Override
     void read(int slot) {
         open[slot] = groups.get(0).read(machine -> machine.counter.commands.get());
+    }
+
+    @Override
+    boolean isAnswered(int slot, long nanos) {
+        return isDone(open[slot], nanos);
     }
 
     @Override

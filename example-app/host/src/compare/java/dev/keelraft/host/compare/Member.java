@@ -7,7 +7,9 @@ import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
@@ -70,14 +72,27 @@ abstract class Member {
     /** Waits for the oldest request, which is in this slot, and returns the count in its answer. */
     abstract long await(int slot) throws Exception;
 
-    /** Sends commands at a fixed rate: see {@link OpenLoad}. Only Keel does. */
+    /** Returns whether the oldest request, which is in this slot, has its answer. May wait for at most this time. */
+    abstract boolean isAnswered(int slot, long nanos);
+
+    /** Waits as {@code answer.get} with a timeout does, but without the cost of an exception. */
+    static boolean isDone(CompletableFuture<?> answer, long nanos) {
+        if (!answer.isDone()) {
+            Thread client = Thread.currentThread();
+            var unused = answer.whenComplete((result, thrown) -> LockSupport.unpark(client));
+            LockSupport.parkNanos(nanos);
+        }
+        return answer.isDone();
+    }
+
+    /** Offers a load that may be refused: see {@link OpenLoad}. Only Keel does. */
     String offer(int perSecond, long millis) {
         throw new UnsupportedOperationException("this library has no open load");
     }
 
     /** Keeps requests in flight for some time, and then waits for the rest. A size of 0 means reads. */
     private String load(int size, int inFlight, long millis) throws Exception {
-        Latencies latencies = new Latencies();
+        long fastest = Long.MAX_VALUE;
         long[] sentAt = new long[inFlight];
         long lowest = Stream.of(counters)
                         .mapToLong(counter -> counter.commands.get())
@@ -104,28 +119,10 @@ abstract class Member {
                     throw new IllegalStateException("an answer has a count below " + lowest);
                 }
                 now = System.nanoTime();
-                latencies.add(now - sentAt[slot]);
+                fastest = Math.min(fastest, now - sentAt[slot]);
             }
         }
-        return done + " " + (now - begin) + " " + latencies.at(1) + " " + latencies.at((done * 99 + 99) / 100);
-    }
-
-    /** Keeps the seven highest bits of each latency, as the program in Go does. */
-    private static final class Latencies {
-        private final long[] counts = new long[64 << 7];
-
-        void add(long nanos) {
-            int shift = Math.max(0, 57 - Long.numberOfLeadingZeros(nanos));
-            counts[(shift << 7) + (int) (nanos >> shift)]++;
-        }
-
-        long at(long rank) {
-            int i = 0;
-            for (long seen = counts[0]; seen < rank; seen += counts[i]) {
-                i++;
-            }
-            return (long) (i & 127) << (i >> 7);
-        }
+        return done + " " + (now - begin) + " " + fastest;
     }
 
     private Object answer(String[] words) throws Exception {
@@ -141,6 +138,7 @@ abstract class Member {
                 yield 0;
             }
             case "load" -> load(Integer.parseInt(words[1]), Integer.parseInt(words[2]), Long.parseLong(words[3]));
+            case "rate" -> FixedRate.run(this, Integer.parseInt(words[1]), Long.parseLong(words[2]));
             case "offer" -> offer(Integer.parseInt(words[1]), Long.parseLong(words[2]));
             default -> throw new IllegalArgumentException(words[0]);
         };

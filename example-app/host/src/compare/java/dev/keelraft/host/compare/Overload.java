@@ -3,9 +3,6 @@ package dev.keelraft.host.compare;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.EnumMap;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
@@ -15,9 +12,6 @@ final class Overload {
     private static final int COMMAND_MICROS = 2000;
     private static final long MILLIS = 12_000;
 
-    /** What {@link OpenLoad} has found. The rate is a part of the capacity. */
-    record Point(double times, double rate, double p99Millis) {}
-
     private Overload() {}
 
     static void run(Settings settings) throws IOException {
@@ -25,18 +19,18 @@ final class Overload {
         System.out.println(
                 "| build | capacity | load : capacity | answers a second | 99th percentile, ms | refused | timed out | answers again after, ms |");
         System.out.println("| --- | --- | --- | --- | --- | --- | --- | --- |");
-        Map<Library, List<Point>> lines = new EnumMap<>(Library.class);
+        LineChart lines = new LineChart("offered load / capacity");
         for (Library library : settings.libraries()) {
             for (double times : TIMES) {
-                lines.computeIfAbsent(library, any -> new ArrayList<>()).add(measure(library, times, settings));
+                measure(library, times, settings, lines);
             }
         }
         Path chart = settings.directory().resolve("overload.svg");
-        Files.writeString(chart, OverloadChart.of(lines));
+        Files.writeString(chart, lines.linear());
         System.out.println("The chart is " + chart);
     }
 
-    private static Point measure(Library library, double times, Settings settings) throws IOException {
+    private static void measure(Library library, double times, Settings settings, LineChart lines) throws IOException {
         try (Cluster cluster = new Cluster(library)) {
             cluster.start(1, settings);
             cluster.run(new Row(1, 128, 32), 1000);
@@ -53,7 +47,10 @@ final class Overload {
                     answer[2],
                     answer[3],
                     (answer[4] == OpenLoad.MOST_RECOVERY_MILLIS ? "more than " : "") + answer[4]);
-            return new Point(times, answer[0] / capacity, answer[0] == 0 ? Double.NaN : answer[1] / 1000.0);
+            lines.add("Throughput / capacity", library, times, answer[0] / capacity);
+            if (answer[0] > 0) {
+                lines.add("p99 latency, in seconds", library, times, answer[1] / 1e6);
+            }
         }
     }
 }

@@ -131,6 +131,11 @@ final class RatisMember extends Member {
     }
 
     @Override
+    boolean isAnswered(int slot, long nanos) {
+        return isDone(open[slot], nanos);
+    }
+
+    @Override
     long await(int slot) {
         RaftClientReply reply = (RaftClientReply) open[slot].join();
         if (!reply.isSuccess()) {

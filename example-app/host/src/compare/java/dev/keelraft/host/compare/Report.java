@@ -58,50 +58,44 @@ final class Report {
         return Spread.of(of(row, library).stream().mapToDouble(figure));
     }
 
-    /** Returns Keel's figure divided by that of another library, round by round. */
-    private String ratio(Row row, Optional<Library> other, ToDoubleFunction<Cluster.Turn> figure) {
+    /** Returns Keel's rate divided by that of another library, round by round. */
+    private String ratio(Row row, Optional<Library> other) {
         if (other.isEmpty() || !libraries(row).contains(Library.KEEL)) {
             return "";
         }
         List<Cluster.Turn> own = of(row, Library.KEEL);
         List<Cluster.Turn> theirs = of(row, other.get());
         DoubleStream ratios = IntStream.range(0, own.size())
-                .mapToDouble(i -> figure.applyAsDouble(own.get(i)) / figure.applyAsDouble(theirs.get(i)));
+                .mapToDouble(i -> own.get(i).rate() / theirs.get(i).rate());
         return Spread.of(ratios).text("%.2f") + (other.get().isPeer() ? ", " + other.get().title : "");
     }
 
-    private Optional<Library> peerWithLeast(Row row, ToDoubleFunction<Cluster.Turn> figure) {
+    private Optional<Library> fastestPeer(Row row) {
         return libraries(row).stream()
                 .filter(Library::isPeer)
-                .min(Comparator.comparingDouble(peer -> spread(row, peer, figure).median));
+                .max(Comparator.comparingDouble(peer -> spread(row, peer, Cluster.Turn::rate).median));
     }
 
     /** Returns the medians with their quartiles, in Markdown. */
     String tables() {
-        List<String> lines = new ArrayList<>(List.of(
-                "| row | library | a second | 99th percentile, ms | processor time of each, µs |",
-                "| --- | --- | --- | --- | --- |"));
+        List<String> lines = new ArrayList<>(
+                List.of("| row | library | a second | processor time of each, µs |", "| --- | --- | --- | --- |"));
         for (Row row : rows()) {
             for (Library library : libraries(row)) {
                 lines.add(line(
                         row.toString(),
                         library.title,
                         spread(row, library, Cluster.Turn::rate).text("%,.0f"),
-                        spread(row, library, Cluster.Turn::p99).text("%.1f"),
                         spread(row, library, turn -> 1e6 * turn.seconds() / turn.requests())
                                 .text("%.1f")));
             }
         }
-        lines.addAll(List.of(
-                "",
-                "| row | Keel's rate : the best other | : the floor | Keel's 99th percentile : the best other |",
-                "| --- | --- | --- | --- |"));
+        lines.addAll(List.of("", "| row | Keel's rate : the best other | : the floor |", "| --- | --- | --- |"));
         for (Row row : rows()) {
             lines.add(line(
                     row.toString(),
-                    ratio(row, peerWithLeast(row, turn -> -turn.rate()), Cluster.Turn::rate),
-                    ratio(row, Optional.of(Library.FLOOR).filter(libraries(row)::contains), Cluster.Turn::rate),
-                    ratio(row, peerWithLeast(row, Cluster.Turn::p99), Cluster.Turn::p99)));
+                    ratio(row, fastestPeer(row)),
+                    ratio(row, Optional.of(Library.FLOOR).filter(libraries(row)::contains))));
         }
         return String.join("\n", lines) + "\n\n" + String.join("\n", notes) + "\n";
     }

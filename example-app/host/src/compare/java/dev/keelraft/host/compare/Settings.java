@@ -31,7 +31,7 @@ final class Settings {
             // The most seconds that one library gets to warm up.
             "warm",
             "120",
-            // "speed", "failover", "overload" for builds of Keel, or "syncs", which needs strace.
+            // "speed", "latency", "failover", "overload" for builds of Keel, or "syncs", which needs strace.
             "mode",
             "speed",
             "java",
@@ -51,6 +51,8 @@ final class Settings {
     private boolean hasKey;
 
     Settings(String[] arguments) {
+        // For the mode latency: commands per second.
+        values.put("rates", "2000,20000,50000,100000");
         for (String argument : arguments) {
             String[] parts = argument.split("=", 2);
             if (parts.length != 2 || values.put(parts[0], parts[1]) == null) {
@@ -75,6 +77,17 @@ final class Settings {
 
     List<Row> rows() {
         return Stream.of(text("rows").split(",", -1)).map(Row::of).toList();
+    }
+
+    List<Integer> rates() {
+        List<Integer> rates = Stream.of(text("rates").split(",", -1))
+                .map(Integer::valueOf)
+                .sorted()
+                .toList();
+        if (rates.stream().anyMatch(rate -> rate <= 0 || rate % 1000 != 0)) {
+            throw new IllegalArgumentException("invalid rates " + rates + ": give multiples of 1000");
+        }
+        return rates;
     }
 
     Path directory() throws IOException {
