@@ -31,6 +31,9 @@ final class Candidate extends Role implements LongFunction<VoteAnswer> {
     /** Null if no pre-vote has shown which voters run. */
     private @Nullable Rivals rivals;
 
+    /** Whether this pre-vote follows a split vote at once. */
+    private boolean followsSplit;
+
     Candidate(Raft raft, boolean pre) {
         super(raft);
         this.pre = pre;
@@ -80,6 +83,10 @@ final class Candidate extends Role implements LongFunction<VoteAnswer> {
         if (raft.role() != this) {
             return StepResult.HANDLED;
         }
+        // A refusal does not name its round. One of the last round would hide the grant that follows it.
+        if (followsSplit && message.term() == raft.term()) {
+            return StepResult.HANDLED;
+        }
         lacksCommitted |= answer.commit() > raft.log().lastIndex();
         record(message.from(), answer.rejected() ? VoteAnswer.REJECTED : VoteAnswer.GRANTED);
         if (triesAgain()) {
@@ -115,7 +122,7 @@ final class Candidate extends Role implements LongFunction<VoteAnswer> {
         Body.Vote request = (Body.Vote) message.body();
         rivals.heard(message.from());
         if (pre && message.term() > raft.term() && rivals.outranks(message.from(), request)) {
-            raft.becomeFollower(raft.term(), NodeId.NONE);
+            raft.giveWayOnce();
         } else if (!pre && message.type() == MessageType.VOTE) {
             rivals.add(message.from(), request);
             triesAgain();
@@ -123,9 +130,13 @@ final class Candidate extends Role implements LongFunction<VoteAnswer> {
     }
 
     private boolean triesAgain() {
-        return rivals != null
+        boolean tries = rivals != null
                 && rivals.mustTryAgain(this)
                 && raft.campaign(Raft.Campaign.PRE_ELECTION) == CampaignResult.STARTED;
+        if (tries) {
+            ((Candidate) raft.role()).followsSplit = true;
+        }
+        return tries;
     }
 
     /** Records a voter's first answer. A message that arrives twice must not count twice, and must not change a vote. */

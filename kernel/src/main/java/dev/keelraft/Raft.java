@@ -68,6 +68,9 @@ final class Raft {
      */
     private int insisted;
 
+    /** The term in which this node has given way to a rival since it last heard a leader, or -1. */
+    private long gaveWayTerm = -1;
+
     private Role role;
 
     /** True if the disk has completed no write for too long. */
@@ -193,6 +196,14 @@ final class Raft {
 
     // Roles
 
+    /** Gives way to a rival, but only once: the rival may be unable to win. */
+    void giveWayOnce() {
+        if (gaveWayTerm != term) {
+            gaveWayTerm = term;
+            becomeFollower(term, NodeId.NONE);
+        }
+    }
+
     void becomeFollower(long newTerm, long leader) {
         enterTerm(newTerm);
         lead = leader;
@@ -201,6 +212,7 @@ final class Raft {
 
     /** Makes the node follow the leader of the current term, from which it has just heard. */
     void follow(long leader) {
+        gaveWayTerm = -1;
         lead = leader;
         insisted = 0;
     }

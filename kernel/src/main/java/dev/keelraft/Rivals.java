@@ -10,7 +10,7 @@ import java.util.function.LongPredicate;
 
 /**
  * What a candidate knows of the other candidates of its term, and of the voters that run. That tells it without a timeout
- * when the votes are split ({@link Deviation#SPLIT_VOTE_NEEDS_NO_TIMEOUT}). A wrong conclusion costs only a pre-vote.
+ * when the votes are split ({@link Deviation#SPLIT_VOTE_NEEDS_NO_TIMEOUT}). A wrong conclusion can cost one more term.
  */
 final class Rivals {
     private final Raft raft;

@@ -105,6 +105,28 @@ class SplitVoteTest {
     }
 
     @Test
+    void a_late_refusal_does_not_end_the_next_try() {
+        TestNode node = candidate(2, 3, 3);
+        node.answer(MessageType.VOTE, 3, SAME_LOG);
+        node.step(MessageType.PRE_VOTE_RESPONSE, 3, 2, new Body.VoteResponse(true));
+        node.step(MessageType.PRE_VOTE_RESPONSE, 3, 3, Body.VoteResponse.GRANTED);
+        assertThat(node.role()).isEqualTo(RaftRole.CANDIDATE);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, PRE_CANDIDATE", "true, FOLLOWER"})
+    void a_rival_that_never_wins_goes_first_once_for_each_lost_leader(boolean hearsLeader, RaftRole role) {
+        TestNode node = preCandidate(2, 3, true);
+        node.step(MessageType.PRE_VOTE, 1, 2, SAME_LOG);
+        if (hearsLeader) {
+            node.step(MessageType.HEARTBEAT, 3, 1, new Body.Heartbeat(0, 0, new byte[0]));
+        }
+        node.raw.campaign();
+        node.run().step(MessageType.PRE_VOTE, 1, 2, SAME_LOG);
+        assertThat(node.role()).isEqualTo(role);
+    }
+
+    @Test
     void a_candidate_waits_for_a_voter_that_runs_and_leaves_the_winner_alone() {
         TestNode node = candidate(1, 3, 2, 3);
         node.answer(MessageType.VOTE, 2, SAME_LOG);
