@@ -128,9 +128,6 @@ public final class Campaigns {
         if (hasRefused && ticksLeft == 0 && isOwedElection()) {
             hurry(Turn.COMING, NodeId.NONE);
         }
-        if (ticksLeft == 0) {
-            return;
-        }
         if (hasRefused) {
             turn = Turn.OWN;
             context.scheduler().runLater(() -> {

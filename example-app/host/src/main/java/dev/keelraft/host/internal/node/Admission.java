@@ -136,9 +136,11 @@ final class Admission {
      * to another address with its data, unless the joining process takes the last free address of the list.
      */
     private Optional<GroupMember> displaced(long joining, String address) {
-        List<GroupMember> members = group.status().members();
+        List<GroupMember> members = group.status().members().stream()
+                .filter(member -> member.id() != joining)
+                .toList();
         List<String> used = members.stream()
-                .filter(member -> member.id() != joining && isConnected(member))
+                .filter(this::isConnected)
                 .map(member -> greetings.of(member.id()).address())
                 .filter(known -> !known.isEmpty())
                 .map(InitialMembers::normal)
@@ -146,9 +148,8 @@ final class Admission {
         List<String> free = line.initial().values().stream()
                 .filter(listed -> !used.contains(listed))
                 .toList();
-        List<GroupMember> absent = members.stream()
-                .filter(member -> member.id() != joining && !isConnected(member))
-                .toList();
+        List<GroupMember> absent =
+                members.stream().filter(member -> !isConnected(member)).toList();
         return free.equals(List.of(address)) && absent.size() == 1
                 ? Optional.of(absent.get(0)).filter(member -> used.contains(InitialMembers.normal(member.address())))
                 : Optional.empty();

@@ -7,6 +7,7 @@ import static dev.keelraft.host.internal.group.GroupParts.TICK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.fixtures.QuietHosts;
+import dev.keelraft.host.fixtures.SingleMember;
 import dev.keelraft.host.internal.member.Campaigns;
 import dev.keelraft.host.internal.member.GroupContext;
 import dev.keelraft.model.Body;
@@ -15,6 +16,7 @@ import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.model.NodeId;
 import dev.keelraft.model.RaftRole;
+import dev.keelraft.model.SoftState;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -22,6 +24,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each rule of {@link Campaigns} alone. The survivors of this group ask in the order of their ids. */
 @ExtendWith(QuietHosts.class)
@@ -29,8 +32,8 @@ class FailoverRulesTest {
     private static final long GONE = 20;
     private static final long STEP = TICK / 5;
 
-    private final GroupParts parts;
-    private final Campaigns campaigns;
+    private GroupParts parts;
+    private Campaigns campaigns;
 
     FailoverRulesTest(@TempDir Path directory) {
         parts = new GroupParts(directory);
@@ -160,6 +163,119 @@ class FailoverRulesTest {
         }
         parts.unreachable.add(GONE);
         assertThat(asksAtTick()).isEqualTo(asks);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10, false, false, false", "11, false, false, true", "11, true, false, false", "11, false, true, false"
+    })
+    void a_silent_leader_is_lost_although_it_is_connected(
+            int ticks, boolean isSlow, boolean hasManyGroups, boolean asks) {
+        followAmong(SELF, 8L, GONE);
+        parts.unreachable.clear();
+        parts.hasManyGroups = hasManyGroups;
+        hearNothingOf(GONE, ticks);
+        if (isSlow) {
+            parts.view.excusesLeader(true);
+        }
+        campaigns.tick();
+        assertThat(hasAskedAfter(TICK)).isEqualTo(asks);
+    }
+
+    private void hearNothingOf(long leader, int ticks) {
+        parts.follow(leader);
+        for (int i = 0; i < ticks; i++) {
+            parts.view.tick();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 0, false, true", "0, 0, true, false", "20, 9, false, false", "20, 10, false, true"})
+    void the_chosen_member_asks_only_if_no_leader_has_spoken(long leader, int ticks, boolean readyWaits, boolean asks) {
+        followAmong(SELF, 8L, GONE);
+        hearNothingOf(leader, ticks);
+        if (!readyWaits) {
+            parts.handleReadys();
+        }
+        campaigns.leadFirst();
+        assertThat(asksAtTick()).isEqualTo(asks);
+    }
+
+    @Test
+    void a_member_is_the_chosen_one_only_during_such_a_hurry() {
+        begin(false);
+        assertThat(campaigns.leadsFirst()).isFalse();
+        campaigns.leadFirst();
+        assertThat(campaigns.leadsFirst()).isTrue();
+        campaigns.end();
+        assertThat(campaigns.leadsFirst()).isFalse();
+    }
+
+    @Test
+    void a_candidate_is_left_alone() {
+        parts.context.node().campaign();
+        for (long voter : List.of(8L, 9L)) {
+            parts.context
+                    .node()
+                    .step(new Message(MessageType.PRE_VOTE_RESPONSE, voter, SELF, TERM + 1, Body.VoteResponse.GRANTED));
+        }
+        campaigns.leadFirst();
+        assertThat(sendsAfter(campaigns::tick)).isFalse();
+    }
+
+    private boolean sendsAfter(Runnable event) {
+        parts.handleReadys();
+        event.run();
+        parts.pass(0);
+        return parts.context.node().hasReady();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void a_pre_candidate_that_answers_a_rival_asks_again_at_its_tick(boolean hasRefused) {
+        begin(false);
+        parts.pass(STEP);
+        assertThat(sendsAfter(() -> campaigns.answered(hasRefused))).isFalse();
+        assertThat(sendsAfter(campaigns::tick)).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "no priority", "grants", "campaigns", "has a leader", "is alone", "hurries"})
+    void a_member_with_a_priority_owes_an_election_for_a_refusal(String except, @TempDir Path directory) {
+        parts = new GroupParts(directory, except.equals("no priority") ? 0 : 1, false, SingleMember.emptyStore());
+        campaigns = new Campaigns(parts.context, parts.view);
+        switch (except) {
+            case "campaigns" -> parts.context.node().campaign();
+            case "has a leader" -> parts.follow(8);
+            case "is alone" -> parts.configure(ConfState.of(List.of(SELF)));
+            case "hurries" -> begin(false); // Its leader is connected again.
+            default -> {}
+        }
+        assertThat(sendsAfter(() -> {
+                    campaigns.answered(!except.equals("grants"));
+                    campaigns.ask();
+                }))
+                .isEqualTo(except.isEmpty());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"FOLLOWER, false, true", "CANDIDATE, false, false", "FOLLOWER, true, false"})
+    void the_only_voter_campaigns_at_its_tick(RaftRole role, boolean isJoint, boolean asks) {
+        parts.configure(
+                new ConfState(List.of(SELF), isJoint ? List.of(SELF, 8L) : List.of(), List.of(), List.of(), false));
+        parts.view.follow(new SoftState(NodeId.NONE, role));
+        assertThat(asksAtTick()).isEqualTo(asks);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10, true, 0, false", "11, true, 0, true", "11, false, 0, false", "11, true, 11, false"})
+    void the_only_voter_knows_when_it_lacks_committed_entries(long commit, boolean isAlone, int writes, boolean lacks) {
+        parts.configure(ConfState.of(isAlone ? List.of(SELF) : List.of(SELF, 8L)));
+        for (int i = 0; i < writes; i++) {
+            var unused = parts.member.write("key", 1);
+            parts.member.tick();
+        }
+        parts.view.heard(new Message(MessageType.APPEND, GONE, SELF, TERM, new Body.Append(0, 0, commit, List.of())));
+        assertThat(campaigns.replaysItselfAlone()).isEqualTo(lacks);
     }
 
     @Test

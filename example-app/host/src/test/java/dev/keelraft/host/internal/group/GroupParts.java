@@ -14,6 +14,7 @@ import dev.keelraft.host.internal.disk.DiskSpace;
 import dev.keelraft.host.internal.member.GroupContext;
 import dev.keelraft.host.internal.member.GroupView;
 import dev.keelraft.host.internal.member.HostParts;
+import dev.keelraft.host.internal.member.LoopParts;
 import dev.keelraft.host.internal.member.Scheduler;
 import dev.keelraft.host.internal.member.Timing;
 import dev.keelraft.host.internal.protocol.Report;
@@ -60,6 +61,8 @@ final class GroupParts implements Scheduler, NoTransport {
     final GroupView view;
     final Reports reports;
 
+    boolean hasManyGroups;
+
     private final MemoryLogDisk disk = new MemoryLogDisk(new WalIdentity(SingleMember.CLUSTER, SELF), new Random(1));
     private final List<Timer> timers = new ArrayList<>();
     private long now;
@@ -103,8 +106,8 @@ final class GroupParts implements Scheduler, NoTransport {
                 new AtomicBoolean());
         AppliedState applied =
                 new AppliedState(SingleMember.CLUSTER, SingleMember.GROUP, new StateSource.First(state, Snapshot.NONE));
-        context = new GroupContext(
-                SingleMember.GROUP, 0, host, other.loop(), this, other.node(), other.storage(), applied);
+        LoopParts loop = new LoopParts(other.loop().inbox(), other.loop().disk(), () -> hasManyGroups ? 2 : 1, 2);
+        context = new GroupContext(SingleMember.GROUP, 0, host, loop, this, other.node(), other.storage(), applied);
         view = new GroupView(context);
         reports = new Reports(context, view);
         configure(ConfState.of(List.of(SELF, 8L, 9L)));
@@ -122,6 +125,13 @@ final class GroupParts implements Scheduler, NoTransport {
         log.setHardState(new HardState(TERM, NodeId.NONE, APPLIED));
         context.found(
                 RawNode.restart(RaftConfig.builder(SELF, new Random(1)).build(), log, new Applied(APPLIED, members)));
+    }
+
+    /** Takes all Readys of the kernel, and drops their messages. */
+    void handleReadys() {
+        while (context.node().hasReady()) {
+            context.node().advance(context.node().ready());
+        }
     }
 
     /** Tells the view who leads. */

@@ -273,14 +273,57 @@ class RunningNodeTest {
         assertThat(idsIn(group)).containsExactly(2L, 3L, 4L);
     }
 
-    @Test
-    void a_member_that_may_be_moving_to_a_free_address_is_not_replaced_by_a_further_process() throws IOException {
+    private RaftGroup<Diary> leadAtTheAddressOfAnAbsentMember() {
         hosts.kill(1);
         RaftGroup<Diary> group = node.start(ONE, 3).awaitOpen().group();
         hosts.deployment.point(THREE, hosts.deployment.placeOf(ONE));
         hosts.network.run(5_000);
         hosts.answer(hosts.group(2).transferLeadership(3));
         hosts.network.run(1_000);
+        return group;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, true", "4, true", "9, false"})
+    void a_process_at_the_last_free_address_replaces_the_only_absent_member(long learner, boolean replaces)
+            throws IOException {
+        node.list = List.of(ONE, FOUR);
+        RaftGroup<Diary> group = leadAtTheAddressOfAnAbsentMember();
+        startAt(4, FOUR);
+        if (learner != 0) {
+            hosts.answer(group.addLearner(learner, "nowhere:1"));
+            hosts.network.run(1_000);
+        }
+
+        assertThat(isReplacedByFour()).isEqualTo(replaces);
+    }
+
+    private boolean isReplacedByFour() {
+        try (LogLines log = new LogLines(Admission.class, Level.INFO)) {
+            askToJoin(4, FOUR);
+            return log.messages.stream().anyMatch(line -> line.endsWith("in place of member 1"));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void during_another_change_only_a_process_at_the_address_of_a_member_replaces_it(boolean hasItsAddress)
+            throws IOException {
+        node.list = List.of(ONE, FOUR);
+        leadAtTheAddressOfAnAbsentMember();
+        hosts.start(5);
+        askToJoin(5, VirtualHosts.address(5));
+        startAt(4, FOUR);
+        if (hasItsAddress) {
+            hosts.deployment.point(ONE, hosts.deployment.placeOf(FOUR));
+        }
+
+        assertThat(isReplacedByFour()).isEqualTo(hasItsAddress);
+    }
+
+    @Test
+    void a_member_that_may_be_moving_to_a_free_address_is_not_replaced_by_a_further_process() throws IOException {
+        RaftGroup<Diary> group = leadAtTheAddressOfAnAbsentMember();
         startAt(4, FOUR);
 
         assertThat(askToJoin(4, FOUR)).isEmpty();
