@@ -61,6 +61,13 @@ class RescueSimulationTest {
         }
     }
 
+    @Test
+    void the_only_voter_without_its_state_can_start_after_a_rescue() throws IOException {
+        Run run = new Run(27013979670015L);
+        assertThat(run.play()).isEqualTo(Result.RESCUED);
+        assertThat(run.story).anyMatch(line -> line.contains("The voters [3] become [3, 5]"));
+    }
+
     private static final class Run {
         private final Dice dice;
         private final VirtualHosts hosts;

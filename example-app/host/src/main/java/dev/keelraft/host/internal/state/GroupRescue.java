@@ -80,7 +80,9 @@ final class GroupRescue {
                     + (gone.isEmpty() ? "" : ". Remove " + textOf(gone) + " with RaftGroup.remove"));
         }
         checkReports(best);
-        for (long member : complete) {
+        // The only voter without its state does not start until its own log has another voter.
+        Comparator<Long> strandedFirst = Comparator.comparing(member -> !isOnlyVoterWithoutState(member));
+        for (long member : complete.stream().sorted(strandedFirst).toList()) {
             Optional<Long> withState = stateFor(member);
             if (withState.isPresent()) {
                 checkReports(log(member));
@@ -95,6 +97,10 @@ final class GroupRescue {
                         ? ", and no other member has it. Put a store back, or restore a backup"
                         : ", and the others lack committed entries that no log has any more. Put a store back, or"
                                 + " name " + textOf(without) + " as lost, which gives up these entries"));
+    }
+
+    private boolean isOnlyVoterWithoutState(long member) {
+        return !log(member).hasState() && log(member).members().voters().equals(List.of(member));
     }
 
     private LogEnd log(long member) {
