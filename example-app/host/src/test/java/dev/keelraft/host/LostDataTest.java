@@ -236,6 +236,19 @@ class LostDataTest {
     }
 
     @Test
+    void a_follower_takes_no_read_index_from_a_founder_that_has_bootstrapped_again() {
+        growFromOneToThree();
+        hosts.network.drop(message -> message.to() == 3);
+        hosts.answer(group(1).propose(Diary.bytes("missed")));
+        hosts.losePower(1);
+        hosts.wipe(1);
+        hosts.answer(start(1).propose(Diary.bytes("new")));
+        hosts.network.heal();
+
+        assertThat(hosts.answer(group(3).read(Diary::lines))).containsExactly("old", "missed");
+    }
+
+    @Test
     void a_sole_founder_refuses_clients_when_the_only_other_member_asks_for_its_vote() {
         growFromOneToThree();
         wipe(1, 3);

@@ -82,9 +82,13 @@ final class OtherHistories {
     boolean admits(Message message) {
         long known = context.applied().confState().incarnation(message.from());
         boolean isKnown = known != 0 && known == message.incarnation();
-        // The kernel counts no response of a directory that it does not know.
+        // The kernel counts no vote or acknowledgement of a directory that it does not know.
         boolean isRequest = !message.type().isResponse() && !message.type().namesOrigin();
         if (isRequest && (!fitsSoleVoter(message) || !(isKnown || fitsMembers(message)))) {
+            return false;
+        }
+        // But a follower believes any read index with its term.
+        if (message.type() == MessageType.READ_INDEX_RESPONSE && !isKnown && !fitsMembers(message)) {
             return false;
         }
         // A leader also sends appends to a process that is no member. A granted pre-vote has the next term.
