@@ -97,7 +97,7 @@ public final class GroupView {
         return hardState.commit();
     }
 
-    RaftRole role() {
+    public RaftRole role() {
         return role;
     }
 

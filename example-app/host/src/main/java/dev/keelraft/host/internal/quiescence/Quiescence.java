@@ -8,6 +8,7 @@ import dev.keelraft.host.internal.protocol.PeerHeartbeat.News;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.model.NodeId;
+import dev.keelraft.model.RaftRole;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -431,11 +432,16 @@ public final class Quiescence implements PeerMonitor.Listener {
     /* Early enough for the answer to come within the election timeout, and again if the question gets lost. */
     private void askSilentLeader(QuiescibleGroup group) {
         GroupView view = group.view();
-        if (!group.isQuiescent()
-                && view.silentTicks() >= Math.max(1, electionTicks / 5)
-                && view.leader() != NodeId.NONE
-                && !peers.isLost(view.leader())) {
-            askForLeader(group, view.leader());
+        if (group.isQuiescent() || view.silentTicks() < Math.max(1, electionTicks / 5)) {
+            return;
+        }
+        if (view.leader() != NodeId.NONE) {
+            if (!peers.isLost(view.leader())) {
+                askForLeader(group, view.leader());
+            }
+        } else if (view.role() == RaftRole.PRE_CANDIDATE) {
+            // Its pre-vote would have woken the leader, but may be lost too.
+            peers.running(group).forEach(member -> askForLeader(group, member));
         }
     }
 

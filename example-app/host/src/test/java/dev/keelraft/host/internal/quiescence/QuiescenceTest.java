@@ -933,6 +933,23 @@ class QuiescenceTest {
     }
 
     @Test
+    void a_member_whose_pre_votes_were_lost_asks_for_the_leader_when_the_link_is_back() {
+        startAll();
+        List<Integer> groups = ledBy(1, 3);
+        lost = from(3, 1);
+        for (int group : groups) {
+            var unused = client(3, group).handle().kernelStatus();
+        }
+        tick(2 * ELECTION_TICKS);
+        assertThat(ledBy(1, 3)).isEmpty();
+
+        lost = packet -> false;
+        tick(5);
+
+        assertThat(ledBy(1, 3)).isEqualTo(groups);
+    }
+
+    @Test
     void a_follower_that_has_woken_without_its_leader_asks_for_it_when_the_link_is_back() {
         startAll();
         List<Integer> groups = ledBy(1, 3);
