@@ -29,10 +29,10 @@ final class SegmentPreparer {
     static final int MOST_KEPT = 2;
 
     /**
-     * A segment is reused only if it is released within this time after its start. A slower log would gain nothing, and
-     * with zeros after its end, an open can tell exactly how much of a write was unfinished.
+     * A segment is reused only if it is released within this time after its start. A slower log seldom stalls for a
+     * new file, and with zeros after its end, an open can tell exactly how much of a write was unfinished.
      */
-    static final long BUSY_MILLIS = 60_000;
+    static final long BUSY_MILLIS = 600_000;
 
     private final FileLayer files;
     private final Layout layout;
