@@ -13,6 +13,7 @@ import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.host.fixtures.VirtualMembers;
 import dev.keelraft.host.internal.disk.IdentityFile;
 import dev.keelraft.host.internal.disk.StoreDirectories;
+import dev.keelraft.host.internal.member.Greetings;
 import dev.keelraft.host.internal.member.HostAccess;
 import dev.keelraft.host.internal.protocol.BootstrapAnswer;
 import dev.keelraft.host.internal.protocol.BootstrapAnswer.Knowledge;
@@ -241,6 +242,21 @@ class ClusterIdentityTest {
 
         assertThat(real.group(4).ended()).isNotDone();
         assertThat(real.group(4).status().term()).isEqualTo(term);
+    }
+
+    /* Later checks would drop most of their messages too, but without naming the cause. */
+    @Test
+    void a_greeting_of_another_cluster_or_of_a_rescue_without_this_member_is_refused() {
+        hosts.startDiary(1, 2);
+        hosts.startDiary(2, 2);
+        awaitOneIdentity(2);
+        Greetings greetings = HostAccess.partsOf(hosts.host(1)).greetings();
+        ClusterIdentity other = ClusterIdentity.of(new Mark(GROUP, 0, 5, true));
+
+        assertThatThrownBy(() -> greetings.check(9, Greeting.of(other, 1), true))
+                .hasMessageContainingAll(other.toString(), identityOf(1).toString());
+        Greeting rescued = new Greeting(identityOf(1), 1, 1, false, "", List.of(1L), 0);
+        assertThatThrownBy(() -> greetings.check(9, rescued, true)).hasMessageContaining("has given up member 1");
     }
 
     private void startEightGroups(long id, long first, Map<Long, String> founders) throws IOException {
