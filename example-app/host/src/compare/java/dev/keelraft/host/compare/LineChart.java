@@ -82,8 +82,7 @@ final class LineChart {
     private void panel(List<Point> own, int width, DoubleUnaryOperator scale, double[] grid) {
         double[] columns =
                 points.stream().mapToDouble(Point::x).distinct().sorted().toArray();
-        NumberFormat numbers = NumberFormat.getCompactNumberInstance(Locale.US, NumberFormat.Style.SHORT);
-        numbers.setMaximumFractionDigits(2);
+        NumberFormat numbers = NumberFormat.getInstance(Locale.US);
         for (double value : grid) {
             double y = BOTTOM - HEIGHT * share(value, scale, grid);
             write("<path d='M0 %.1fh%d' stroke='#e9ecef'/>", y, width);
