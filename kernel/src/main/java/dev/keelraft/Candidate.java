@@ -83,7 +83,8 @@ final class Candidate extends Role implements LongFunction<VoteAnswer> {
         if (raft.role() != this) {
             return StepResult.HANDLED;
         }
-        // A refusal does not name its round. One of the last round would hide the grant that follows it.
+        // Grants have the next term, so this is a refusal. It may belong to the pre-vote before the split, and
+        // would then hide the voter's grant, since only the first answer counts.
         if (followsSplit && message.term() == raft.term()) {
             return StepResult.HANDLED;
         }
@@ -104,6 +105,9 @@ final class Candidate extends Role implements LongFunction<VoteAnswer> {
             // A pre-candidate is still in its old term. A candidate stays in its new term and waits for the candidate
             // that wins it.
             case LOST -> {
+                if (awaitsRival()) {
+                    return StepResult.HANDLED;
+                }
                 raft.becomeFollower(raft.term(), NodeId.NONE);
                 if (lacksCommitted && raft.config().deviates(Deviation.COMMIT_BY_VOTE)) {
                     raft.timer().giveWay();
@@ -127,6 +131,11 @@ final class Candidate extends Role implements LongFunction<VoteAnswer> {
             rivals.add(message.from(), request);
             triesAgain();
         }
+    }
+
+    /* Refusals can overtake the request of a rival, which may leave the next try to this node. */
+    private boolean awaitsRival() {
+        return !pre && !lacksCommitted && rivals != null && rivals.mayTryAgainLater(this);
     }
 
     private boolean triesAgain() {

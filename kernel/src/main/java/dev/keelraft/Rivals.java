@@ -10,7 +10,7 @@ import java.util.function.LongPredicate;
 
 /**
  * What a candidate knows of the other candidates of its term, and of the voters that run. That tells it without a timeout
- * when the votes are split ({@link Deviation#SPLIT_VOTE_NEEDS_NO_TIMEOUT}). A wrong conclusion can cost one more term.
+ * when the votes are split ({@link Deviation#SPLIT_VOTE_NEEDS_NO_TIMEOUT}). A wrong conclusion can cost one more election.
  */
 final class Rivals {
     private final Raft raft;
@@ -45,15 +45,29 @@ final class Rivals {
         isOutranked |= outranks(rival, request);
     }
 
+    /** Returns whether a later message can still show this node that it must try again. */
+    boolean mayTryAgainLater(LongFunction<VoteAnswer> answers) {
+        return !isOutranked && (candidates.isEmpty() || !haveAllAnswered(answers));
+    }
+
+    private boolean haveAllAnswered(LongFunction<VoteAnswer> answers) {
+        return running.stream().allMatch(voter -> answers.apply(voter) != VoteAnswer.MISSING);
+    }
+
     /**
-     * Returns whether no candidate can win with the voters that run, and this node is the best one. The worst one never
+     * Returns whether the votes of the voters that run are split, and this node is the best candidate. The worst one never
      * tries again, so such rounds end.
      */
     boolean mustTryAgain(LongFunction<VoteAnswer> answers) {
-        return !candidates.isEmpty()
-                && !isOutranked
-                && !canWin(raft.id(), voter -> answers.apply(voter) != VoteAnswer.REJECTED)
-                && candidates.stream()
+        if (candidates.isEmpty()
+                || isOutranked
+                || canWin(raft.id(), voter -> answers.apply(voter) != VoteAnswer.REJECTED)) {
+            return false;
+        }
+        // A refusal does not say which of several rivals has the vote. If one has won, its first append ends the
+        // new pre-vote.
+        return (candidates.size() > 1 && haveAllAnswered(answers))
+                || candidates.stream()
                         .noneMatch(rival -> canWin(rival, voter -> answers.apply(voter) != VoteAnswer.GRANTED));
     }
 

@@ -64,15 +64,14 @@ class SplitVoteTest {
         return nodes.stream().anyMatch(node -> node.role() == RaftRole.LEADER);
     }
 
-    /* Of four voters, two can refuse a candidate before it has heard of its rival. */
     @ParameterizedTest
-    @CsvSource({"3, 2, 0", "3, 3, 0", "4, 3, 0", "4, 4, 2", "5, 3, 0", "5, 4, 0", "5, 5, 0"})
-    void members_that_campaign_at_once_need_fewer_timeouts(int voters, int running, int timeouts) {
-        assertThat(LongStream.range(0, 300).filter(seed -> !elects(voters, running, false, seed)))
-                .hasSizeGreaterThan(timeouts);
+    @CsvSource({"3, 2", "3, 3", "4, 3", "4, 4", "5, 3", "5, 4", "5, 5", "6, 6", "7, 5", "7, 7"})
+    void members_that_campaign_at_once_need_no_timeout(int voters, int running) {
+        assertThat(LongStream.range(0, 300).anyMatch(seed -> !elects(voters, running, false, seed)))
+                .isTrue();
         assertThat(LongStream.range(0, 300).filter(seed -> !elects(voters, running, true, seed)))
                 .as("seeds without a leader")
-                .hasSize(timeouts);
+                .isEmpty();
     }
 
     @ParameterizedTest
@@ -134,5 +133,17 @@ class SplitVoteTest {
         assertThat(node.role()).isEqualTo(RaftRole.CANDIDATE);
         node.answer(MessageType.VOTE_RESPONSE, 3, new Body.VoteResponse(true));
         assertThat(node.role()).isEqualTo(RaftRole.FOLLOWER);
+    }
+
+    @Test
+    void five_votes_that_are_split_among_three_candidates_need_no_timeout() {
+        TestNode node = candidate(1, 5, 2, 3, 4, 5);
+        node.answer(MessageType.VOTE, 2, SAME_LOG);
+        node.answer(MessageType.VOTE, 3, SAME_LOG);
+        for (long voter = 2; voter <= 5; voter++) {
+            assertThat(node.role()).isEqualTo(RaftRole.CANDIDATE);
+            node.answer(MessageType.VOTE_RESPONSE, voter, new Body.VoteResponse(true));
+        }
+        assertThat(node.role()).isEqualTo(RaftRole.PRE_CANDIDATE);
     }
 }
