@@ -149,8 +149,7 @@ final class MutantRunner {
     /** Returns the words of the last line of {@link SimulationSearch}. */
     private String[] search(long firstSeed, double limit, Path folder) throws IOException, InterruptedException {
         Path output = folder.resolve("search");
-        // The optimizing compiler would take longer than it saves.
-        List<String> command = java(folder, "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
+        List<String> command = java(folder, "-Xmx512m");
         command.addAll(List.of(SimulationSearch.class.getName(), Double.toString(limit), Long.toString(firstSeed)));
         // The machine may be busy; the process limits its CPU time itself.
         boolean ended = run(command, output, 60L + 30L * seconds, TimeUnit.SECONDS);
@@ -199,7 +198,8 @@ final class MutantRunner {
     private List<String> java(Path folder, String... options) {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.add("-ea");
+        // The optimizing compiler would take longer than it saves.
+        command.addAll(List.of("-ea", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
         command.addAll(List.of(options));
         command.addAll(List.of("-cp", folder.resolve("classes") + File.pathSeparator + CLASS_PATH));
         return command;
