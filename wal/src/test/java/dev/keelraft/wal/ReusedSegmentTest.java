@@ -67,6 +67,15 @@ class ReusedSegmentTest {
     }
 
     @Example
+    void a_segment_that_has_filled_within_ten_minutes_is_reused() {
+        host.create();
+        millis += 599_000;
+        fill(host);
+        releaseAll(host);
+        assertThat(host.wal().spareStatus().state()).isEqualTo(State.READY);
+    }
+
+    @Example
     void a_segment_of_a_slow_log_is_deleted() {
         host.create();
         millis += SegmentPreparer.BUSY_MILLIS;
