@@ -80,7 +80,8 @@ final class GroupRescue {
                     + (gone.isEmpty() ? "" : ". Remove " + textOf(gone) + " with RaftGroup.remove"));
         }
         checkReports(best);
-        // The only voter without its state does not start until its own log has another voter.
+        // A sole voter that has lost its state cannot start, so it could not receive the rescue from another member.
+        // It must write the rescue into its own log.
         Comparator<Long> strandedFirst = Comparator.comparing(member -> !isOnlyVoterWithoutState(member));
         for (long member : complete.stream().sorted(strandedFirst).toList()) {
             Optional<Long> withState = stateFor(member);
