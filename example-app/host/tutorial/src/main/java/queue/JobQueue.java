@@ -47,6 +47,10 @@ public final class JobQueue implements StateMachine {
         return "nothing to do";
     }
 
+    public boolean hasWork() {
+        return jobs.containsValue("waiting");
+    }
+
     public String stateOf(String job) {
         return jobs.getOrDefault(job, "unknown");
     }

@@ -7,7 +7,6 @@ import dev.keelraft.host.tcp.RaftNode;
 import dev.keelraft.host.tcp.RemoteGroup;
 import dev.keelraft.host.tcp.TcpOptions;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 
 /** Sends one request: {@code QueueClient CLIENT_ADDRESSES put|take|done|state NAME}. */
 public final class QueueClient {
@@ -21,10 +20,17 @@ public final class QueueClient {
     public static String ask(String addresses, String verb, String name) {
         try (RaftClient client = RaftClient.connect(QueueServer.CLUSTER, List.of(addresses), TcpOptions.defaults())) {
             RemoteGroup jobs = client.group(RaftNode.GROUP);
-            CompletableFuture<byte[]> result = verb.equals("state")
-                    ? jobs.read(name.getBytes(UTF_8))
-                    : jobs.propose((verb + " " + name).getBytes(UTF_8));
-            return new String(result.join(), UTF_8);
+            if (verb.equals("state")) {
+                return new String(jobs.read(name.getBytes(UTF_8)).join(), UTF_8);
+            }
+            byte[] command = (verb + " " + name).getBytes(UTF_8);
+            while (true) {
+                String result = new String(jobs.propose(command).join(), UTF_8);
+                if (!result.equals("nothing to do")) {
+                    return result;
+                }
+                jobs.awaitChange(new byte[0], "false".getBytes(UTF_8)).join();
+            }
         }
     }
 }

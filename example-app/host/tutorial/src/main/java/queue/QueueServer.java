@@ -28,7 +28,9 @@ public final class QueueServer {
         }
     }
 
+    /** Returns the state of a job. The empty query asks whether any job waits. */
     private static byte[] query(JobQueue queue, byte[] job) {
-        return queue.stateOf(new String(job, UTF_8)).getBytes(UTF_8);
+        String answer = job.length == 0 ? String.valueOf(queue.hasWork()) : queue.stateOf(new String(job, UTF_8));
+        return answer.getBytes(UTF_8);
     }
 }

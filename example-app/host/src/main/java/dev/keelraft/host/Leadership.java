@@ -29,4 +29,13 @@ public interface Leadership {
 
     /** Returns a future that completes when {@link #isOver} becomes true. */
     CompletableFuture<Void> ended();
+
+    /**
+     * Returns {@link System#nanoTime}, or the virtual time in a simulation. Measure leases with it, so that the simulator can test them.
+     *
+     * @since 0.5.0
+     */
+    default long nanoTime() {
+        return System.nanoTime();
+    }
 }

@@ -6,6 +6,7 @@ import dev.keelraft.Status;
 import dev.keelraft.host.internal.group.MemberChanges;
 import dev.keelraft.host.internal.guard.RequestValidator;
 import dev.keelraft.host.internal.loop.Backups;
+import dev.keelraft.host.internal.loop.GroupAccess;
 import dev.keelraft.host.internal.loop.GroupHandle;
 import dev.keelraft.host.internal.loop.Groups;
 import dev.keelraft.host.internal.protocol.Report;
@@ -15,6 +16,7 @@ import dev.keelraft.host.internal.state.Epochs;
 import dev.keelraft.host.internal.state.Proposal;
 import dev.keelraft.host.internal.state.SessionTable;
 import dev.keelraft.host.internal.state.Split;
+import java.lang.reflect.Array;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,6 +27,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,8 +53,38 @@ public final class RaftGroup<M extends StateMachine> {
 
     private static final Duration BACKUP_TIMEOUT = Duration.ofHours(1);
 
-    /** What all groups of a host need. */
-    record Shared(HostOptions options, Groups groups, Backups backups, Executor leaderJobs, HostListener listener) {}
+    private static final Duration WAIT_TIMEOUT = Duration.ofMinutes(1);
+
+    /**
+     * What all groups of a host need.
+     *
+     * @param queried returns what queries get of a state machine. Only the simulator, which wraps the user's, gives them a part
+     */
+    record Shared(
+            HostOptions options,
+            Groups groups,
+            Backups backups,
+            Executor leaderJobs,
+            HostListener listener,
+            UnaryOperator<Object> queried) {}
+
+    static {
+        GroupAccess.provide(new GroupAccess.Parts() {
+            @Override
+            public GroupHandle handleOf(Object group) {
+                return ((RaftGroup<?>) group).handle;
+            }
+
+            @Override
+            public Object viewOf(Object group, UnaryOperator<Object> part, Executor leaderJobs) {
+                Shared old = ((RaftGroup<?>) group).shared;
+                return new RaftGroup<>(
+                        handleOf(group),
+                        new Shared(old.options, old.groups, old.backups, leaderJobs, old.listener, part),
+                        null);
+            }
+        });
+    }
 
     private final GroupHandle handle;
     private final Shared shared;
@@ -77,7 +110,7 @@ public final class RaftGroup<M extends StateMachine> {
     /**
      * Returns a view of this group whose requests use the given timeout, as in
      * {@code group.withTimeout(oneSecond).propose(command)}. The default timeouts are ten minutes for {@link #add} and
-     * {@link #replace}, one hour for {@link #backup}, and {@link HostOptions#requestTimeout} for other requests.
+     * {@link #replace}, one hour for {@link #backup}, one minute for {@link #awaitChange}, and {@link HostOptions#requestTimeout} for other requests.
      *
      * @since 0.3.0
      */
@@ -250,7 +283,47 @@ public final class RaftGroup<M extends StateMachine> {
      */
     public <T> CompletableFuture<T> read(Function<M, T> query) {
         requireNonNull(query, "query");
-        return measured(RequestKind.READ, () -> handle.read(query, timeout()));
+        return measured(RequestKind.READ, () -> handle.read(ofState(query), timeout()));
+    }
+
+    @SuppressWarnings("unchecked") // The creator of this object has chosen M.
+    private <T> Function<Object, T> ofState(Function<M, T> query) {
+        return state -> query.apply((M) shared.queried.apply(state));
+    }
+
+    /**
+     * Waits until the result of a query differs from the one that the caller knows, and returns the new result. The result is
+     * linearizable, like that of {@link #read}. The wait continues through failovers and partitions. It misses no lasting change, but
+     * can miss a result that a later command replaces. Cancel the future to stop waiting.
+     *
+     * <p>The {@linkplain #withTimeout timeout} is no failure: the future then completes with one last read, changed or not. The first
+     * and the last read can fail like any other, and each can take {@link HostOptions#requestTimeout}. A member keeps up to 65,536
+     * waits for each group. The {@link HostListener} is notified only of those that fail.
+     *
+     * @param query see {@link #read}. It runs again after commands, so it must depend only on the state machine
+     * @param known compared by {@link java.util.Objects#deepEquals}, so results need {@code equals}, or must be arrays. May be null
+     * @since 0.5.0
+     */
+    public <T> CompletableFuture<T> awaitChange(Function<M, T> query, @Nullable T known) {
+        requireNonNull(query, "query");
+        CompletableFuture<T> answer =
+                handle.awaitChange(ofState(query), copyIfArray(known), timeoutOr(WAIT_TIMEOUT), () -> {});
+        var unused = answer.whenComplete((value, thrown) -> {
+            if (thrown instanceof RequestFailedException failed && failed.failure() != RequestFailure.STOPPED) {
+                shared.listener.requestFailed(id(), RequestKind.READ, failed.failure());
+            }
+        });
+        return answer;
+    }
+
+    private static @Nullable Object copyIfArray(@Nullable Object value) {
+        if (value == null || !value.getClass().isArray()) {
+            return value;
+        }
+        int length = Array.getLength(value);
+        Object copy = Array.newInstance(value.getClass().getComponentType(), length);
+        System.arraycopy(value, 0, copy, 0, length);
+        return copy;
     }
 
     /**
@@ -264,7 +337,7 @@ public final class RaftGroup<M extends StateMachine> {
      */
     public <T> CompletableFuture<LocalRead<T>> readLocal(long minIndex, Function<M, T> query) {
         requireNonNull(query, "query");
-        return measured(RequestKind.LOCAL_READ, () -> handle.readLocal(minIndex, query, timeout()));
+        return measured(RequestKind.LOCAL_READ, () -> handle.readLocal(minIndex, ofState(query), timeout()));
     }
 
     /**

@@ -63,6 +63,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -343,7 +344,8 @@ public final class RaftHost implements AutoCloseable {
                 groups,
                 new Backups(background.sequential(Job.BACKUPS), validator, groups),
                 background.concurrent(Job.LEADER_JOBS),
-                listener);
+                listener,
+                UnaryOperator.identity());
     }
 
     private HostParts partsOf(long cluster, long member) throws IOException {

@@ -92,6 +92,9 @@
  * loop      GroupDriver.handle > Reads.confirmed, with the commit index of the leader
  * loop      when that index is applied: ReplicatedState.commit; Reads.applied > the query > the caller's future
  *
+ * A read that waits for a change begins in the same way, and then stays in Waiters, which repeats its query after later
+ * entries. For a client in another process: Waits > Calls > Service > ServedWaits > GroupHandle.awaitChange.
+ *
  * THE PATH OF ONE SNAPSHOT
  *
  * thread
@@ -107,6 +110,25 @@
  *
  * The checkpoint of a DiskState is only a small file, which is written when its store has synced. SnapshotTransfers
  * writes a snapshot when a follower needs one, and DiskStates restores it there into a new directory.
+ *
+ * THE PATH OF A NODE THAT JOINS
+ *
+ * process
+ * new       RaftNode > NodeProcess > Node > EmptyStart > Round > Queries: asks the initial members how they stand
+ * member    Queries > Node > RunningMember: its Standing shows a cluster that runs
+ * new       starts its host under a drawn id; Joining asks to be added until it votes
+ * member    Admission decides whether it replaces a member > RaftGroup.add or replace > MemberChanges
+ * leader    Members adds a learner, which gets the log or a snapshot; it votes when Reports show that it has caught up
+ *
+ * THE PATH OF ONE FAILOVER, AT A FOLLOWER
+ *
+ * thread
+ * network   Link: the leader has closed its connection, and refuses the next one > InboundHandler > Inbox
+ * loop      Quiescence > GroupDriver.gone > Campaigns: RawNode.forgetLeader, and at this member's turn RawNode.campaign
+ * loop      the kernels exchange pre-votes and votes, and resolve a split vote without a timeout (Rivals)
+ * loop      GroupDriver.handle sees the new leader > Writes.leaderChanged: the waiting commands are sent again
+ *
+ * A silent leader takes an election timeout longer: Campaigns.tick. Quiescent groups wait in LeaderlessGroups.
  */
 @NullMarked
 package dev.keelraft.host;

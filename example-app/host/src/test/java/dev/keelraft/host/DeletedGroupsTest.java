@@ -38,7 +38,7 @@ class DeletedGroupsTest {
 
     private final VirtualHosts hosts = new VirtualHosts(1, options -> options.snapshotLogBytes(1 << 10));
     private final RaftHost host = hosts.start(1);
-    private final Service service = new Service(1);
+    private final Service service = new Service(1, 1 << 20);
     private final Map<Long, String> alone = Map.of(1L, address(1));
 
     @ParameterizedTest

@@ -82,7 +82,14 @@ class ExamplesTest {
         assertRestores(
                 new Locks(),
                 new Locks(),
-                commands("", "1 ", "1 5 9 ", "2 6 9 ", "2 x y ", "3 99999999999999999999 1 "));
+                commands(
+                        "",
+                        "take ",
+                        "take a 9 ",
+                        "take b 9 ",
+                        "tick 2 0 1",
+                        "renew a 5 ",
+                        "take c 99999999999999999999 "));
     }
 
     @Test

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.host.fixtures.LocalNetwork;
 import dev.keelraft.host.fixtures.LogLines;
 import dev.keelraft.host.fixtures.NumberFile;
 import dev.keelraft.host.fixtures.QuietHosts;
@@ -13,6 +14,7 @@ import dev.keelraft.host.fixtures.RealFiles;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.host.internal.member.GroupContext;
 import dev.keelraft.sqlite.SqliteStateMachine;
+import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,6 +37,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -279,5 +282,49 @@ class SqliteGroupTest {
         }
         assertThat(log.count("this member has SQLite 3.", "+01:23, and member", "can compute different results"))
                 .isOne();
+    }
+
+    @Test
+    void a_waiter_learns_of_a_change_before_the_next_tick() throws IOException {
+        startAll(USERS);
+        for (int rows = 0; rows < 5; rows++) {
+            CompletableFuture<String> wait =
+                    at(2).awaitChange(state -> state.ask("SELECT count(*) FROM users"), "" + rows);
+            pass(1);
+            assertThat(wait).isNotDone();
+            run(2, "INSERT INTO users VALUES (1)");
+            hosts.network.run(10);
+            assertThat(wait).isCompletedWithValue("" + (rows + 1));
+        }
+    }
+
+    @Test
+    void a_slow_waiter_holds_up_no_other_and_sees_the_change_during_its_query(@TempDir Path directory)
+            throws IOException {
+        HostOptions options =
+                HostOptions.builder().requestTimeout(Await.PATIENCE).build();
+        try (LocalNetwork network = new LocalNetwork();
+                RaftHost host = RaftHost.open(directory, 5, 1, network.of(1), options)) {
+            RaftGroup<Sql> group = host.groupOnDisk(GROUP, store -> new Sql(store, USERS), Map.of(1L, "a"))
+                    .withTimeout(Duration.ofDays(1));
+            group.propose("DELETE FROM users".getBytes(UTF_8)).join();
+            CompletableFuture<String> seen = new CompletableFuture<>();
+            CompletableFuture<Boolean> mayReturn = new CompletableFuture<>();
+            CompletableFuture<String> slow = group.awaitChange(
+                    state -> {
+                        String rows = state.ask("SELECT count(*) FROM users");
+                        seen.complete(rows);
+                        mayReturn.join();
+                        return rows;
+                    },
+                    "0");
+            assertThat(seen).succeedsWithin(Await.PATIENCE).isEqualTo("0");
+            group.propose("INSERT INTO users VALUES (1)".getBytes(UTF_8)).join();
+            assertThat(group.awaitChange(state -> state.ask("SELECT count(*) FROM users"), "0"))
+                    .succeedsWithin(Await.PATIENCE)
+                    .isEqualTo("1");
+            mayReturn.complete(true);
+            assertThat(slow).succeedsWithin(Await.PATIENCE).isEqualTo("1");
+        }
     }
 }

@@ -44,7 +44,7 @@ public final class BankLoad {
         return (int) (bytes / (ACCOUNT_BYTES + ownerBytes));
     }
 
-    private static String account(long number) {
+    static String account(long number) {
         return Long.toString(FIRST_ACCOUNT + number);
     }
 

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /** The connection of a {@link RaftClient} to one address: connects, reads the answers, and connects again. */
 final class ClientLink implements FrameChannel.Receiver {
     /** A connection that is up: to which member, and where its requests wait. */
-    private record Up(long member, Outbox outbox, Connection connection, boolean takesProbes) {}
+    private record Up(long member, Outbox outbox, Connection connection, long abilities) {}
 
     private final Context context;
     private final Address address;
@@ -84,7 +84,7 @@ final class ClientLink implements FrameChannel.Receiver {
     /** Returns false if the request does not leave. */
     boolean send(Request request) {
         Up now = up;
-        if (isChosen) {
+        if (isChosen && request.kind() != Request.Kind.CANCEL) {
             cluster.use();
             Optional<String> objection = cluster.objection(place, request.group());
             if (objection.isPresent()) {
@@ -94,13 +94,17 @@ final class ClientLink implements FrameChannel.Receiver {
                 return true;
             }
         }
-        return now != null
-                && isChosen
-                && (request.kind() == Request.Kind.PROBE
-                        ? now.takesProbes
-                        : now.outbox.bytes() <= context.options.queueBytes)
-                && now.outbox.add(
-                        new Frame.OfClient(FrameType.REQUEST, request.group(), request.bytes(), request::write));
+        if (now == null || !isChosen) {
+            return false;
+        }
+        boolean mayLeave = switch (request.kind()) {
+            case PROBE -> now.abilities >= Hello.RECEIPTS;
+            case CANCEL -> now.abilities >= Hello.WAITS;
+            default -> now.outbox.bytes() <= context.options.queueBytes;
+        };
+        Request sent = request.kind() == Request.Kind.AWAIT && now.abilities < Hello.WAITS ? request.asRead() : request;
+        return mayLeave
+                && now.outbox.add(new Frame.OfClient(FrameType.REQUEST, sent.group(), sent.bytes(), sent::write));
     }
 
     /** Closes the connection, so that the link opens another one. */
@@ -202,7 +206,7 @@ final class ClientLink implements FrameChannel.Receiver {
         Outbox outbox = new Outbox(new AtomicLong());
         FrameChannel channel = new FrameChannel(context, connection, hello, outbox, new ReentrantLock(), this);
         outbox.wakeUpWith(channel::wakeUp);
-        up = new Up(hello.from(), outbox, connection, hello.number() >= Hello.RECEIPTS);
+        up = new Up(hello.from(), outbox, connection, hello.number());
         isRefused = false;
         refusals = 0;
         channel.start();

@@ -31,6 +31,7 @@ import java.util.function.BiFunction;
  * <p>The port accepts up to {@link TcpOptions.Builder#maxClients} connections, and serves them on one thread. All
  * connections together may have {@code queueMessages} requests and {@code queueBytes} bytes in flight, and up to
  * {@code queueBytes} bytes of responses may be queued. The connections take at most half of the free file descriptors, and each byte limit is at most an eighth of the heap. When a limit is exceeded, the port tells the client which limit.
+ * It keeps up to 65,536 {@linkplain RemoteGroup#awaitChange waits} with {@code queueBytes} bytes; further waits poll.
  * The port closes a connection that sends nothing, or reads nothing, for {@code silenceTimeout}.
  *
  * @since 0.3.0
@@ -51,7 +52,7 @@ public final class ClientPort implements AutoCloseable {
     ClientPort(RaftHost host, Address address, TcpOptions options, ProcessLimits limits) throws IOException {
         Network network = new Network(options.threads, Buffers.forClients());
         this.context = new Context(host.cluster(), host.member(), options, network);
-        this.service = new Service(host.member());
+        this.service = new Service(host.member(), limits.clientBytes(options));
         this.requestTimeout = HostAccess.partsOf(host).requestTimeout();
         this.identity = HostAccess.partsOf(host).greetings().identity();
         this.load = new ServedClient.Load(limits.clientBytes(options));
@@ -59,6 +60,7 @@ public final class ClientPort implements AutoCloseable {
         this.places = new Semaphore(maxClients);
         this.port = new Port(context, address, this::admit);
         port.start();
+        network.repeat(service::checkWaits, Service.CHECK_MILLIS);
     }
 
     /**

@@ -19,7 +19,7 @@ import java.nio.ByteBuffer;
  * @param to the member that is expected at the other end
  * @param process a random number of the process
  * @param number for {@link #MESSAGES}: higher than in all earlier frames of this kind from this process to this member.
- *     From a client: the length of the longest frame that it reads. From a client port, and for a {@link #SNAPSHOT}: {@link #RECEIPTS}, or 0
+ *     From a client: the length of the longest frame that it reads. From a client port, and for a {@link #SNAPSHOT}: {@link #WAITS}, {@link #RECEIPTS}, or 0
  * @param greeting see {@link dev.keelraft.host.TransportHandler#greeting}; empty before release 0.5.0
  */
 record Hello(
@@ -52,6 +52,9 @@ record Hello(
 
     /** The process knows how a receiver confirms that requests or a snapshot are arriving; since release 0.5.0. */
     static final long RECEIPTS = 1;
+
+    /** The client port also lets reads wait for a change; since release 0.5.0. */
+    static final long WAITS = 2;
 
     /** The longest first frame of any version. Little, because the other process is unknown. */
     static final int BYTES_MAX = 4096;

@@ -107,7 +107,7 @@ final class Network {
         }
     }
 
-    /** Any thread: runs a job regularly. The period must divide {@link #TICK_MILLIS}. */
+    /** Any thread: runs a job regularly. The period must divide {@link #TICK_MILLIS}, or be a multiple of it. */
     void repeat(Runnable job, long periodMillis) {
         repeated.put(job, periodMillis);
         if (periodMillis < TICK_MILLIS) {

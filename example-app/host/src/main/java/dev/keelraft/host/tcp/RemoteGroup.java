@@ -10,6 +10,8 @@ import dev.keelraft.host.internal.threads.HostFuture;
 import dev.keelraft.host.internal.threads.HostThreads;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A group as seen by a {@link RaftClient}, for proposing commands and running reads. This class is thread-safe, and no
@@ -66,14 +68,36 @@ public final class RemoteGroup {
         return request(Request.Kind.READ, requireNonNull(query, "query"));
     }
 
+    /**
+     * Waits until the result of a query differs from the one that the caller knows, like {@link dev.keelraft.host.RaftGroup#awaitChange}. The wait
+     * moves to another member if its member fails or falls behind. Cancel the future to stop waiting.
+     *
+     * <p>At the timeout, the future completes with one last {@link #read}, changed or not, which may take five more seconds. A client keeps up to
+     * 16,384 waits, in addition to its other requests. It polls a port before release 0.5.0, up to ten times a second.
+     *
+     * @param known travels with the query, so watch a version number if the result is large. Null differs from every result
+     * @since 0.5.0
+     */
+    public CompletableFuture<byte[]> awaitChange(byte[] query, byte @Nullable [] known) {
+        if (known == null) {
+            return read(query);
+        }
+        long bytes = (long) requireNonNull(query, "query").length + known.length;
+        return ifFits(bytes, answer -> calls.awaitChange(id, query, known, timeout, answer));
+    }
+
     private CompletableFuture<byte[]> request(Request.Kind kind, byte[] data) {
+        return ifFits(data.length, answer -> calls.add(id, kind, data.clone(), timeout, answer));
+    }
+
+    private CompletableFuture<byte[]> ifFits(long bytes, Consumer<CompletableFuture<byte[]>> request) {
         CompletableFuture<byte[]> answer = new HostFuture<>(threads);
-        if (data.length >= maxMessageBytes - Request.HEAD_BYTES) {
+        if (bytes >= maxMessageBytes - Request.HEAD_BYTES) {
             answer.completeExceptionally(new RequestFailedException(
                     RequestFailure.TOO_LARGE,
-                    "it has " + data.length + " bytes, and maxMessageBytes of this client is " + maxMessageBytes));
+                    "it has " + bytes + " bytes, and maxMessageBytes of this client is " + maxMessageBytes));
         } else {
-            calls.add(id, kind, data.clone(), timeout, answer);
+            request.accept(answer);
         }
         return answer;
     }

@@ -14,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
@@ -106,7 +107,7 @@ final class ServedClient implements FrameChannel.Receiver {
         FrameChannel channel;
         try {
             connection.greet(context.identity.hello(
-                    0, Hello.CLIENT, Hello.RECEIPTS, Greeting.of(told, 0).encode()));
+                    0, Hello.CLIENT, Hello.WAITS, Greeting.of(told, 0).encode()));
             channel = new FrameChannel(context, connection, hello, outbox, new ReentrantLock(), this);
         } catch (IOException | RuntimeException | Error e) {
             connection.close();
@@ -206,8 +207,12 @@ final class ServedClient implements FrameChannel.Receiver {
         Request request = read.orElseThrow(() -> new MalformedFrameException("a frame is not a valid request"));
         reservedBytes = 0;
         long group = request.group();
+        // A wait has two answers, and counts against other limits after the first.
+        AtomicBoolean hasRoom = new AtomicBoolean(true);
         service.answer(request, reads, answer -> {
-            freeRoom(bytes);
+            if (hasRoom.getAndSet(false)) {
+                freeRoom(bytes);
+            }
             send(group, withinLimits(answer));
         });
         return true;
@@ -246,6 +251,7 @@ final class ServedClient implements FrameChannel.Receiver {
     public void ended(Throwable cause) {
         outbox.close();
         reads.close();
+        service.forget(reads);
         if (reservedBytes > 0) {
             freeRoom(reservedBytes);
         }

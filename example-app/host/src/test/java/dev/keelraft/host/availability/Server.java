@@ -141,7 +141,7 @@ final class Server {
                     }
                 });
         host = run.hosts.start(id, VirtualHosts.address(id), options, this::hostEnded);
-        service = new Service(id);
+        service = new Service(id, 1 << 20);
         hasRun = true;
         hasHadFullDisk = false;
         Stream.concat(configuration.keySet().stream(), host.groups().stream())

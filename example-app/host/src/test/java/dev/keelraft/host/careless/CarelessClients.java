@@ -13,6 +13,7 @@ import dev.keelraft.host.internal.client.Request;
 import dev.keelraft.host.internal.client.Service;
 import dev.keelraft.testkit.Dice;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -53,7 +54,8 @@ final class CarelessClients {
             long group = run.anyGroup();
             for (int left = dice.between(1, 3); left > 0; left--) {
                 var unused = switch (dice.nextInt(12)) {
-                    case 0, 1 -> read(member, group);
+                    case 0 -> read(member, group);
+                    case 1 -> awaitChange(member, group);
                     case 2 -> readLocal(member, group);
                     case 3 -> checkHealth(member, group);
                     case 4 -> readRemotely(group);
@@ -111,6 +113,43 @@ final class CarelessClients {
         LongConsumer check = run.history(group).read();
         return remote.call(group, Request.Kind.READ, new byte[0])
                 .thenAccept(count -> check.accept(ByteBuffer.wrap(count).getLong()));
+    }
+
+    /* Some waits are cancelled, and some have a query that fails only after the change. */
+    private CompletableFuture<?> awaitChange(VirtualMember member, long group) {
+        History history = run.history(group);
+        long known = history.highestTold();
+        LongConsumer check = history.read();
+        Duration timeout = Duration.ofMillis(dice.between(0, 2_000) - 100);
+        long end = run.network.millis() + timeout.toMillis();
+        LongConsumer take = check.andThen(count ->
+                history.require(count != known || run.network.millis() >= end, "a wait ends early, without a change"));
+        CompletableFuture<?> wait;
+        if (dice.nextBoolean()) {
+            CompletableFuture<byte[]> remotely = remote.awaitChange(group, bytesOf(known), timeout);
+            var unused = remotely.thenAccept(
+                    count -> take.accept(ByteBuffer.wrap(count).getLong()));
+            wait = remotely;
+        } else {
+            boolean fails = run.mistakes.contains(Mistake.QUERY_THROWS_ERROR) && dice.nextBoolean();
+            CompletableFuture<Long> locally = member.group(group)
+                    .withTimeout(timeout)
+                    .awaitChange(
+                            counter -> {
+                                if (fails && counter.count() != known) {
+                                    throw Mistake.thrown(dice, true);
+                                }
+                                return counter.count();
+                            },
+                            known);
+            member.requests.add(locally);
+            var unused = locally.thenAccept(take::accept);
+            wait = locally;
+        }
+        if (dice.chance(200)) {
+            run.network.in(dice.between(0, 200), () -> wait.cancel(true));
+        }
+        return wait;
     }
 
     private CompletableFuture<?> readLocal(VirtualMember member, long group) {

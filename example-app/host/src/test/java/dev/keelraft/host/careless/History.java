@@ -96,6 +96,10 @@ final class History {
         };
     }
 
+    long highestTold() {
+        return highestTold;
+    }
+
     void require(boolean holds, String problem) {
         if (!holds) {
             problems.add("group " + group + ": " + problem);

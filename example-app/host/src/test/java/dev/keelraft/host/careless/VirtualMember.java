@@ -65,7 +65,7 @@ final class VirtualMember {
     VirtualMember(CarelessRun run, long id) {
         this.run = run;
         this.id = id;
-        service = new Service(id);
+        service = new Service(id, 1 << 20);
         address = VirtualHosts.address(id);
         GROUPS.forEach(group -> traps.put(group, new CarelessCounter.Traps()));
     }
@@ -95,7 +95,7 @@ final class VirtualMember {
         storeMistake.ifPresent(how -> run.hosts.withLog(id, wal -> spoilStore(wal, how)));
         storeMistake = Optional.empty();
         host = run.hosts.start(id, address, options(), this::ended);
-        service = new Service(id);
+        service = new Service(id, 1 << 20);
         GROUPS.forEach(group -> startGroup(group, members, joins));
     }
 

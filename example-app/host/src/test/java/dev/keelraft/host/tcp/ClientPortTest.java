@@ -33,7 +33,9 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -418,7 +420,7 @@ class ClientPortTest {
     void a_read_waits_for_the_timeout_of_the_member_and_runs_for_that_of_the_client() {
         Await.that("a leader", () -> group.health().join().isReady());
         List<String> begun = new CopyOnWriteArrayList<>();
-        Service service = new Service(1);
+        Service service = new Service(1, 1 << 20);
         service.serve(group.withTimeout(Duration.ofNanos(1)), (diary, query) -> {
             begun.add(text(query));
             mayAnswer.acquireUninterruptibly();
@@ -437,5 +439,34 @@ class ClientPortTest {
         assertThat(text(waiting.join().data())).startsWith("TIMEOUT");
         assertThat(text(running.join().data())).isEqualTo("a");
         assertThat(group.read(diary -> List.copyOf(begun)).join()).containsExactly("a");
+    }
+
+    @Test
+    void ten_thousand_waits_leave_room_for_commands_and_all_learn_of_the_change() throws IOException {
+        ClientPort port = port(TcpOptions.builder().queueMessages(300));
+        AtomicInteger queries = new AtomicInteger();
+        port.serve(group, (diary, query) -> {
+            queries.incrementAndGet();
+            return new byte[diary.lines().size()];
+        });
+        RemoteGroup remote = remote(port);
+        List<CompletableFuture<byte[]>> waits = Stream.generate(
+                        () -> remote.withTimeout(Duration.ofDays(1)).awaitChange(bytes("q"), new byte[0]))
+                .limit(10_000)
+                .toList();
+        Await.that("the first queries", () -> queries.get() >= waits.size());
+        assertThat(waits).noneMatch(CompletableFuture::isDone);
+        remote.propose(bytes("a")).join();
+        waits.forEach(wait -> assertThat(wait).succeedsWithin(Await.PATIENCE).isEqualTo(new byte[1]));
+    }
+
+    @Test
+    void an_invalid_wait_costs_only_itself() throws IOException {
+        ClientPort port = port(TcpOptions.builder());
+        assertThatThrownBy(remote(port).awaitChange(bytes("no number"), new byte[0])::join)
+                .hasMessageContaining("NumberFormatException");
+        Connection connection = raw(port);
+        send(connection, new Request(1, Request.Kind.AWAIT, 1, 5, 0, bytes("size")));
+        assertThat(text(answer(connection).data())).contains("invalid length of a query");
     }
 }

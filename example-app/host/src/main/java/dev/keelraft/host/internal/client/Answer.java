@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 /**
  * What a member answers to one copy of a {@link Request}.
  *
- * @param status {@link #DONE}, {@link #FAILED} or {@link #REJECTED}; or one of the notices {@link #RUNNING} and {@link #RECEIPT}
+ * @param status {@link #DONE}, {@link #FAILED} or {@link #REJECTED}; or one of the notices {@link #RUNNING}, {@link #RECEIPT} and {@link #WAITING}
  * @param leader the leader of the group, as far as the member knows; or 0
  */
 public record Answer(long id, byte status, long leader, byte[] data) {
@@ -37,6 +37,8 @@ public record Answer(long id, byte status, long leader, byte[] data) {
 
     /** All earlier requests of the group have arrived over this connection. */
     static final byte RECEIPT = 4;
+    /** The member has caught up, and waits for a change. Another answer follows, unless the client cancels the wait. */
+    static final byte WAITING = 5;
 
     private static final int MAX_TEXT_CHARS = 200;
 

@@ -1,5 +1,7 @@
 package dev.keelraft.host.internal.client;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.keelraft.host.RequestFailedException;
 import dev.keelraft.host.RequestFailure;
 import dev.keelraft.host.internal.guard.RequestValidator;
@@ -114,6 +116,8 @@ public final class Calls {
 
         /** Whether the member there has said that it runs the query. */
         boolean isRunning;
+        /** Whether this is an attempt of {@link Waits}, which has its own limits, and gets the outcome in place of the future. */
+        boolean isAttempt;
 
         /** How many copies were sent, and not refused without an effect. */
         int copies;
@@ -158,6 +162,9 @@ public final class Calls {
     /** When each connection has last brought a result. */
     private final Map<Integer, Long> servedNanos = new HashMap<>();
 
+    private final Waits waits;
+    private int attempts;
+
     private long lastId;
     private long lastProbe;
     private long bytes;
@@ -172,12 +179,14 @@ public final class Calls {
         this.wire = wire;
         this.clock = clock;
         this.maxBytes = maxBytes;
+        this.waits = new Waits(new Attempts(), wire, clock, maxBytes);
     }
 
     private void locked(Runnable change) {
         List<Runnable> due = List.of();
         synchronized (this) {
             change.run();
+            waits.proceed();
             if (!completions.isEmpty()) {
                 due = completions;
                 completions = new ArrayList<>();
@@ -186,15 +195,19 @@ public final class Calls {
         due.forEach(Runnable::run);
     }
 
+    private Group groupOf(long id) {
+        return groups.computeIfAbsent(id, any -> new Group(id, new Route(wire)));
+    }
+
     /** Adds a command or a read. The data belongs to this object from now on. */
     public void add(long id, Request.Kind kind, byte[] data, Duration timeout, CompletableFuture<byte[]> future) {
         locked(() -> {
-            Group group = groups.computeIfAbsent(id, any -> new Group(id, new Route(wire)));
+            Group group = groupOf(id);
             if (isStopped) {
                 fail(future, stopped());
             } else if (kind == Request.Kind.COMMAND && group.hasExpired) {
                 fail(future, expired());
-            } else if (calls.size() >= MAX_CALLS || (bytes > 0 && bytes + data.length > maxBytes)) {
+            } else if (calls.size() - attempts >= MAX_CALLS || (bytes > 0 && bytes + data.length > maxBytes)) {
                 fail(
                         future,
                         new RequestFailedException(
@@ -211,6 +224,20 @@ public final class Calls {
                 begin(group, kind, 0, data, timeout, future);
             }
         });
+    }
+
+    /** Adds a read that waits for a change. Copies both arrays. */
+    public void awaitChange(
+            long group, byte[] query, byte[] known, Duration timeout, CompletableFuture<byte[]> future) {
+        Waits.Wait wait = new Waits.Wait(group, query, known, future);
+        locked(() -> {
+            if (isStopped) {
+                fail(future, stopped());
+            } else {
+                waits.add(wait, timeout);
+            }
+        });
+        var unused = future.whenComplete((any, failure) -> locked(() -> waits.remove(wait)));
     }
 
     /* The members do not know the timeouts of this client. The margin is that of the members. */
@@ -260,14 +287,14 @@ public final class Calls {
             // Each request with a lower id has its answer, or no caller waits for it.
             long lowest = group.oldest().request.id();
             request = new Request(request.id(), request.kind(), group.id, group.session, lowest, request.data());
-        } else if (request.kind() == Request.Kind.READ) {
+        } else if (request.kind() == Request.Kind.READ || request.kind() == Request.Kind.AWAIT) {
             long leftNanos = call.deadlineNanos - clock.nanos();
             if (leftNanos <= 0 && call.copies > 0) {
                 return;
             }
             // Rounded up, so that the member does not give up before this client does.
             long millis = Math.max(0, TimeUnit.NANOSECONDS.toMillis(leftNanos)) + 1;
-            request = new Request(request.id(), request.kind(), group.id, 0, millis, request.data());
+            request = new Request(request.id(), request.kind(), group.id, request.session(), millis, request.data());
         }
         if (wire.send(connection, request)) {
             call.connection = connection;
@@ -294,6 +321,13 @@ public final class Calls {
             }
             Call call = calls.get(answer.id());
             if (call == null) {
+                if (answer.status() == Answer.FAILED) {
+                    waits.groupOf(answer.id(), connection)
+                            .ifPresent(id -> groupOf(id)
+                                    .route
+                                    .failed(connection, answer.failure().failure(), now));
+                }
+                waits.answered(connection, answer);
                 return;
             }
             if (answer.status() == Answer.RUNNING) {
@@ -301,7 +335,7 @@ public final class Calls {
                 return;
             }
             call.group.route.heard(now);
-            if (answer.status() == Answer.DONE) {
+            if (answer.status() == Answer.DONE || (call.isAttempt && answer.status() == Answer.WAITING)) {
                 servedNanos.put(connection, now);
                 wire.served(connection, call.group.id);
                 if (call != call.group.opening) {
@@ -309,6 +343,9 @@ public final class Calls {
                 }
                 call.group.route.served(connection, answer.leader(), now);
                 done(call, answer.data());
+                if (call.isAttempt) {
+                    waits.answered(connection, answer);
+                }
             } else if (answer.status() == Answer.FAILED) {
                 failed(call, connection, answer.failure());
             } else {
@@ -374,6 +411,7 @@ public final class Calls {
                     .filter(call -> call.connection == connection)
                     .forEach(Call::withdraw);
             sendWaiting(calls.values());
+            waits.lost(connection);
         });
     }
 
@@ -381,6 +419,7 @@ public final class Calls {
     public void tick() {
         locked(() -> {
             long now = clock.nanos();
+            waits.tick(now);
             boolean isRefused = !calls.isEmpty() && wire.isRefused();
             for (Call call : List.copyOf(calls.values())) {
                 boolean isOver =
@@ -470,7 +509,7 @@ public final class Calls {
     /** Gives the session of a group up, with the commands that wait. The next command opens another one. */
     public void closeSession(long id, Duration timeout, CompletableFuture<byte[]> future) {
         locked(() -> {
-            Group group = groups.computeIfAbsent(id, any -> new Group(id, new Route(wire)));
+            Group group = groupOf(id);
             endCommands(group, new RequestFailedException(RequestFailure.SESSION_EXPIRED, "the client has closed it"));
             if (group.session == 0 || group.hasExpired || isStopped) {
                 completions.add(() -> future.complete(new byte[0]));
@@ -491,6 +530,7 @@ public final class Calls {
     public void stop() {
         locked(() -> {
             isStopped = true;
+            waits.stop(stopped());
             List.copyOf(calls.values()).forEach(call -> end(call, stopped()));
         });
     }
@@ -510,8 +550,12 @@ public final class Calls {
     }
 
     private void end(Call call, Exception why) {
-        remove(call);
-        fail(call.future, why);
+        if (call.isAttempt) {
+            waits.ended(call.request.id(), why);
+        } else {
+            remove(call);
+            fail(call.future, why);
+        }
     }
 
     private void fail(CompletableFuture<?> future, Exception why) {
@@ -521,9 +565,37 @@ public final class Calls {
     private void remove(Call call) {
         calls.remove(call.request.id());
         call.group.calls.remove(call.request.id());
-        bytes -= call.request.data().length;
+        bytes -= call.isAttempt ? 0 : call.request.data().length;
+        attempts -= call.isAttempt ? 1 : 0;
         if (call == call.group.opening) {
             call.group.opening = null;
+        }
+    }
+
+    private final class Attempts implements Waits.Requests {
+        @Override
+        public long begin(long group, Request.Kind kind, int queryBytes, byte[] data, long timeoutNanos) {
+            Call call = Calls.this.begin(
+                    groupOf(group), kind, queryBytes, data, Duration.ofNanos(timeoutNanos), new CompletableFuture<>());
+            call.isAttempt = true;
+            attempts++;
+            bytes -= data.length;
+            return call.request.id();
+        }
+
+        @Override
+        public void abandon(long id) {
+            remove(requireNonNull(calls.get(id)));
+        }
+
+        @Override
+        public RequestFailedException whyLate(long id) {
+            return Calls.this.whyLate(requireNonNull(calls.get(id)));
+        }
+
+        @Override
+        public void later(Runnable completion) {
+            completions.add(completion);
         }
     }
 }

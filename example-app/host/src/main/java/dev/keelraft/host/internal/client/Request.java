@@ -2,6 +2,7 @@ package dev.keelraft.host.internal.client;
 
 import dev.keelraft.host.CommandName;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -10,7 +11,7 @@ import java.util.Optional;
  *
  * @param id the same for each copy of the request, and higher for each later request of the client. It is the number of
  *     a command
- * @param session 0 for {@link Kind#OPEN} and {@link Kind#READ}
+ * @param session 0 for {@link Kind#OPEN} and {@link Kind#READ}. {@link Kind#AWAIT} has the length of its query here
  * @param acknowledgedBelow see {@link CommandName}. A read has its {@link #timeoutMillis} here
  */
 public record Request(long id, Kind kind, long group, long session, long acknowledgedBelow, byte[] data) {
@@ -24,7 +25,11 @@ public record Request(long id, Kind kind, long group, long session, long acknowl
         READ(3),
         CLOSE(4),
         /** Asks for a {@link Answer#RECEIPT}. Ports before release 0.5.0 do not know it. */
-        PROBE(5);
+        PROBE(5),
+        /** A read that {@linkplain Answer#WAITING waits} for a change. The data is the query, and then the known result. Since release 0.5.0. */
+        AWAIT(6),
+        /** Ends the wait with the same id. Since release 0.5.0. */
+        CANCEL(7);
 
         private final byte number;
 
@@ -38,6 +43,14 @@ public record Request(long id, Kind kind, long group, long session, long acknowl
     /** Returns how long the client waits for a read; 0 from a client before release 0.5.0. */
     long timeoutMillis() {
         return acknowledgedBelow;
+    }
+
+    /** Returns the plain read of an {@link Kind#AWAIT}, for a port that cannot let it wait. */
+    public Request asRead() {
+        if (session < 0 || session > data.length) {
+            throw new IllegalArgumentException("invalid length of a query: " + session);
+        }
+        return new Request(id, Kind.READ, group, 0, acknowledgedBelow, Arrays.copyOf(data, (int) session));
     }
 
     public int bytes() {

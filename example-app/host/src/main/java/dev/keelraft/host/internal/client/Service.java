@@ -5,7 +5,10 @@ import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RequestFailedException;
 import dev.keelraft.host.RequestFailure;
 import dev.keelraft.host.StateMachine;
+import dev.keelraft.host.internal.loop.GroupAccess;
+import dev.keelraft.host.internal.loop.GroupHandle;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -13,11 +16,15 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * Answers the requests of clients at one member. It remembers no client: the sessions are in the groups. Any thread.
  */
 public final class Service {
+    /** How often to call {@link #checkWaits}. A group must be able to quiesce in between. */
+    public static final long CHECK_MILLIS = 2_000;
+
     private record Served<M extends StateMachine>(
             RaftGroup<M> group, BiFunction<M, byte[], byte[]> queries, CompletableFuture<Boolean> withdrawn) {
         CompletableFuture<byte[]> run(Request request, ServedReads reads) {
@@ -31,23 +38,44 @@ public final class Service {
                     group.propose(
                             new CommandName(request.session(), request.id(), request.acknowledgedBelow()),
                             request.data());
-                // The array may be a part of the state, and the answer leaves later.
-                case READ ->
-                    reads.run(
-                            group,
-                            request,
-                            (state, query) -> Objects.requireNonNullElse(queries.apply(state, query), new byte[0])
-                                    .clone());
+                case READ -> reads.run(group, request, this::query);
                 case CLOSE -> group.closeSession(request.session()).thenApply(nothing -> new byte[0]);
-                case PROBE -> throw new IllegalArgumentException("a probe is not for the group");
+                case PROBE, AWAIT, CANCEL ->
+                    throw new IllegalArgumentException("unexpected request: " + request.kind());
             };
+        }
+
+        /* The array may be a part of the state, and the answer leaves later. */
+        private byte[] query(M state, byte[] query) {
+            return Objects.requireNonNullElse(queries.apply(state, query), new byte[0])
+                    .clone();
+        }
+
+        /* A wait beyond the limits becomes a plain read, which the client repeats. */
+        CompletableFuture<byte[]> await(Request request, ServedReads reads, ServedWaits waits, Runnable begun) {
+            Request read = request.asRead();
+            byte[] known = Arrays.copyOfRange(request.data(), read.data().length, request.data().length);
+            Function<M, byte[]> query = state -> query(state, read.data().clone());
+            GroupHandle handle = GroupAccess.parts().handleOf(group);
+            return waits.add(
+                            reads, request, handle, () -> handle.awaitChange(query, known, ServedWaits.MAX_WAIT, begun))
+                    .exceptionallyCompose(thrown ->
+                            ServedWaits.isOverload(thrown) ? run(read, reads) : CompletableFuture.failedFuture(thrown));
         }
     }
 
     private final long member;
     private final Map<Long, Served<?>> groups = new ConcurrentHashMap<>();
 
-    public Service(long member) {
+    private final ServedWaits waits;
+
+    /**
+     * Serves no group yet.
+     *
+     * @param maxWaitBytes how many bytes the requests that wait for a change may have
+     */
+    public Service(long member, long maxWaitBytes) {
+        this.waits = new ServedWaits(maxWaitBytes);
         this.member = member;
     }
 
@@ -66,12 +94,27 @@ public final class Service {
     /** Stops serving, so that no group refers to this service any more. */
     public void close() {
         groups.values().forEach(served -> served.withdrawn.complete(true));
+        waits.close();
     }
 
-    /** Gives a request its answer, now or later, and exactly once. */
+    /** Ends the waits of a connection that has ended. */
+    public void forget(ServedReads connection) {
+        waits.cancelAll(connection);
+    }
+
+    /** See {@link ServedWaits#check}. */
+    public void checkWaits() {
+        waits.check();
+    }
+
+    /** Gives a request its answer, now or later, and exactly once. {@link Answer#WAITING} can come before that. */
     public void answer(Request request, ServedReads reads, Consumer<Answer> client) {
-        if (request.kind() == Request.Kind.PROBE) {
-            client.accept(Answer.notice(request.id(), Answer.RECEIPT));
+        long id = request.id();
+        if (request.kind() == Request.Kind.CANCEL) {
+            waits.cancel(reads, id);
+        }
+        if (request.kind() == Request.Kind.PROBE || request.kind() == Request.Kind.CANCEL) {
+            client.accept(Answer.notice(id, Answer.RECEIPT));
             return;
         }
         Served<?> served = groups.get(request.group());
@@ -84,27 +127,33 @@ public final class Service {
         }
         CompletableFuture<byte[]> result;
         try {
-            result = served.run(request, reads);
+            result = request.kind() == Request.Kind.AWAIT
+                    ? served.await(
+                            request,
+                            reads,
+                            waits,
+                            () -> client.accept(new Answer(
+                                    id, Answer.WAITING, served.group.status().leader(), new byte[0])))
+                    : served.run(request, reads);
         } catch (IllegalArgumentException e) {
             result = CompletableFuture.failedFuture(e);
         }
         var unused = result.whenComplete((data, thrown) -> client.accept(
                 thrown == null
-                        ? new Answer(
-                                request.id(), Answer.DONE, served.group.status().leader(), data)
+                        ? new Answer(id, Answer.DONE, served.group.status().leader(), data)
                         : answerOf(
-                                request,
+                                id,
                                 thrown instanceof CompletionException && thrown.getCause() != null
                                         ? thrown.getCause()
                                         : thrown)));
     }
 
-    private Answer answerOf(Request request, Throwable thrown) {
+    private Answer answerOf(long id, Throwable thrown) {
         if (thrown instanceof RequestFailedException failed) {
             String detail = String.valueOf(failed.getMessage())
                     .substring(failed.failure().text().length());
-            return Answer.failed(request.id(), failed.failure(), "at member " + member + detail);
+            return Answer.failed(id, failed.failure(), "at member " + member + detail);
         }
-        return Answer.rejected(request.id(), "member " + member + " has no answer: " + thrown);
+        return Answer.rejected(id, "member " + member + " has no answer: " + thrown);
     }
 }

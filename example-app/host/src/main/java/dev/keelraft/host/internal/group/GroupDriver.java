@@ -96,8 +96,6 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
     /** Null unless this member has led the group while it was busy, and had no batches. */
     private @Nullable Formats formats;
 
-    /** Null unless the process of the leader is gone, and there is no next one yet. */
-
     /** Null unless this member has a priority, or has heard of one. */
     private @Nullable PreferredLeader preferred;
 
@@ -433,7 +431,6 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
     }
 
     private void work() {
-
         // Under a steady load of slow commands, the state is free only now.
         useState();
         apply();
@@ -476,6 +473,9 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
         if (hasCommitted && view.leads()) {
             committed(ready);
         }
+        if (!ready.entries().isEmpty()) {
+            context.loop().noteEntries();
+        }
         if (storing.store(ready)) {
             confirm(ready);
         }
@@ -503,6 +503,7 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
         if (versions != null && !applier.isBusy()) {
             versions.proceed();
         }
+        reads.serveWaiters(!applier.isBusy());
     }
 
     private void committed(Ready ready) {
@@ -550,6 +551,9 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
     }
 
     private void apply() {
+        if (!applier.isEmpty()) {
+            context.loop().noteEntries();
+        }
         serveReads();
         applier.run();
         serveReads();
@@ -628,10 +632,10 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
                         ? log.settle().thenCombine(released, (newest, any) -> newest)
                         : new CompletableFuture<>());
         RequestFailedException why = stopped();
+        // First, so that a job knows why its requests fail.
+        leaderWork.forEach(LeaderWork::close);
         writes.stop(why);
         reads.stop(why);
-
-        leaderWork.forEach(LeaderWork::close);
         leadershipTransfers.stop(why);
         if (surveys != null) {
             surveys.stop(why);

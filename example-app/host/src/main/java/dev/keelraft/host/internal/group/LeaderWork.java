@@ -193,6 +193,11 @@ public final class LeaderWork implements AutoCloseable {
         }
 
         @Override
+        public long nanoTime() {
+            return context.host().clock().nanos();
+        }
+
+        @Override
         public boolean isOver() {
             return hasEnded || isClosed;
         }

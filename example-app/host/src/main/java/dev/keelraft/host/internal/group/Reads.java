@@ -5,6 +5,7 @@ import dev.keelraft.ReadResult;
 import dev.keelraft.ReadState;
 import dev.keelraft.host.RequestFailedException;
 import dev.keelraft.host.RequestFailure;
+import dev.keelraft.host.internal.member.GroupContext;
 import dev.keelraft.host.internal.state.AppliedState;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -69,6 +70,8 @@ public final class Reads {
 
     /** Null until the first local read. */
     private @Nullable LocalReads local;
+    /** Null until the first wait for a change. */
+    private @Nullable Waiters waiters;
 
     /**
      * Begins without reads.
@@ -102,6 +105,19 @@ public final class Reads {
     void tickLocal(long nowNanos, AppliedState state) {
         if (local != null) {
             local.tick(nowNanos, state);
+        }
+    }
+
+    /** Returns the reads that wait for a change. They do not count as work of the group. */
+    public Waiters waiters(GroupContext group) {
+        waiters = waiters == null ? new Waiters(group) : waiters;
+        return waiters;
+    }
+
+    /** See {@link Waiters#proceed}. */
+    void serveWaiters(boolean isStateFree) {
+        if (waiters != null) {
+            waiters.proceed(isStateFree);
         }
     }
 
@@ -254,6 +270,9 @@ public final class Reads {
         all.forEach(read -> read.future.completeExceptionally(why));
         if (local != null) {
             local.stop(why);
+        }
+        if (waiters != null) {
+            waiters.stop(why);
         }
     }
 }

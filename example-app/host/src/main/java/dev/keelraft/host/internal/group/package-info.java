@@ -12,6 +12,7 @@
  *   <li>{@link dev.keelraft.host.internal.group.Reads} lets linearizable reads wait for the leader's confirmation.
  *   <li>{@link dev.keelraft.host.internal.group.Forwarding} is the way of both to the leader.
  *   <li>{@link dev.keelraft.host.internal.group.LocalReads} lets reads wait for an index, and asks no other member.
+ *   <li>{@link dev.keelraft.host.internal.group.Waiters} repeats queries until their results change.
  *   <li>{@link dev.keelraft.host.internal.group.HealthCheck} finds out whether this member is ready, or why not.
  *   <li>{@link dev.keelraft.host.internal.group.LeaderWork} runs a job in each term that this member leads.
  *   <li>{@link dev.keelraft.host.internal.group.Storing} has the Readys on their way to the disk.
@@ -34,7 +35,7 @@
  *   <li>{@link dev.keelraft.host.internal.group.Bootstrap} keeps founders without data from bootstrapping a group
  *       again.
  *   <li>{@link dev.keelraft.host.internal.group.Bootstrapper} asks and answers for it.
- *   <li>{@link dev.keelraft.host.internal.group.OtherHistories} ends a group that was bootstrapped again nevertheless.
+ *   <li>{@link dev.keelraft.host.internal.group.OtherHistories} keeps the messages of such a group from the kernel.
  * </ul>
  */
 @NullMarked

@@ -5,12 +5,14 @@ import dev.keelraft.host.RequestFailure;
 import dev.keelraft.host.internal.threads.HostFuture;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Knows the futures of all requests, so that each one completes even if the thread of its group is stuck or has ended.
- * Usually that thread answers in time, and this class only forgets the future. Adding a future takes no memory, and
+ * Usually that thread answers in time, and this class only forgets the future. Adding a usual future takes no memory, and
  * seldom a lock. Any thread may call all methods.
  */
 public final class Deadlines {
@@ -23,6 +25,15 @@ public final class Deadlines {
     private final AtomicReference<@Nullable HostFuture<?>> newest = new AtomicReference<>();
     private final List<HostFuture<?>> open = new ArrayList<>();
     private volatile boolean isClosed;
+
+    /** The futures that stay open for long, by their deadlines, so that no look visits them all. */
+    private final TreeSet<Lasting> lasting = new TreeSet<>((a, b) -> a.deadlineNanos == b.deadlineNanos
+            ? Long.compare(a.number, b.number)
+            : Long.signum(a.deadlineNanos - b.deadlineNanos));
+
+    private long count;
+
+    private record Lasting(long deadlineNanos, long number, HostFuture<?> future) {}
 
     /** Adds a future, which is overdue after a time. */
     void add(HostFuture<?> future, long deadlineNanos) {
@@ -40,6 +51,22 @@ public final class Deadlines {
         }
     }
 
+    /** As {@link #add}, for a future that may be one of thousands that wait for long. */
+    void addLasting(HostFuture<?> future, long deadlineNanos) {
+        synchronized (this) {
+            Lasting entry = new Lasting(deadlineNanos, count++, future);
+            lasting.add(entry);
+            var unused = future.whenComplete((any, failure) -> forget(entry));
+        }
+        if (isClosed) {
+            close();
+        }
+    }
+
+    private synchronized void forget(Lasting entry) {
+        lasting.remove(entry);
+    }
+
     /** Forgets the futures that are complete, and returns those that are overdue. */
     synchronized List<HostFuture<?>> overdue(long nowNanos) {
         collect();
@@ -47,8 +74,11 @@ public final class Deadlines {
             future.deadlineNanos += future.isRelative ? nowNanos : 0;
             future.isRelative = false;
         }
-        return open.stream()
-                .filter(future -> nowNanos - future.deadlineNanos > 0)
+        return Stream.concat(
+                        open.stream().filter(future -> nowNanos - future.deadlineNanos > 0),
+                        lasting.stream()
+                                .takeWhile(entry -> nowNanos - entry.deadlineNanos > 0)
+                                .map(Lasting::future))
                 .toList();
     }
 
@@ -71,7 +101,8 @@ public final class Deadlines {
         List<HostFuture<?>> all;
         synchronized (this) {
             collect();
-            all = List.copyOf(open);
+            all = Stream.concat(open.stream(), lasting.stream().map(Lasting::future))
+                    .toList();
         }
         all.forEach(future -> future.completeExceptionally(new RequestFailedException(RequestFailure.STOPPED)));
     }

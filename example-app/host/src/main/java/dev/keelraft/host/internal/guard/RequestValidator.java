@@ -64,6 +64,13 @@ public final class RequestValidator {
         return future;
     }
 
+    /** As {@link #future}, for a request that usually waits for long. */
+    public <T> CompletableFuture<T> lastingFuture(long deadlineNanos) {
+        HostFuture<T> future = new HostFuture<>(threads);
+        deadlines.addLasting(future, deadlineNanos + graceNanos);
+        return future;
+    }
+
     /** As {@link #future}, for a timeout that begins now. This does not read the clock. */
     public <T> CompletableFuture<T> futureWithin(long timeoutNanos) {
         HostFuture<T> future = new HostFuture<>(threads);

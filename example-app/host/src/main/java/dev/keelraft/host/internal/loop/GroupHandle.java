@@ -17,6 +17,7 @@ import dev.keelraft.host.internal.group.LeaderWork;
 import dev.keelraft.host.internal.group.MemberChanges;
 import dev.keelraft.host.internal.group.MemberChanges.Goal;
 import dev.keelraft.host.internal.group.MemberChanges.Wish;
+import dev.keelraft.host.internal.group.Reads;
 import dev.keelraft.host.internal.group.Survey;
 import dev.keelraft.host.internal.group.Write;
 import dev.keelraft.host.internal.group.Writes;
@@ -119,9 +120,15 @@ public final class GroupHandle {
 
     private <T> CompletableFuture<T> query(
             ReplicatedState.Query<T> query, long deadline, Consumer<CompletableFuture<Object>> read) {
-        CompletableFuture<Object> state = new CompletableFuture<>();
         CompletableFuture<T> answer = validator.future(deadline);
-        // Before the request is sent: otherwise the query could run on the caller's thread.
+        CompletableFuture<Object> state = onState(answer, value -> run(query, value, deadline, answer));
+        group.submit(state, 0, () -> read.accept(state));
+        return answer;
+    }
+
+    /* The action is attached before the request is sent: otherwise it could run on the caller's thread. */
+    private CompletableFuture<Object> onState(CompletableFuture<?> answer, Consumer<Object> action) {
+        CompletableFuture<Object> state = new CompletableFuture<>();
         var unused = state.whenComplete((value, failure) -> {
             if (failure != null) {
                 answer.completeExceptionally(failure);
@@ -134,16 +141,57 @@ public final class GroupHandle {
             }
             Worker.clearInterrupt();
             try {
-                if (concurrent == null) {
-                    answer.complete(query.run(value, driver.context().applied().commandIndex()));
-                } else {
-                    concurrent.start(query, deadline, answer);
-                }
+                action.accept(value);
             } catch (Throwable thrown) {
                 answer.completeExceptionally(thrown);
             }
         });
-        group.submit(state, 0, () -> read.accept(state));
+        return state;
+    }
+
+    private <T> void run(ReplicatedState.Query<T> query, Object state, long deadline, CompletableFuture<T> answer) {
+        if (concurrent == null) {
+            answer.complete(query.run(state, driver.context().applied().commandIndex()));
+        } else {
+            concurrent.start(query, deadline, answer);
+        }
+    }
+
+    /**
+     * Waits until the result of a query differs from a known one. The first and the last read each get the host's request timeout.
+     *
+     * @param begun runs on the loop thread when this member has caught up, before the first query
+     */
+    public <S, T> CompletableFuture<T> awaitChange(
+            Function<S, T> function, @Nullable Object known, Duration timeout, Runnable begun) {
+        ReplicatedState.Query<T> query = (state, index) -> function.apply(typed(state));
+        Duration perRead = driver.context().host().requestTimeout();
+        long firstDeadline = validator.deadline(perRead);
+        long deadline = validator.deadline(timeout);
+        CompletableFuture<T> answer = validator.lastingFuture(
+                (deadline - firstDeadline > 0 ? deadline : firstDeadline) + RequestValidator.nanosOf(perRead));
+        Runnable lastRead = () -> {
+            long last = validator.deadline(perRead);
+            group.serve(() -> driver.reads().add(last, onState(answer, state -> run(query, state, last, answer))));
+        };
+        CompletableFuture<Object> first = onState(answer, state -> {
+            if (driver.reads().waiters(driver.context()).add(query, known, deadline, answer, lastRead)) {
+                begun.run();
+            } else {
+                answer.completeExceptionally(new RequestFailedException(
+                        RequestFailure.TOO_MANY_REQUESTS,
+                        Reads.MAX_WAITING + " reads wait for a change of this group"));
+            }
+        });
+        group.submit(first, 0, () -> driver.reads().add(firstDeadline, first));
+        return answer;
+    }
+
+    /** Returns a future that fails if this member does not keep up with the group, so that its waiters would miss changes. */
+    public CompletableFuture<?> confirmCurrent() {
+        long deadline = validator.deadline(driver.context().host().requestTimeout());
+        CompletableFuture<Object> answer = validator.future(deadline);
+        group.confirmCurrent(deadline, answer);
         return answer;
     }
 

@@ -5,6 +5,7 @@ import dev.keelraft.host.internal.disk.DiskSpace;
 import dev.keelraft.host.internal.threads.Inbox;
 import java.util.List;
 import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** What the groups of one loop thread share. Belongs to that thread. */
 public final class LoopParts {
@@ -13,6 +14,8 @@ public final class LoopParts {
     private final IntSupplier groups;
     private final int manyGroups;
     private List<GroupMember> lastMembers = List.of();
+    /** Null until the first wait for a change. */
+    private @Nullable WaiterShare waiterShare;
 
     /**
      * Describes a thread.
@@ -57,5 +60,17 @@ public final class LoopParts {
             lastMembers = members;
         }
         return members.isEmpty() ? members : lastMembers;
+    }
+
+    public WaiterShare waiterShare(long now) {
+        waiterShare = waiterShare == null ? new WaiterShare(now) : waiterShare;
+        return waiterShare;
+    }
+
+    /** Notes that a group stores or applies entries. */
+    public void noteEntries() {
+        if (waiterShare != null) {
+            waiterShare.noteEntries();
+        }
     }
 }

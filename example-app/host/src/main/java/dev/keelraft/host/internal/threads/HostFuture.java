@@ -13,6 +13,12 @@ import org.jspecify.annotations.Nullable;
  * @param <T> the result
  */
 public class HostFuture<T> extends CompletableFuture<T> {
+    /** A thread of a simulation, which must let virtual time pass while it waits. */
+    public interface SimulatedThread {
+        /** Returns when the future is complete, when the time is over, or, if that is allowed, when the thread is interrupted. */
+        void await(CompletableFuture<?> future, long nanos, boolean isInterruptible);
+    }
+
     private final HostThreads threads;
 
     /** For {@code Deadlines}: when the future is overdue, the future that was added before, and how many were. */
@@ -52,12 +58,14 @@ public class HostFuture<T> extends CompletableFuture<T> {
     @Override
     public T join() {
         refuseToBlockHost();
+        awaitInSimulation(Long.MAX_VALUE, false);
         return super.join();
     }
 
     @Override
     public T get() throws InterruptedException, ExecutionException {
         refuseToBlockHost();
+        awaitInSimulation(Long.MAX_VALUE, true);
         return super.get();
     }
 
@@ -66,7 +74,15 @@ public class HostFuture<T> extends CompletableFuture<T> {
         if (timeout > 0) {
             refuseToBlockHost();
         }
-        return super.get(timeout, unit);
+        return super.get(awaitInSimulation(unit.toNanos(timeout), true) ? 0 : timeout, unit);
+    }
+
+    private boolean awaitInSimulation(long nanos, boolean isInterruptible) {
+        if (Thread.currentThread() instanceof SimulatedThread thread) {
+            thread.await(this, nanos, isInterruptible);
+            return true;
+        }
+        return false;
     }
 
     private void refuseToBlockHost() {

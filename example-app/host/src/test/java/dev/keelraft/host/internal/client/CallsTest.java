@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class CallsTest {
@@ -620,5 +621,62 @@ class CallsTest {
 
         calls.lost(0);
         assertThat(sent.getLast().request.timeoutMillis()).as("what is left").isEqualTo(4_001);
+    }
+
+    private CompletableFuture<byte[]> awaitChange() {
+        CompletableFuture<byte[]> future = new CompletableFuture<>();
+        calls.awaitChange(1, new byte[0], new byte[0], TIMEOUT, future);
+        return future;
+    }
+
+    @Test
+    void a_wait_is_no_silence_and_holds_back_no_acknowledgement() {
+        CompletableFuture<byte[]> wait = awaitChange();
+        calls.answered(0, Answer.notice(sent.remove().request.id(), Answer.WAITING));
+        pass(9_000);
+        assertThat(sent).isEmpty();
+        var unused = propose();
+        assertThat(sent.getLast().request.acknowledgedBelow())
+                .isEqualTo(sent.getLast().request.id());
+        answer(sent.remove(), 0);
+
+        pass(1_000);
+        assertThat(sent)
+                .extracting(copy -> copy.request.kind())
+                .containsExactly(Request.Kind.CANCEL, Request.Kind.READ);
+        answer(sent.getLast(), 0);
+        assertThat(wait.getNow(null)).isEqualTo(new byte[0]);
+    }
+
+    @Test
+    void a_second_copy_of_a_wait_is_cancelled_and_a_lost_one_is_repeated() {
+        CompletableFuture<byte[]> wait = awaitChange();
+        pass(2_100);
+        sent.clear();
+        calls.answered(1, Answer.notice(1, Answer.WAITING));
+        calls.answered(0, Answer.notice(1, Answer.WAITING));
+        calls.answered(0, Answer.failed(1, RequestFailure.NOT_READY, "cancelled"));
+        pass(100);
+        members[1] = 0;
+        calls.lost(1);
+        assertThat(sent)
+                .extracting(copy -> copy.request.kind() + " " + copy.connection)
+                .containsExactly("CANCEL 0", "AWAIT 2");
+        calls.stop();
+        assertThat(failureOf(wait)).isEqualTo(RequestFailure.STOPPED);
+    }
+
+    @Test
+    void waits_have_their_own_limit_and_all_end_if_no_member_answers() {
+        List<CompletableFuture<byte[]>> waits =
+                Stream.generate(this::awaitChange).limit(Waits.MAX_WAITS).toList();
+        assertThat(failureOf(awaitChange())).isEqualTo(RequestFailure.TOO_MANY_REQUESTS);
+        assertThat(sent).hasSize(256);
+        assertThat(propose()).isNotDone();
+        pass(10_000);
+        pass(5_000);
+        assertThat(waits).allMatch(CompletableFuture::isCompletedExceptionally);
+        assertThat(awaitChange()).isNotDone();
+        assertThat(sent.getLast().request.kind()).isEqualTo(Request.Kind.AWAIT);
     }
 }

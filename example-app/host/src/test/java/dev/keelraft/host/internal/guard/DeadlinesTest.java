@@ -27,4 +27,18 @@ class DeadlinesTest {
                 .isLessThanOrEqualTo(2048);
         assertThat(deadlines.overdue(6)).hasSize(10).noneMatch(HostFuture::isDone);
     }
+
+    @Test
+    void lasting_futures_are_overdue_at_their_deadline_and_fail_at_the_close() {
+        Deadlines deadlines = new Deadlines();
+        List<HostFuture<?>> futures = new ArrayList<>();
+        for (long deadline : new long[] {30, 10, 10}) {
+            futures.add(new HostFuture<>(new HostThreads(Optional.empty())));
+            deadlines.addLasting(futures.get(futures.size() - 1), deadline);
+        }
+        futures.get(1).cancel(false);
+        assertThat(deadlines.overdue(20)).isEqualTo(futures.subList(2, 3));
+        deadlines.close();
+        assertThat(futures).allMatch(HostFuture::isDone);
+    }
 }

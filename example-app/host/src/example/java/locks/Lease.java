@@ -1,0 +1,112 @@
+package locks;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.keelraft.host.RequestFailedException;
+import dev.keelraft.host.tcp.RemoteGroup;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+
+/** One acquisition of a lock of {@link Locks}. A claim that cannot be released expires by itself. */
+public final class Lease implements AutoCloseable {
+    private final RemoteGroup locks;
+    private final String name;
+    private final Duration duration;
+    private final String owner = UUID.randomUUID().toString();
+
+    private String token = "";
+    private volatile long endNanos;
+    private volatile boolean isClosed;
+
+    private Lease(RemoteGroup locks, String name, Duration duration) {
+        this.locks = locks;
+        this.name = name;
+        this.duration = duration;
+    }
+
+    /** Waits until all earlier callers have had the lock. The duration must be between a second and a year. */
+    public static Lease acquire(RemoteGroup locks, String name, Duration duration)
+            throws InterruptedException, ExecutionException {
+        if (duration.toSeconds() < 1 || duration.toDays() > 366) {
+            throw new IllegalArgumentException("a lease lasts between a second and a year: " + duration);
+        }
+        Lease lease = new Lease(locks, name, duration);
+        try {
+            // A waiter renews its claim too, so that a dead one leaves the queue.
+            while (!lease.take()) {
+                lease.awaitGrant();
+            }
+            return lease;
+        } catch (InterruptedException | ExecutionException e) {
+            var unused = lease.propose(locks, "release");
+            throw e;
+        }
+    }
+
+    private void awaitGrant() throws InterruptedException, ExecutionException {
+        try {
+            locks.withTimeout(duration.dividedBy(3))
+                    .awaitChange((owner + " " + name).getBytes(UTF_8), Locks.WAITING.getBytes(UTF_8))
+                    .get();
+        } catch (ExecutionException e) {
+            // The next take reports a lasting outage.
+            if (!(e.getCause() instanceof RequestFailedException)) {
+                throw e;
+            }
+        }
+    }
+
+    private boolean take() throws InterruptedException, ExecutionException {
+        endNanos = nextEnd();
+        token = new String(propose(locks, "take").get(), UTF_8);
+        if (token.startsWith("refused")) {
+            throw new IllegalArgumentException(token);
+        }
+        return !token.equals(Locks.WAITING) && isHeld();
+    }
+
+    /** Extends the lease, and returns whether it is held. Call it about three times in each duration. */
+    public boolean renew() throws InterruptedException {
+        long end = nextEnd();
+        try {
+            endNanos = token.equals(new String(propose(untilEnd(), "renew").get(), UTF_8)) ? end : System.nanoTime();
+        } catch (ExecutionException e) {
+            // The lease keeps its end.
+        }
+        return isHeld();
+    }
+
+    private RemoteGroup untilEnd() {
+        return locks.withTimeout(Duration.ofNanos(Math.max(1, endNanos - System.nanoTime())));
+    }
+
+    /* Counts from before the request, and allows for a leader whose clock runs 1 % faster. */
+    private long nextEnd() {
+        return System.nanoTime() + duration.toNanos() / 100 * 99;
+    }
+
+    private CompletableFuture<byte[]> propose(RemoteGroup group, String verb) {
+        // Each command is safe to repeat, so an expired session needs no inspection.
+        group.renewSession();
+        return group.propose((verb + " " + owner + " " + duration.toNanos() + " " + name).getBytes(UTF_8));
+    }
+
+    /** Returns whether no other owner can have the lock yet. The process may be paused right after the answer: see {@link #token}. */
+    public boolean isHeld() {
+        return !isClosed && endNanos - System.nanoTime() > 0;
+    }
+
+    /** Returns the fencing token, which sorts after that of each earlier owner. Let the protected resource reject earlier tokens. */
+    public String token() {
+        return token;
+    }
+
+    /** Releases the lock. Like {@link #renew}, waits at most until the lease ends. */
+    @Override
+    public void close() {
+        isClosed = true;
+        propose(untilEnd(), "release").handle((any, failure) -> true).join();
+    }
+}
