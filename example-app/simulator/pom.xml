@@ -14,6 +14,10 @@
   <name>Keel simulator</name>
   <description>Tests a state machine on real hosts in virtual time, with crashes, partitions and new members.</description>
 
+  <properties>
+    <keel.mutants.skip>false</keel.mutants.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.keelraft</groupId>
@@ -42,7 +46,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The banks of keel-host. -->
+        <!-- The banks and the locks of keel-host. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
         <executions>
@@ -68,6 +72,7 @@
             <testInclude>dev/keelraft/simulator/**</testInclude>
             <testInclude>dev/keelraft/testsupport/**</testInclude>
             <testInclude>rocks/*.java</testInclude>
+            <testInclude>locks/*.java</testInclude>
             <testInclude>**/MvStoreBank.java</testInclude>
             <testInclude>**/HeapBank.java</testInclude>
           </testIncludes>

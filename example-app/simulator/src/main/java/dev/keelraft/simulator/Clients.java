@@ -33,9 +33,9 @@ final class Clients {
         this.run = run;
     }
 
-    /** Returns the command of the user in one that has its number at the end. */
+    /** Returns a command without the number at its end. Those of a leader's job have none. */
     static byte[] commandOf(byte[] numbered) {
-        return Arrays.copyOf(numbered, numbered.length - END_BYTES);
+        return numberOf(numbered) == 0 ? numbered : Arrays.copyOf(numbered, numbered.length - END_BYTES);
     }
 
     /** Returns the number at the end of a command or an entry; 0 if it has none. */
@@ -80,7 +80,7 @@ final class Clients {
     /** Notes that a member has executed a command. */
     void executed(byte[] numbered, int count, byte[] answer) {
         Execution first = executions.putIfAbsent(numberOf(numbered), new Execution(count, answer));
-        if (first != null && first.count != count) {
+        if (numberOf(numbered) != 0 && first != null && first.count != count) {
             throw new Problem("a command is executed twice", Problem.textOf(commandOf(numbered)));
         }
     }

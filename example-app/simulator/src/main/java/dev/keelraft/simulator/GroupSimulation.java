@@ -4,6 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.host.DigestingStateMachine;
 import dev.keelraft.host.DiskStateMachine;
+import dev.keelraft.host.LeaderJob;
+import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RaftHost;
 import dev.keelraft.host.StateMachine;
 import dev.keelraft.testkit.RunPage;
@@ -67,7 +69,7 @@ public final class GroupSimulation<M extends StateMachine> {
 
     private GroupSimulation(Service.Maker<M> maker, boolean isOnDisk) {
         this(
-                new Service<>(maker, isOnDisk, Map.of(), Optional.empty(), Optional.empty()),
+                new Service<>(maker, isOnDisk, Map.of(), Optional.empty(), Optional.empty(), Jobs.none()),
                 Optional.empty(),
                 true,
                 Path.of("target", "simulations"));
@@ -108,6 +110,35 @@ public final class GroupSimulation<M extends StateMachine> {
     public GroupSimulation<M> invariant(String name, Predicate<M> holds) {
         return new GroupSimulation<>(
                 service.with(requireNonNull(name, "name"), requireNonNull(holds, "holds")),
+                commands,
+                checksFiles,
+                pages);
+    }
+
+    /**
+     * Returns a simulation in which each member {@linkplain RaftGroup#whileLeading registers} a leader job, and in which processes are also paused.
+     * The job runs in virtual time. It may block on the futures of its group and of its {@link dev.keelraft.host.Leadership}, one at a time, and must take its time
+     * from {@link dev.keelraft.host.Leadership#nanoTime}. A run fails if the job sleeps, or throws anything but a failed request during its term.
+     *
+     * @param job creates the job at each start of a member. Members with {@linkplain #upgradingFrom old code} run no job
+     * @since 0.5.0
+     */
+    public GroupSimulation<M> whileLeading(Function<RaftGroup<M>, LeaderJob> job) {
+        return new GroupSimulation<>(
+                service.with(service.jobs().with(requireNonNull(job, "job"))), commands, checksFiles, pages);
+    }
+
+    /**
+     * Returns a simulation that also checks a goal of the leader jobs, such as "all entries expire". The state must reach the goal within two virtual minutes after
+     * the clients' last command.
+     *
+     * @param name the name of the goal in the failure message
+     * @param holds checks the goal, without changing the state
+     * @since 0.5.0
+     */
+    public GroupSimulation<M> eventually(String name, Predicate<M> holds) {
+        return new GroupSimulation<>(
+                service.with(service.jobs().with(requireNonNull(name, "name"), requireNonNull(holds, "holds"))),
                 commands,
                 checksFiles,
                 pages);
@@ -202,7 +233,11 @@ public final class GroupSimulation<M extends StateMachine> {
         Quiet.begin();
         try {
             for (int i = 0; i < runs; i++) {
-                Story story = Story.of(first + i, generator, service.isOnDisk());
+                Story story = Story.of(
+                        first + i,
+                        generator,
+                        service.isOnDisk(),
+                        !service.jobs().makers().isEmpty());
                 if (i == 0 && service.isOnDisk() && checksFiles) {
                     isSyncChecked = checkFiles(story);
                 }
@@ -230,6 +265,10 @@ public final class GroupSimulation<M extends StateMachine> {
 
     /* A state machine that is not deterministic may pass the same story the next time. */
     private SimulationFailure failure(Story whole, Problem first) {
+        // Each further try would wait again.
+        if (first.breaks(JobThread.BLOCKS)) {
+            return new SimulationFailure(whole.seed(), first, List.of(), Optional.empty());
+        }
         Problem[] last = {first};
         Story shortest = whole.shortest(story -> {
             Optional<Problem> again = Run.of(service, story, Optional.empty()).problem();

@@ -39,12 +39,13 @@ final class Member<M extends StateMachine> {
 
     private static final int SEGMENT_BYTES = 64 << 10;
 
-    private record Running(Wal wal, RaftHost host, RaftGroup<? extends Watched<?>> group) {}
+    private record Running(Wal wal, RaftHost host, RaftGroup<? extends Watched<?>> group, Watcher watcher) {}
 
     final long id;
     private final Run<M> run;
     private final Path directory;
     private final Turns turns;
+    private final List<JobThread> jobs = new ArrayList<>();
     private final List<WatchedStore<M>> stores = new ArrayList<>();
 
     /** For each directory that a crash has left, how many commands its store had synced. */
@@ -121,7 +122,8 @@ final class Member<M extends StateMachine> {
                 run.network.new Port(CLUSTER, id, addressOf(id), turns::whileTurning, () -> {}),
                 options);
         try {
-            running = new Running(wal, host, startGroup(host, members));
+            RaftGroup<? extends Watched<?>> group = startGroup(host, members);
+            running = new Running(wal, host, group, new Watcher(run, group));
         } catch (IOException | RuntimeException e) {
             host.stop();
             host.close();
@@ -132,6 +134,30 @@ final class Member<M extends StateMachine> {
                 .ended()
                 .thenAccept(end -> end.ifPresent(failure -> run.network.in(0, () -> failed(started, failure))));
         turns.of(host);
+        started.watcher.watch();
+        if (hasNewCode || run.service.old().isEmpty()) {
+            run.service.jobs().register(started.group, this::beginJob, problem -> run.found(problem, id));
+        }
+    }
+
+    private void beginJob(Runnable task) {
+        JobThread thread = new JobThread(run, this, task);
+        jobs.add(thread);
+        thread.begin();
+    }
+
+    /** Stops the host and its jobs for some time. Its clock continues. */
+    void pause(long millis) {
+        turns.pause(millis);
+    }
+
+    long pauseMillis() {
+        return turns.pauseMillis();
+    }
+
+    /** Returns how many commands the client that waits at this member knows of. */
+    int watchedCommands() {
+        return requireNonNull(running).watcher.known();
     }
 
     private RaftGroup<? extends Watched<?>> startGroup(RaftHost host, Map<Long, String> members) throws IOException {
@@ -188,6 +214,9 @@ final class Member<M extends StateMachine> {
             // A leadership transfer would wait in real time.
             stopped.host.stop();
             stopped.host.close();
+            stopped.watcher.stop();
+            jobs.forEach(JobThread::kill);
+            jobs.clear();
         }
     }
 

@@ -42,7 +42,11 @@ final class Problem extends RuntimeException {
     }
 
     boolean isLike(Problem other) {
-        return rule.equals(other.rule);
+        return breaks(other.rule);
+    }
+
+    boolean breaks(String other) {
+        return rule.equals(other);
     }
 
     /** Returns a command or an answer as text if it is one, and otherwise in hexadecimal. */

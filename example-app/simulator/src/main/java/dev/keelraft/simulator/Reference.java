@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +65,10 @@ final class Reference<M extends StateMachine> implements AutoCloseable {
         service.checkInvariants(original, "in the empty state");
         events.add(new Event(0, Optional.empty(), Optional.empty(), 1, new byte[0], service.stateOf(original)));
         writer = service.snapshot(original);
+    }
+
+    boolean satisfies(Predicate<M> condition) {
+        return condition.test(original);
     }
 
     boolean needsTime() {

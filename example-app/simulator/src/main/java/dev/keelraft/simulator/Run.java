@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -133,7 +134,20 @@ final class Run<M extends StateMachine> {
         } else {
             requireService(broken);
         }
+        service.jobs().goals().forEach(this::requireGoal);
         reference.end();
+    }
+
+    private void requireGoal(String name, Predicate<M> holds) {
+        String rule = "the goal \"" + name + "\"";
+        long end = network.millis() + PATIENCE_MILLIS;
+        while (!Problem.unless(rule, () -> reference.satisfies(holds))) {
+            int executed = reference.size();
+            if (!runUntil(end - network.millis(), () -> reference.size() > executed)) {
+                throw new Problem(
+                        rule + " is not reached", PATIENCE_MILLIS / 1000 + " s after the last command of a client");
+            }
+        }
     }
 
     private void recover() throws IOException {
@@ -172,6 +186,7 @@ final class Run<M extends StateMachine> {
             case KILL, STAYS_DOWN -> member.crash(false);
             case POWER_LOSS -> member.crash(true);
             case FAILED_COMMAND -> member.failsNext(true);
+            case PAUSE -> member.pause(dice.between(500, 5_000));
             case ISOLATE, STAYS_CUT_OFF -> network.isolate(member.id);
             case LOSE_MESSAGES -> network.lose(dice.between(10, 300));
             case HEAL -> heal();
@@ -248,6 +263,11 @@ final class Run<M extends StateMachine> {
                 () -> member.group().orElseThrow().read(watched -> watched.count));
         if (count < executed) {
             throw new Problem("a read misses commands", member + " has " + count + " of " + executed);
+        }
+        if (!runUntil(mostMillis, () -> member.watchedCommands() >= count)) {
+            throw new Problem(
+                    "a waiting read is not woken",
+                    "its client at " + member + " knows " + member.watchedCommands() + " of " + count + " commands");
         }
     }
 

@@ -35,7 +35,8 @@ record Service<M extends StateMachine>(
         boolean isOnDisk,
         Map<String, Predicate<M>> invariants,
         Optional<Function<M, ?>> view,
-        Optional<Service<StateMachine>> old) {
+        Optional<Service<StateMachine>> old,
+        Jobs<M> jobs) {
     /** The time before the first command. The clocks of the members are hours away from it, and from each other. */
     static final Instant START = Instant.parse("2030-01-01T00:00:00Z");
 
@@ -47,11 +48,15 @@ record Service<M extends StateMachine>(
     Service<M> with(String name, Predicate<M> holds) {
         Map<String, Predicate<M>> more = new LinkedHashMap<>(invariants);
         more.merge(name, holds, Predicate::and);
-        return new Service<>(maker, isOnDisk, more, view, old);
+        return new Service<>(maker, isOnDisk, more, view, old, jobs);
+    }
+
+    Service<M> with(Jobs<M> next) {
+        return new Service<>(maker, isOnDisk, invariants, view, old, next);
     }
 
     Service<M> comparing(Function<M, ?> next) {
-        return new Service<>(maker, isOnDisk, invariants, Optional.of(next), old);
+        return new Service<>(maker, isOnDisk, invariants, Optional.of(next), old, jobs);
     }
 
     Service<M> upgradingFrom(Maker<StateMachine> oldMaker) {
@@ -60,7 +65,9 @@ record Service<M extends StateMachine>(
                 isOnDisk,
                 invariants,
                 view,
-                Optional.of(new Service<>(oldMaker, isOnDisk, Map.of(), Optional.empty(), Optional.empty())));
+                Optional.of(
+                        new Service<>(oldMaker, isOnDisk, Map.of(), Optional.empty(), Optional.empty(), Jobs.none())),
+                jobs);
     }
 
     M open(Path directory) {

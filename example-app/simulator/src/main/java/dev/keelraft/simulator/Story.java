@@ -38,6 +38,7 @@ record Story(long seed, List<Step> steps) {
         KILL("is killed"),
         POWER_LOSS("loses power"),
         FAILED_COMMAND("fails at the end of its next command"),
+        PAUSE("is paused for some seconds"),
         ISOLATE("is cut off"),
         LOSE_MESSAGES("and the others lose messages"),
         HEAL("and the others are connected, and start if they are down"),
@@ -69,12 +70,13 @@ record Story(long seed, List<Step> steps) {
         }
     }
 
-    static Story of(long seed, Function<RandomGenerator, byte[]> generator, boolean isOnDisk) {
+    static Story of(long seed, Function<RandomGenerator, byte[]> generator, boolean isOnDisk, boolean hasJobs) {
         Dice dice = new Dice(seed);
         Dice forCommands = new Dice(dice.nextLong());
         List<Kind> faults = new ArrayList<>(List.of(
                 Kind.KILL, Kind.ISOLATE, Kind.LOSE_MESSAGES, Kind.REPLACE, Kind.HEAL, Kind.HEAL, Kind.HEAL, Kind.HEAL));
         faults.addAll(isOnDisk ? List.of(Kind.POWER_LOSS, Kind.POWER_LOSS, Kind.FAILED_COMMAND) : List.of(Kind.KILL));
+        faults.addAll(hasJobs ? List.of(Kind.PAUSE, Kind.PAUSE) : List.of());
         List<Step> steps = new ArrayList<>();
         for (int i = 0; i <= STEPS + LAST_COMMANDS; i++) {
             int place = dice.nextInt(Run.MEMBERS);

@@ -15,8 +15,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** A run ends with a member that stays broken. */
 class BrokenMemberTest {
-    private static final Service<HeapBank> BANK =
-            new Service<>(directory -> new HeapBank(), false, Map.of(), Optional.empty(), Optional.empty());
+    private static final Service<HeapBank> BANK = new Service<>(
+            directory -> new HeapBank(), false, Map.of(), Optional.empty(), Optional.empty(), Jobs.none());
     private static final Step COMMAND = new Step(Kind.COMMAND, 0, "open a 100 Ada".getBytes(UTF_8), 0);
 
     private static Step step(Kind kind, int place) {
@@ -29,7 +29,7 @@ class BrokenMemberTest {
 
     @Test
     void each_story_has_commands_after_its_permanent_fault() {
-        List<Kind> kinds = Story.of(1, BankSimulationTest::command, false).steps().stream()
+        List<Kind> kinds = Story.of(1, BankSimulationTest::command, false, false).steps().stream()
                 .map(Step::kind)
                 .dropWhile(kind -> !Kind.PERMANENT.contains(kind))
                 .toList();

@@ -66,6 +66,11 @@ public final class Turns {
         of(host);
     }
 
+    /** Returns how long the pause still lasts; zero or less if there is none. */
+    public long pauseMillis() {
+        return pausedUntil - network.millis();
+    }
+
     private void turnIn(long millis) {
         long at = Math.max(network.millis() + millis, pausedUntil);
         RaftHost turned = host;
