@@ -22,9 +22,12 @@ import dev.keelraft.model.MessageType;
 import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.wal.WalLocked;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -263,7 +266,6 @@ class RescueTest {
         VirtualHosts hosts = withReleasedLogs(more);
         loseStore(hosts, 1);
         if (hasRestarted) {
-            // This leaves an empty store.
             startOnDisk(hosts, 3, 1);
             hosts.close(1);
         }
@@ -271,6 +273,32 @@ class RescueTest {
         assertThat(rescueAll(hosts, Set.of(2L, 3L), 1, 4))
                 .contains("member " + rescuer + " rescues it", "become [1, 4]");
         assertThat(countOf(hosts, startOnDisk(hosts, 3, 1, 4))).isEqualTo(200);
+    }
+
+    @Test
+    void an_old_copy_of_a_store_does_not_pass_for_the_state() throws IOException {
+        VirtualHosts hosts = withReleasedLogs(0);
+        Map<Path, byte[]> copy = new LinkedHashMap<>();
+        for (Path file : StoreDirectories.list(
+                hosts.directory(1).resolve("stores").resolve("1").resolve("0"))) {
+            copy.put(file, Files.readAllBytes(file));
+        }
+        Map<Long, RaftGroup<ScriptedStore>> groups = startOnDisk(hosts, 3, 1, 2, 3, 4);
+        countOf(hosts, groups);
+        for (int i = 0; i < 200; i++) {
+            hosts.answer(requireNonNull(groups.get(1L)).propose(new byte[100]));
+        }
+        hosts.network.run(1_000);
+        LongStream.rangeClosed(1, 4).forEach(hosts::close);
+        for (Map.Entry<Path, byte[]> file : copy.entrySet()) {
+            Files.delete(file.getKey());
+            Files.write(file.getKey(), file.getValue(), StandardOpenOption.CREATE_NEW);
+        }
+        startOnDisk(hosts, 3, 1);
+        hosts.close(1);
+
+        assertThat(rescueAll(hosts, Set.of(2L, 3L), 1, 4)).contains("member 4 rescues it");
+        assertThat(countOf(hosts, startOnDisk(hosts, 3, 1, 4))).isEqualTo(400);
     }
 
     @Test

@@ -111,6 +111,7 @@ class UserCodeTest {
                 "a command that is executed",
                 () -> group.propose(COMMAND)
                         .handle((answer, failure) -> stuck.isDone())
+                        .orTimeout(Await.SECONDS, TimeUnit.SECONDS)
                         .join());
 
         for (CompletableFuture<?> request :

@@ -231,9 +231,9 @@ class CallsTest {
     @Test
     void renewing_a_session_that_has_not_expired_moves_no_command_to_another_session() {
         var unused = propose();
-        fail(sent.remove(), RequestFailure.LEADER_FAILED);
 
         calls.renewSession(1);
+        fail(sent.remove(), RequestFailure.LEADER_FAILED);
         pass(100);
 
         assertThat(sent)

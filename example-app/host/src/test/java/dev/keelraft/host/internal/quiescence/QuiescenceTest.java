@@ -848,6 +848,22 @@ class QuiescenceTest {
     }
 
     @Test
+    void a_process_that_starts_while_it_is_cut_off_asks_for_the_leaders_when_the_link_is_back() {
+        startAll();
+        List<Integer> led = ledBy(1, 2);
+        lost = between(1, 2).or(between(2, 3));
+        members.remove(2L);
+        Objects.requireNonNull(disks.get(2L)).crash(new Random(1));
+        start(2);
+        tick(3);
+
+        lost = packet -> false;
+        tick(4);
+
+        assertThat(ledBy(1, 2)).containsAll(led);
+    }
+
+    @Test
     void a_follower_that_has_missed_its_leader_for_a_moment_protects_it_again() {
         startAll();
         List<Long> terms = terms(1);
