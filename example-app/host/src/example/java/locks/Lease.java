@@ -16,6 +16,7 @@ public final class Lease implements AutoCloseable {
     private final Duration duration;
     private final String owner = UUID.randomUUID().toString();
 
+    private CompletableFuture<byte[]> taking = new CompletableFuture<>();
     private String token = "";
     private volatile long endNanos;
     private volatile boolean isClosed;
@@ -40,7 +41,9 @@ public final class Lease implements AutoCloseable {
             }
             return lease;
         } catch (InterruptedException | ExecutionException e) {
-            var unused = lease.propose(locks, "release");
+            // Commands in flight are executed in any order.
+            var unused =
+                    lease.taking.handle((any, failure) -> true).thenCompose(any -> lease.propose(locks, "release"));
             throw e;
         }
     }
@@ -60,18 +63,21 @@ public final class Lease implements AutoCloseable {
 
     private boolean take() throws InterruptedException, ExecutionException {
         endNanos = nextEnd();
-        token = new String(propose(locks, "take").get(), UTF_8);
+        taking = propose(locks, "take");
+        token = new String(taking.get(), UTF_8);
         if (token.startsWith("refused")) {
             throw new IllegalArgumentException(token);
         }
         return !token.equals(Locks.WAITING) && isHeld();
     }
 
-    /** Extends the lease, and returns whether it is held. Call it about three times in each duration. */
+    /** Extends the lease, and returns whether it is held; false is final. Call it about three times in each duration. */
     public boolean renew() throws InterruptedException {
         long end = nextEnd();
         try {
-            endNanos = token.equals(new String(propose(untilEnd(), "renew").get(), UTF_8)) ? end : System.nanoTime();
+            boolean isRenewed = isHeld()
+                    && token.equals(new String(propose(untilEnd(), "renew").get(), UTF_8));
+            endNanos = isRenewed && isHeld() ? end : System.nanoTime();
         } catch (ExecutionException e) {
             // The lease keeps its end.
         }
@@ -103,10 +109,12 @@ public final class Lease implements AutoCloseable {
         return token;
     }
 
-    /** Releases the lock. Like {@link #renew}, waits at most until the lease ends. */
+    /** Releases the lock, or gives up after five seconds. */
     @Override
     public void close() {
         isClosed = true;
-        propose(untilEnd(), "release").handle((any, failure) -> true).join();
+        propose(locks.withTimeout(Duration.ofSeconds(5)), "release")
+                .handle((any, failure) -> true)
+                .join();
     }
 }

@@ -28,7 +28,7 @@ public final class Locks implements StateMachine {
     private static final Pattern CLAIM =
             Pattern.compile("(take|renew|release) (\\S{1,100}) (\\d{1,18}) (.{1,1000})", Pattern.DOTALL);
     private static final Pattern TICK = Pattern.compile("tick (\\d{1,18}) (\\d{1,18}) (\\d{1,18})");
-    /** A new leader continues from the last tick, so elections cannot prolong a lease without end. */
+    /** A new leader continues from the last tick, so an election does not start the leases again. */
     private static final long MAX_PAUSE_NANOS = Duration.ofSeconds(1).toNanos();
 
     /** The token is {@link #WAITING} until the lock is granted. */
