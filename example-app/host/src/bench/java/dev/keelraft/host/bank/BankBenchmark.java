@@ -137,7 +137,7 @@ public final class BankBenchmark {
                         LOG_BYTES);
                 banks.put(name, bank.startThree());
                 bank.ask(bank.leader(), "fill " + accounts + " 4");
-                bank.ask(bank.leader(), "transfers " + accounts + " 1024 20");
+                bank.ask(bank.leader(), "transfers " + accounts + " 1024 60");
             }
             for (int turn = 0; turn < turns; turn++) {
                 banks.forEach((store, bank) -> rates.computeIfAbsent(store, any -> new ArrayList<>())
