@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -229,6 +230,32 @@ class AwaitChangeTest {
         assertThat(members.answer(outdated))
                 .as("a new wait does not queue behind the pass")
                 .isLessThan(200);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void costly_waits_that_end_together_let_other_requests_through(boolean areRemote) {
+        List<Integer> overtaking = new ArrayList<>();
+        Function<Diary, byte[]> query = diary -> {
+            members.spend(leader, 6_000_000);
+            int before = ++queries;
+            members.group(leader).readLocal(0, any -> overtaking.add(queries - before));
+            return new byte[1];
+        };
+        services.put(leader, new Service(leader, 1 << 20));
+        services.get(leader).serve(members.group(leader), (diary, any) -> query.apply(diary));
+        RemoteClient client = new RemoteClient(members.network, new Dice(1), services::get, reported::add);
+        client.work();
+        Duration timeout = Duration.ofSeconds(4);
+
+        Stream.generate(() -> areRemote
+                        ? client.awaitChange(GROUP, new byte[1], timeout)
+                        : members.group(leader).withTimeout(timeout).awaitChange(query, new byte[1]))
+                .limit(20)
+                .toList()
+                .forEach(members::answer);
+
+        assertThat(overtaking).hasSizeGreaterThan(35).isSubsetOf(0, 1);
     }
 
     @Test

@@ -11,12 +11,15 @@ import java.util.Optional;
  *
  * @param id the same for each copy of the request, and higher for each later request of the client. It is the number of
  *     a command
- * @param session 0 for {@link Kind#OPEN} and {@link Kind#READ}. {@link Kind#AWAIT} has the length of its query here
+ * @param session 0 for {@link Kind#OPEN} and {@link Kind#READ}. {@link Kind#AWAIT} has the length of its query here, or {@link #NOTHING_KNOWN}
  * @param acknowledgedBelow see {@link CommandName}. A read has its {@link #timeoutMillis} here
  */
 public record Request(long id, Kind kind, long group, long session, long acknowledgedBelow, byte[] data) {
     /** The bytes before the data. */
     public static final int HEAD_BYTES = 1 + 4 * Long.BYTES;
+
+    /** Marks a wait whose data is only the query, and which takes any result. */
+    static final int NOTHING_KNOWN = -1;
 
     /** The kinds, each with its number on the wire. */
     public enum Kind {
@@ -47,10 +50,16 @@ public record Request(long id, Kind kind, long group, long session, long acknowl
 
     /** Returns the plain read of an {@link Kind#AWAIT}, for a port that cannot let it wait. */
     public Request asRead() {
-        if (session < 0 || session > data.length) {
+        if (session < NOTHING_KNOWN || session > data.length) {
             throw new IllegalArgumentException("invalid length of a query: " + session);
         }
-        return new Request(id, Kind.READ, group, 0, acknowledgedBelow, Arrays.copyOf(data, (int) session));
+        return new Request(
+                id,
+                Kind.READ,
+                group,
+                0,
+                acknowledgedBelow,
+                session == NOTHING_KNOWN ? data : Arrays.copyOf(data, (int) session));
     }
 
     public int bytes() {

@@ -54,7 +54,9 @@ public final class Service {
         /* A wait beyond the limits becomes a plain read, which the client repeats. */
         CompletableFuture<byte[]> await(Request request, ServedReads reads, ServedWaits waits, Runnable begun) {
             Request read = request.asRead();
-            byte[] known = Arrays.copyOfRange(request.data(), read.data().length, request.data().length);
+            byte[] known = request.session() == Request.NOTHING_KNOWN
+                    ? null
+                    : Arrays.copyOfRange(request.data(), read.data().length, request.data().length);
             Function<M, byte[]> query = state -> query(state, read.data().clone());
             GroupHandle handle = GroupAccess.parts().handleOf(group);
             return waits.add(

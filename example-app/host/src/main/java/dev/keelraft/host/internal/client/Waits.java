@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  *
  * <p>Each <i>attempt</i> is a usual request until a member answers {@link Answer#WAITING}. From then on only this class knows it, so it holds back no
  * acknowledgement, and is no silence. An attempt that fails, or brings the known result, is repeated after a tick: that is how a client polls an older
- * port. At the timeout, the last attempt is a plain read.
+ * port. At the timeout, the last attempt takes any result.
  */
 final class Waits {
     static final int MAX_WAITS = 16_384;
@@ -156,7 +156,12 @@ final class Waits {
     private void begin(Wait wait) {
         long leftNanos = wait.deadlineNanos - clock.nanos();
         wait.attempt = wait.isLastRead
-                ? requests.begin(wait.group, Request.Kind.READ, 0, Arrays.copyOf(wait.data, wait.queryBytes), leftNanos)
+                ? requests.begin(
+                        wait.group,
+                        Request.Kind.AWAIT,
+                        Request.NOTHING_KNOWN,
+                        Arrays.copyOf(wait.data, wait.queryBytes),
+                        leftNanos)
                 : requests.begin(
                         wait.group, Request.Kind.AWAIT, wait.queryBytes, wait.data, leftNanos + LAST_READ_NANOS);
         byAttempt.put(wait.attempt, wait);

@@ -38,7 +38,7 @@ public final class Waiters {
         final ReplicatedState.Query<T> query;
         final @Nullable Object known;
         final CompletableFuture<T> answer;
-        final Runnable lastRead;
+        final Runnable atDeadline;
 
         boolean isRunning;
         /** Whether a later pass has skipped this waiter, because its query was still running. */
@@ -50,13 +50,13 @@ public final class Waiters {
                 ReplicatedState.Query<T> query,
                 @Nullable Object known,
                 CompletableFuture<T> answer,
-                Runnable lastRead) {
+                Runnable atDeadline) {
             this.number = number;
             this.deadlineNanos = deadlineNanos;
             this.query = query;
             this.known = known;
             this.answer = answer;
-            this.lastRead = lastRead;
+            this.atDeadline = atDeadline;
         }
     }
 
@@ -92,24 +92,32 @@ public final class Waiters {
     }
 
     /**
-     * Adds a waiter, which leaves when its future completes. Returns false if there are too many.
+     * Adds a waiter, which leaves when its future completes. Fails it if there are too many.
      *
-     * @param lastRead runs at the deadline, and must complete the future
+     * @param atDeadline must see to it that the future completes
      */
-    public synchronized <T> boolean add(
+    public <T> void add(
             ReplicatedState.Query<T> query,
             @Nullable Object known,
             long deadlineNanos,
             CompletableFuture<T> answer,
-            Runnable lastRead) {
+            Runnable atDeadline) {
+        Waiter<T> waiter = new Waiter<>(count++, deadlineNanos, query, known, answer, atDeadline);
+        if (admit(waiter)) {
+            var unused = answer.whenComplete((any, failure) -> remove(waiter));
+        } else {
+            answer.completeExceptionally(new RequestFailedException(
+                    RequestFailure.TOO_MANY_REQUESTS, Reads.MAX_WAITING + " reads wait for a change of this group"));
+        }
+    }
+
+    private synchronized boolean admit(Waiter<?> waiter) {
         if (all.size() >= Reads.MAX_WAITING) {
             return false;
         }
-        Waiter<T> waiter = new Waiter<>(count++, deadlineNanos, query, known, answer, lastRead);
         all.add(waiter);
-        share.count(1);
         owed.add(waiter);
-        var unused = answer.whenComplete((any, failure) -> remove(waiter));
+        share.count(1);
         return true;
     }
 
@@ -137,7 +145,7 @@ public final class Waiters {
         Waiter<?> first;
         while ((first = first()) != null && first.deadlineNanos - now <= 0) {
             remove(first);
-            first.lastRead.run();
+            first.atDeadline.run();
         }
         if (first == null) {
             clearPass();

@@ -17,8 +17,8 @@ import dev.keelraft.host.internal.group.LeaderWork;
 import dev.keelraft.host.internal.group.MemberChanges;
 import dev.keelraft.host.internal.group.MemberChanges.Goal;
 import dev.keelraft.host.internal.group.MemberChanges.Wish;
-import dev.keelraft.host.internal.group.Reads;
 import dev.keelraft.host.internal.group.Survey;
+import dev.keelraft.host.internal.group.Waiters;
 import dev.keelraft.host.internal.group.Write;
 import dev.keelraft.host.internal.group.Writes;
 import dev.keelraft.host.internal.guard.RequestValidator;
@@ -170,21 +170,26 @@ public final class GroupHandle {
         long deadline = validator.deadline(timeout);
         CompletableFuture<T> answer = validator.lastingFuture(
                 (deadline - firstDeadline > 0 ? deadline : firstDeadline) + RequestValidator.nanosOf(perRead));
+        Runnable late = () -> answer.completeExceptionally(new RequestFailedException(
+                RequestFailure.TOO_MANY_REQUESTS, "the queries of other waits have left no time for the last read"));
+        // Many waits can end at once, so the last query waits for a slice too. Every result differs from a new object.
         Runnable lastRead = () -> {
             long last = validator.deadline(perRead);
-            group.serve(() -> driver.reads().add(last, onState(answer, state -> run(query, state, last, answer))));
+            group.serve(() -> driver.reads()
+                    .add(last, onState(answer, state -> waiters().add(query, new Object(), last, answer, late))));
         };
         CompletableFuture<Object> first = onState(answer, state -> {
-            if (driver.reads().waiters(driver.context()).add(query, known, deadline, answer, lastRead)) {
+            waiters().add(query, known, deadline, answer, lastRead);
+            if (!answer.isDone()) {
                 begun.run();
-            } else {
-                answer.completeExceptionally(new RequestFailedException(
-                        RequestFailure.TOO_MANY_REQUESTS,
-                        Reads.MAX_WAITING + " reads wait for a change of this group"));
             }
         });
         group.submit(first, 0, () -> driver.reads().add(firstDeadline, first));
         return answer;
+    }
+
+    private Waiters waiters() {
+        return driver.reads().waiters(driver.context());
     }
 
     /** Returns a future that fails if this member does not keep up with the group, so that its waiters would miss changes. */

@@ -160,6 +160,7 @@ public final class LoopThread {
      * counts, and a member that is busy does not believe that its leader is gone.
      */
     public void turn(long nowNanos) {
+        parts.beginTurn();
         for (int i = 0; i < BEGINNINGS_PER_TURN && canBegin(); i++) {
             arrived.remove().begin();
         }

@@ -73,4 +73,10 @@ public final class LoopParts {
             waiterShare.noteEntries();
         }
     }
+
+    public void beginTurn() {
+        if (waiterShare != null) {
+            waiterShare.beginTurn();
+        }
+    }
 }

@@ -33,10 +33,16 @@ public final class WaiterShare {
     private final AtomicInteger waiters = new AtomicInteger();
     private boolean hasNewEntries;
     private long quietNanos;
+    /** What the waiters have spent in this turn of the thread. Between two turns, commands and ticks arrive. */
+    private long turnNanos;
 
     WaiterShare(long now) {
         paidNanos = now - PARTS * SLICE_NANOS;
         quietNanos = now;
+    }
+
+    void beginTurn() {
+        turnNanos = 0;
     }
 
     void noteEntries() {
@@ -56,6 +62,7 @@ public final class WaiterShare {
         }
         boolean hasTimeForAll = now - paidNanos > PARTS * SLICE_NANOS / 2;
         long pause = hasTimeForAll || isNext(group) ? pauseNanos(now) : Long.MAX_VALUE;
+        pause = turnNanos < SLICE_NANOS ? pause : Math.max(pause, 1);
         if (pause > 0) {
             line.add(group);
         } else {
@@ -85,6 +92,7 @@ public final class WaiterShare {
 
     /** Notes time that the waiters have spent. Time that only a quiet thread has allowed is free. */
     public void spend(long nanos, long now) {
+        turnNanos += Math.max(0, nanos);
         if (nanos > 0 && (paidNanos - now <= 0 || quietNanos - now > 0)) {
             paidNanos =
                     now + Math.min(Math.max(paidNanos - now, -PARTS * SLICE_NANOS) + PARTS * nanos, MAX_PAUSE_NANOS);

@@ -643,7 +643,7 @@ class CallsTest {
         pass(1_000);
         assertThat(sent)
                 .extracting(copy -> copy.request.kind())
-                .containsExactly(Request.Kind.CANCEL, Request.Kind.READ);
+                .containsExactly(Request.Kind.CANCEL, Request.Kind.AWAIT);
         answer(sent.getLast(), 0);
         assertThat(wait.getNow(null)).isEqualTo(new byte[0]);
     }
