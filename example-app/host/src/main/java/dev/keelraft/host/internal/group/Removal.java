@@ -71,7 +71,8 @@ final class Removal {
     /**
      * Answers a member that may have been removed. That member belongs to the group at a place of its own log. If it is
      * no member at a later place that this one has applied, it was removed in between. This member says nothing if it
-     * has a new directory, with which it may have another history.
+     * has a new directory, with which it may have another history. Nor does it answer while the group may still need
+     * the vote of the other member, which stops at the answer.
      */
     void answer(MembershipQuestion question) {
         AppliedState applied = context.applied();
@@ -80,6 +81,7 @@ final class Removal {
         if (isLater
                 && applied.index() >= question.knownCommit()
                 && !applied.hasMember(question.from())
+                && isLastChangeKnown()
                 && !context.isClaimed()
                 && (question.incarnation() == 0 || question.incarnation() == context.incarnation())) {
             context.transport()
@@ -87,6 +89,15 @@ final class Removal {
                             context.group(),
                             new NotAMember(context.member(), question.from(), question.lastIndex()).encode());
         }
+    }
+
+    /* A new leader that knows the commit appends no notice: its first entry serves as one. */
+    private boolean isLastChangeKnown() {
+        AppliedState applied = context.applied();
+        if (applied.awaitsNotice()) {
+            return view.leads() && context.node().status().lastIndex() == applied.index();
+        }
+        return view.hasLeader();
     }
 
     /** Takes an answer, and returns whether this member is removed. */

@@ -8,6 +8,7 @@ import dev.keelraft.host.internal.threads.Worker;
 import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
+import dev.keelraft.model.EntryType;
 import dev.keelraft.model.Snapshot;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -28,6 +29,8 @@ public final class AppliedState {
     private long term;
     private ConfState confState;
     private boolean hasAlwaysHadOneVoter;
+
+    private boolean awaitsNotice;
     private long extraIndexes;
     private int format;
     private volatile int version;
@@ -101,6 +104,14 @@ public final class AppliedState {
     /** Returns whether this run has applied the log from its first entry on, and has never seen a second voter. */
     public boolean hasAlwaysHadOneVoter() {
         return hasAlwaysHadOneVoter;
+    }
+
+    /**
+     * Returns whether a voter has left, and the leader's empty entry has yet to follow. Until then, the other voters may not have stored
+     * that the change is committed: see {@link dev.keelraft.Deviation#LEAVING_VOTER_LEARNS_LAST}. A snapshot does not keep this fact.
+     */
+    public boolean awaitsNotice() {
+        return awaitsNotice;
     }
 
     /** Returns the place of the last applied entry. */
@@ -195,6 +206,9 @@ public final class AppliedState {
      */
     public void reconfigure(Entry entry, ConfState members, Optional<ConfChange> change) {
         hasAlwaysHadOneVoter &= members.voters().size() == 1 && !members.isJoint();
+        awaitsNotice |= !members.isJoint()
+                && !(members.voters().containsAll(confState.voters())
+                        && members.voters().containsAll(confState.votersOutgoing()));
         change.ifPresent(this::note);
         confState = members;
         moveTo(entry);
@@ -216,6 +230,10 @@ public final class AppliedState {
 
     /** Notes that an entry is applied. */
     public void moveTo(Entry entry) {
+        // The first entry of a term is empty too, but can be older than the commit.
+        if (awaitsNotice && entry.term() == term && entry.type() == EntryType.NORMAL && entry.data().length == 0) {
+            awaitsNotice = false;
+        }
         index = entry.index();
         term = entry.term();
         state.applied(entry, confState);
@@ -231,6 +249,7 @@ public final class AppliedState {
         term = snapshot.term();
         confState = snapshot.confState();
         hasAlwaysHadOneVoter = false;
+        awaitsNotice = false;
         follow();
     }
 

@@ -14,14 +14,23 @@ import dev.keelraft.host.RequestFailure;
 import dev.keelraft.host.fixtures.Diary;
 import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.fixtures.VirtualMembers;
+import dev.keelraft.host.internal.state.AppliedState;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.ConfChange;
+import dev.keelraft.model.ConfState;
+import dev.keelraft.model.Entry;
+import dev.keelraft.model.EntryType;
+import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -45,6 +54,56 @@ class RemovalTest {
 
         assertThat(members.answer(again.health()).state()).isEqualTo(Health.State.REMOVED);
         assertThat(members.failure(again.readLocal(0, Diary::lines))).isEqualTo(RequestFailure.STOPPED);
+    }
+
+    @Test
+    void a_voter_is_not_sent_away_before_the_others_have_stored_that_its_removal_is_committed() {
+        long leaving = members.follower();
+        members.write(leaving, "all");
+        Predicate<Message> toLeaving = message -> message.to() == leaving && message.type() == MessageType.APPEND;
+        members.network.drop(toLeaving.or(message -> message.body() instanceof Body.Append append
+                && append.entries().stream().anyMatch(entry -> entry.data().length == 0)));
+
+        var unused = members.group(members.leader()).remove(leaving);
+        members.network.run(6 * ELECTION_MILLIS);
+        assertThat(members.group(leaving).ended()).isNotDone();
+
+        members.network.drop(toLeaving);
+        assertThat(members.answer(members.group(leaving).ended())).containsInstanceOf(MemberRemovedException.class);
+    }
+
+    @Test
+    void the_first_entry_of_a_term_does_not_show_that_a_removal_is_known(@TempDir Path directory) {
+        AppliedState applied = new GroupParts(directory).context.applied();
+        applied.reconfigure(
+                new Entry(2, 11, EntryType.CONF_CHANGE_V2, new byte[0]),
+                ConfState.of(List.of(7L, 8L)),
+                Optional.empty());
+
+        applied.moveTo(Entry.normal(3, 12, new byte[0]));
+        assertThat(applied.awaitsNotice()).isTrue();
+
+        applied.moveTo(Entry.normal(3, 13, new byte[0]));
+        assertThat(applied.awaitsNotice()).isFalse();
+    }
+
+    @Test
+    void a_group_without_a_leader_sends_no_member_away() {
+        long leader = members.leader();
+        long removed = members.follower();
+        members.write(removed, "all");
+        members.kill(removed);
+        members.answer(members.group(leader).remove(removed));
+        members.write(6 - leader - removed, "later");
+        members.kill(leader);
+        members.network.run(5 * ELECTION_MILLIS);
+
+        RaftGroup<Diary> again = members.startMember(removed);
+        members.network.run(5 * ELECTION_MILLIS);
+        assertThat(again.ended()).isNotDone();
+
+        members.startMember(leader);
+        assertThat(members.answer(again.ended())).containsInstanceOf(MemberRemovedException.class);
     }
 
     @Test

@@ -126,6 +126,8 @@ class RunningNodeTest {
             hosts.close(id);
             hosts.startMember(id);
         });
+        // Only a group with a leader confirms a removal.
+        hosts.network.run(3_000);
 
         start();
 
