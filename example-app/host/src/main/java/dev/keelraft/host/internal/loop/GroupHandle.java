@@ -302,6 +302,10 @@ public final class GroupHandle {
         return driver.view().replicas();
     }
 
+    public boolean wasMember() {
+        return driver.view().wasMember();
+    }
+
     /** Returns what queries get, without waiting for the loop thread. */
     public Object view() {
         return group.state().view();

@@ -70,6 +70,7 @@ public final class GroupView {
     private long historyEnd;
 
     private volatile GroupStatus status;
+    private volatile boolean wasMember;
 
     /** Begins with what the log has, and without members. */
     public GroupView(GroupContext context) {
@@ -196,6 +197,14 @@ public final class GroupView {
         return status;
     }
 
+    /**
+     * Returns whether this member has led or got a heartbeat since its start. An append proves nothing: leaders send
+     * those to former members too. Any thread.
+     */
+    public boolean wasMember() {
+        return wasMember;
+    }
+
     /** Lets a tick pass. */
     public void tick() {
         slowTicks = Math.max(0, slowTicks - 1);
@@ -231,6 +240,9 @@ public final class GroupView {
         }
         leader = soft.lead();
         leaderTerm = term;
+        if (leads()) {
+            wasMember = true;
+        }
         if (leader != NodeId.NONE) {
             phase = Phase.AS_KERNEL_SAYS;
             leaderlessTicks = 0;
@@ -255,6 +267,9 @@ public final class GroupView {
         if (message.body() instanceof Body.Append append && append.commit() > knownCommit) {
             historyEnd = knownCommit == 0 ? Math.max(historyEnd, append.commit()) : historyEnd;
             knownCommit = append.commit();
+        }
+        if (type == MessageType.HEARTBEAT && !wasMember) {
+            wasMember = true;
         }
         if (type == MessageType.VOTE && phase == Phase.AWAITS_CANDIDATE) {
             phase = Phase.ELECTS;

@@ -39,21 +39,10 @@ final class Joining {
         this.failed = failed;
     }
 
-    void begin() {
-        awaitLeader();
-        follow();
-    }
-
-    /* A leader sends only to members. A round takes seconds, and would miss a leader that soon removes this member. */
-    private void awaitLeader() {
-        wasMember |= own.group.status().leader() != 0;
-        if (!wasMember && !own.ended.isDone()) {
-            surroundings.later(Node.PAUSE_MILLIS, this::awaitLeader);
-        }
-    }
-
     /* A member that is removed later stays idle. If its process ended, a supervisor would bring it back at once. */
-    private void follow() {
+    void follow() {
+        // A round takes seconds, and can miss a leader that soon removes this member.
+        wasMember |= own.wasMember();
         GroupStatus status = own.group.status();
         if (own.ended.isDone()) {
             if (own.isRemoved() && !wasMember) {
@@ -80,7 +69,7 @@ final class Joining {
         round.own().map(Standing::refusal).filter(text -> !text.isEmpty()).forEach(notes::waits);
         Optional<Standing> current = round.current();
         boolean isMember = current.flatMap(reply -> reply.member(own.id())).isPresent();
-        wasMember |= isMember;
+        wasMember |= isMember || own.wasMember();
         if (wasMember) {
             return isMember || !wasMemberBefore || current.isEmpty();
         }

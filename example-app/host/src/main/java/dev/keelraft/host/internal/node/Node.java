@@ -209,7 +209,7 @@ public final class Node {
         running = member;
         started.complete(true);
         new Beacon(surroundings, line, member).call();
-        new Joining(surroundings, line, member, known, failed).begin();
+        new Joining(surroundings, line, member, known, failed).follow();
     }
 
     /** Notes that the transport of a member has called before the host runs. Any thread. */

@@ -4,6 +4,7 @@ import dev.keelraft.host.GroupMember;
 import dev.keelraft.host.GroupStatus;
 import dev.keelraft.host.MemberRemovedException;
 import dev.keelraft.host.RaftGroup;
+import dev.keelraft.host.internal.loop.GroupAccess;
 import dev.keelraft.host.internal.member.HostAccess;
 import dev.keelraft.host.internal.member.HostParts;
 import java.time.Duration;
@@ -43,6 +44,11 @@ final class RunningMember {
 
     boolean isRemoved() {
         return ended.getNow(Optional.empty()).orElse(null) instanceof MemberRemovedException;
+    }
+
+    /** Returns whether a leader has treated it as a member since its start. */
+    boolean wasMember() {
+        return GroupAccess.parts().handleOf(group).wasMember();
     }
 
     Query query(boolean joins) {

@@ -115,8 +115,9 @@ class RunningNodeTest {
         assertThat(node.node().failed()).isNotDone();
     }
 
-    @Test
-    void one_that_was_removed_before_its_start_ends_its_process() {
+    @ParameterizedTest
+    @ValueSource(ints = {0, 3_000})
+    void one_that_was_removed_before_its_start_ends_its_process(int millisAfterTheOthers) {
         hosts.network.run(3_000);
         hosts.answer(hosts.group(1).remove(3));
         hosts.write(1, "without it");
@@ -126,8 +127,7 @@ class RunningNodeTest {
             hosts.close(id);
             hosts.startMember(id);
         });
-        // Only a group with a leader confirms a removal.
-        hosts.network.run(3_000);
+        hosts.network.run(millisAfterTheOthers);
 
         start();
 
