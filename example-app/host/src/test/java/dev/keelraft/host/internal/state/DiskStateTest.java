@@ -95,6 +95,19 @@ class DiskStateTest {
     }
 
     @Test
+    void the_end_does_not_commit_a_transaction_in_which_a_command_has_failed() {
+        command(1);
+        script.before.put("apply", () -> {
+            throw new IOException("broken");
+        });
+        assertThatThrownBy(() -> command(1)).hasStackTraceContaining("broken");
+
+        assertThat(state.state().close()).isDone();
+
+        assertThat(script.calls).endsWith("close").doesNotContain("commit");
+    }
+
+    @Test
     void after_a_sync_has_failed_the_store_takes_nothing_more() {
         script.before.put("sync", () -> {
             throw new IOException("lost");
