@@ -152,16 +152,15 @@ class RemovalTest {
     void a_new_member_is_not_sent_away_by_one_that_has_missed_its_arrival() {
         long leader = members.leader();
         long behind = members.follower();
-        long third = 6 - leader - behind;
         members.write(behind, "all");
-        members.kill(behind);
+        // It still gets heartbeats: a member without a leader would not answer at all.
+        Predicate<Message> toBehind = message -> message.to() == behind && message.type() == MessageType.APPEND;
+        members.network.drop(toBehind);
         members.startMember(4);
         members.answer(members.group(leader).add(4, address(4)));
         members.lines(4);
-        members.kill(leader);
-        members.kill(third);
 
-        members.startMember(behind);
+        members.network.drop(toBehind.or(message -> message.to() == 4 && message.from() == leader));
         members.network.run(10 * ELECTION_MILLIS);
 
         assertThat(members.group(4).ended()).isNotDone();
