@@ -22,6 +22,8 @@ import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.io.RandomAccessFile;
 import java.io.StringWriter;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,6 +36,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -128,7 +131,12 @@ class WalToolTest {
     @Test
     void a_newer_version_exits_with_5_and_nothing_is_written() throws IOException {
         create().close();
-        write(segment(1), 8, new byte[] {2});
+        byte[] header = Arrays.copyOf(Files.readAllBytes(segment(1)), 4096);
+        header[8] = 2;
+        CRC32C checksum = new CRC32C();
+        checksum.update(header, 0, 4092);
+        ByteBuffer.wrap(header).order(ByteOrder.LITTLE_ENDIAN).putInt(4092, (int) checksum.getValue());
+        write(segment(1), 0, header);
         Map<String, String> before = content();
         for (String command : List.of("verify", "inspect", "dump", "repair", "upgrade")) {
             assertThat(wal(command)).as(command).isEqualTo(5);

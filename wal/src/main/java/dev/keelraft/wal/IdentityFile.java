@@ -95,7 +95,7 @@ record IdentityFile(WalIdentity identity, Id incarnation, Id walId, long created
             throw new MalformedRecordException("its checksum does not match its content");
         }
         int flags = pages.getInt(at + 12);
-        Version.check(pages.getShort(at + 8), true, flags & ~MUST_REJOIN);
+        Version.check(pages.getShort(at + 8), flags & ~MUST_REJOIN);
         if (!NodeId.isValid(pages.getLong(at + 24))) {
             throw new MalformedRecordException("it has an invalid member id");
         }

@@ -67,7 +67,7 @@ record Mark(
             throw new MalformedRecordException("its checksum does not match its content");
         }
         int flags = in.getInt(at + 12);
-        Version.check(in.getShort(at + 8), true, flags & ~CLEAN);
+        Version.check(in.getShort(at + 8), flags & ~CLEAN);
         return new Mark(
                 Id.read(in, at + 16),
                 in.getLong(at + COUNT_AT),

@@ -76,9 +76,11 @@ record SegmentHeader(
         if (page.getLong(at) != MAGIC) {
             throw new MalformedRecordException("it does not begin with the magic bytes");
         }
-        boolean whole = page.getInt(at + CRC_AT) == checksum.of(page, at, CRC_AT);
+        if (page.getInt(at + CRC_AT) != checksum.of(page, at, CRC_AT)) {
+            throw new MalformedRecordException("its checksum does not match its content");
+        }
         int features = page.getInt(at + 20);
-        Version.check(page.getShort(at + 8), whole, page.getInt(at + 16) | (features & ~Version.SPARSE_STATES));
+        Version.check(page.getShort(at + 8), page.getInt(at + 16) | (features & ~Version.SPARSE_STATES));
         if (!NodeId.isValid(page.getLong(at + 48))) {
             throw new MalformedRecordException("it has an invalid member id");
         }

@@ -20,23 +20,17 @@ final class Version {
     private Version() {}
 
     /**
-     * Checks the version of a page with a checksum.
+     * Checks the version of a page whose checksum is correct. In a damaged page, the version may be damaged too.
      *
      * @param major the major version in the page
-     * @param whole whether the checksum of the page is correct
      * @param features the bits of unknown features that a program must know to write the log, or even to read it
-     * @throws MalformedRecordException if the page is damaged
-     * @throws WalUnsupportedVersion if a newer version wrote the page. A future version may keep its checksum
-     *     elsewhere, so the page may look damaged
+     * @throws WalUnsupportedVersion if a newer version wrote the page
      */
-    static void check(int major, boolean whole, int features) throws MalformedRecordException {
-        if (major != MAJOR || (whole && features != 0)) {
+    static void check(int major, int features) {
+        if (major != MAJOR || features != 0) {
             throw new WalUnsupportedVersion("the log has format version " + major + " with features "
                     + Integer.toHexString(features) + ", but this library reads only version " + MAJOR
                     + " without these features. Nothing was changed. Open the log with the version that wrote it.");
-        }
-        if (!whole) {
-            throw new MalformedRecordException("its checksum does not match its content");
         }
     }
 }

@@ -610,6 +610,16 @@ class RecoveryTest extends SegmentFixture {
     }
 
     @Example
+    void a_damaged_version_is_not_taken_for_a_newer_one() {
+        threeEntries();
+        host.close();
+        byte[] segment = host.files().content(forger.tail());
+        segment[8] = 2;
+        host.files().put(forger.tail(), segment);
+        assertRefused(WalCorrupt.class, "checksum");
+    }
+
+    @Example
     void an_unknown_feature_is_refused_and_a_compatible_one_is_not() {
         threeEntries();
         host.close();
