@@ -177,12 +177,11 @@ class SweepTest {
         Wal opened;
         try {
             opened = Driver.open(copy.files(), OPTIONS);
-        } catch (WalCorrupt | WalUnsupportedVersion e) {
+        } catch (WalCorrupt e) {
             refused++;
             // The inspection must tell the operator the same as the open.
             assertThat(verdict.text()).isEqualTo(e.getMessage());
-            assertThat(verdict.kind())
-                    .isEqualTo(e instanceof WalCorrupt ? WalVerdict.Kind.CORRUPT : WalVerdict.Kind.UNSUPPORTED);
+            assertThat(verdict.kind()).isEqualTo(WalVerdict.Kind.CORRUPT);
             return false;
         }
         assertThat(Driver.allOf(opened)).isEqualTo(expected);

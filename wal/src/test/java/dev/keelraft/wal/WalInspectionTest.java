@@ -292,7 +292,7 @@ class WalInspectionTest extends SegmentFixture {
             try {
                 Driver.open(copy, Driver.smallOptions(1));
                 assertThat(verdict.opens()).as("seed %s: %s", seed, verdict).isTrue();
-            } catch (WalCorrupt | WalUnsupportedVersion e) {
+            } catch (WalCorrupt e) {
                 assertThat(verdict.text()).as("seed %s", seed).isEqualTo(e.getMessage());
             }
         }
