@@ -38,7 +38,7 @@ final class Removal {
         if (!context.node().isRemoved() || context.applied().index() < view.knownCommit()) {
             return false;
         }
-        // A leader sends only to members, and its first append tells how far the log goes.
+        // A leader's first append tells a member how far the log goes. Only a former member is told less.
         return view.knownCommit() > 0
                 || !view.isHistory(context.applied().index())
                 || view.silentTicks() >= SILENT_TIMEOUTS * context.timing().electionTicks();
