@@ -4,6 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.host.GroupMember;
 import dev.keelraft.host.RaftGroup;
+import dev.keelraft.host.RequestFailedException;
+import dev.keelraft.host.RequestFailure;
 import dev.keelraft.host.Transport;
 import dev.keelraft.host.internal.member.Greetings;
 import dev.keelraft.host.internal.member.HostParts;
@@ -18,8 +20,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Adds a process that asks to join, on the leader. It removes only a member whose address another process has taken
@@ -39,7 +43,7 @@ final class Admission {
     /** The processes whose change is under way. */
     private final Set<Long> admitted = ConcurrentHashMap.newKeySet();
 
-    /** The processes that have asked, and were members then. */
+    /** The processes that are known to have been members. A late query, or one of release 0.4.0, does not say so. */
     private final Set<List<Long>> added = ConcurrentHashMap.newKeySet();
 
     Admission(RaftGroup<?> group, HostParts parts, CommandLine line) {
@@ -54,12 +58,10 @@ final class Admission {
         long member = query.member();
         String address = query.address();
         List<Long> process = List.of(member, query.sender().greeting().process());
-        Optional<GroupMember> present = group.status().members().stream()
-                .filter(other -> other.id() == member)
-                .findFirst();
+        Optional<GroupMember> present = find(member);
         if (present.isPresent()) {
             added.add(process);
-        } else if (added.contains(process)) {
+        } else if (query.wasAdded() || added.contains(process)) {
             return CompletableFuture.completedFuture("it was removed while it joined. Its next start joins again");
         }
         if (InitialMembers.isWildcard(address)) {
@@ -95,20 +97,40 @@ final class Admission {
                         "member " + member + " joins at " + address
                                 + old.map(other -> ", in place of member " + other.id())
                                         .orElse(""));
-                var unused = change(member, address, old).whenComplete((members, failure) -> {
+                var change = added.contains(process) ? resume(member, address, old) : change(member, address, old);
+                var unused = change.whenComplete((members, failure) -> {
+                    if (find(member).isPresent() || isRemoval(failure)) {
+                        added.add(process);
+                    }
                     admitted.remove(member);
-                    LOG.log(
-                            Level.INFO,
-                            failure == null
-                                    ? "the members are now "
-                                            + members.stream()
-                                                    .map(each -> each.id() + " at " + each.address())
-                                                    .toList()
-                                    : "member " + member + " has not joined yet: " + failure.getMessage());
+                    LOG.log(Level.INFO, failure == null ? describe(members) : describe(member, failure));
                 });
             }
             return "";
         });
+    }
+
+    private Optional<GroupMember> find(long member) {
+        return group.status().members().stream()
+                .filter(each -> each.id() == member)
+                .findFirst();
+    }
+
+    /* This is how a change ends if another request removes its learner. */
+    private static boolean isRemoval(@Nullable Throwable thrown) {
+        return thrown instanceof RequestFailedException e && e.failure() == RequestFailure.CHANGE_REFUSED;
+    }
+
+    private static String describe(List<GroupMember> members) {
+        return "the members are now "
+                + members.stream()
+                        .map(each -> each.id() + " at " + each.address())
+                        .toList();
+    }
+
+    private static String describe(long member, Throwable failure) {
+        Throwable cause = failure instanceof CompletionException ? requireNonNull(failure.getCause()) : failure;
+        return "member " + member + " has not joined yet: " + cause.getMessage();
     }
 
     /** Returns the members whose address leads to a new process. It may spell the address in another way. */
@@ -163,6 +185,11 @@ final class Admission {
     private boolean isFull() {
         Stream<Long> members = group.status().members().stream().map(GroupMember::id);
         return Stream.concat(members, admitted.stream()).distinct().count() >= line.maxVoters();
+    }
+
+    /* A removal may come first. Neither a move nor a change without an address adds the member again. */
+    private CompletableFuture<List<GroupMember>> resume(long member, String address, Optional<GroupMember> old) {
+        return group.move(member, address).thenCompose(moved -> change(member, "", old));
     }
 
     private CompletableFuture<List<GroupMember>> change(long member, String address, Optional<GroupMember> old) {

@@ -43,7 +43,7 @@ final class Beacon {
             return;
         }
         GroupStatus status = own.group.status();
-        Query query = own.query(false);
+        Query query = own.query(false, own.wasMember());
         for (String address : addressesToCall(status)) {
             var unused = surroundings
                     .ask(address, query)

@@ -57,7 +57,7 @@ final class Joining {
         // A former member must not ask under its old id, and its log may not be applied yet.
         boolean joins = own.id() >= EmptyStart.FIRST_DRAWN
                 && (status.commitIndex() == 0 || (wasMember && status.appliedIndex() == status.commitIndex()));
-        Round.ask(surroundings, known, own.query(joins), round -> false, round -> {
+        Round.ask(surroundings, known, own.query(joins, wasMember), round -> false, round -> {
             if (continuesAfter(round, wasMemberBefore)) {
                 surroundings.later(Node.PAUSE_MILLIS, this::follow);
             }

@@ -9,8 +9,13 @@ import java.io.IOException;
  *
  * @param member 0 if the process has no id yet
  * @param joins whether the process runs, and wants to become a voter at this address
+ * @param wasAdded whether the process knows that the cluster has added its member. Release 0.4.0 does not say
  */
-public record Query(long cluster, long member, String address, boolean joins, Sender sender) {
+public record Query(long cluster, long member, String address, boolean joins, Sender sender, boolean wasAdded) {
+    public Query(long cluster, long member, String address, boolean joins, Sender sender) {
+        this(cluster, member, address, joins, sender, false);
+    }
+
     /** Returns whether a reply may be from the cluster of the member that asks. */
     boolean accepts(Standing reply) {
         return reply.cluster() == cluster
@@ -26,9 +31,16 @@ public record Query(long cluster, long member, String address, boolean joins, Se
         out.writeUTF(address);
         out.writeBoolean(joins);
         sender.write(out);
+        out.writeBoolean(wasAdded);
     }
 
     public static Query read(DataInputStream in) throws IOException {
-        return new Query(in.readLong(), in.readLong(), in.readUTF(), in.readBoolean(), Sender.read(in));
+        return new Query(
+                in.readLong(),
+                in.readLong(),
+                in.readUTF(),
+                in.readBoolean(),
+                Sender.read(in),
+                in.available() > 0 && in.readBoolean());
     }
 }

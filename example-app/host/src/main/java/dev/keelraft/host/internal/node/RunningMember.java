@@ -51,8 +51,9 @@ final class RunningMember {
         return GroupAccess.parts().handleOf(group).wasMember();
     }
 
-    Query query(boolean joins) {
-        return new Query(parts.cluster(), id(), address.isEmpty() ? line.address() : address, joins, sender());
+    Query query(boolean joins, boolean wasAdded) {
+        return new Query(
+                parts.cluster(), id(), address.isEmpty() ? line.address() : address, joins, sender(), wasAdded);
     }
 
     private Sender sender() {

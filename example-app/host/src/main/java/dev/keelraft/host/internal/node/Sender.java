@@ -7,7 +7,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 
 /**
- * The last fields of a {@link Query} and of a {@link Standing}.
+ * The process that sends a {@link Query} or a {@link Standing}.
  *
  * @param startedFor the id of the cluster in the command line. A restored cluster has another one
  * @param member 0 if the process runs no member

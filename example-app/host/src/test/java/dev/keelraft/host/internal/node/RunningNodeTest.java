@@ -24,6 +24,7 @@ import dev.keelraft.model.MessageType;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.logging.Level;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -347,6 +348,92 @@ class RunningNodeTest {
         }
         hosts.answer(group.remove(4));
         assertThat(askToJoin(4, FOUR)).contains("it was removed while it joined");
+    }
+
+    @Test
+    void a_late_request_does_not_bring_back_a_member_that_has_joined_at_its_first_one() throws IOException {
+        RaftGroup<Diary> group = startWithLeader(3);
+        startAt(4, FOUR);
+        askToJoin(4, FOUR);
+        assertThat(idsIn(group)).contains(4L);
+        hosts.answer(group.remove(4));
+
+        String refusal = askToJoin(4, FOUR);
+
+        assertThat(idsIn(group)).containsExactly(1L, 2L, 3L);
+        assertThat(refusal).contains("it was removed");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 30_000})
+    void a_learner_that_has_not_heard_of_its_addition_does_not_take_back_its_removal(int millisBefore) {
+        RaftGroup<Diary> group = startWithLeader(3);
+        hosts.start(4);
+        askToJoin(4, FOUR);
+        hosts.network.run(millisBefore);
+        assertThat(group.status().members()).contains(new GroupMember(4, FOUR, false));
+        hosts.answer(group.remove(4));
+
+        askToJoin(4, FOUR);
+
+        assertThat(idsIn(group)).containsExactly(1L, 2L, 3L);
+    }
+
+    @Test
+    void a_leader_does_not_bring_back_a_member_that_another_one_has_added() throws IOException {
+        startAt(4, FOUR);
+        hosts.network.run(3_000);
+        hosts.answer(hosts.group(1).addLearner(4, FOUR));
+        hosts.answer(hosts.group(1).remove(4));
+        RaftGroup<Diary> group = startWithLeader(3);
+
+        Standing reply = hosts.answer(node.node().reply(new Query(CLUSTER, 4, FOUR, true, Sender.UNKNOWN, true)));
+        hosts.network.run(2_000);
+
+        assertThat(idsIn(group)).containsExactly(1L, 2L, 3L);
+        assertThat(reply.refusal()).contains("it was removed");
+    }
+
+    @Test
+    void a_request_during_the_removal_of_a_learner_does_not_bring_it_back() throws IOException {
+        RaftGroup<Diary> group = startWithLeader(3);
+        startAt(4, FOUR);
+        hosts.answer(group.addLearner(4, FOUR));
+        CompletableFuture<?> removal = group.remove(4);
+
+        askToJoin(4, FOUR);
+
+        assertThat(removal).isCompleted();
+        assertThat(idsIn(group)).containsExactly(1L, 2L, 3L);
+    }
+
+    @Test
+    void a_learner_that_asks_from_another_address_gets_its_vote_there() throws IOException {
+        RaftGroup<Diary> group = startWithLeader(3);
+        startAt(4, FOUR);
+        hosts.answer(group.addLearner(4, "nowhere:1"));
+
+        hosts.answer(node.node().reply(new Query(CLUSTER, 4, FOUR, true, Sender.UNKNOWN, true)));
+        hosts.network.run(3_000);
+
+        assertThat(group.status().members()).contains(new GroupMember(4, FOUR, true));
+    }
+
+    @Test
+    void a_process_says_whether_it_was_added() {
+        node.at(ONE).serves(1, identity, 1, 2).isCurrent = false;
+        node.start(FOUR, DRAWN).awaitOpen();
+        assertThat(node.nextQueries())
+                .isNotEmpty()
+                .noneMatch(asked -> asked.query().wasAdded());
+
+        hosts.answer(hosts.group(1).addLearner(DRAWN, FOUR));
+        hosts.network.run(2_000);
+
+        assertThat(node.nextQueries())
+                .extracting(Asked::query)
+                .anyMatch(Query::joins)
+                .allMatch(Query::wasAdded);
     }
 
     @Test
