@@ -1,9 +1,12 @@
 package dev.keelraft.host;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.fixtures.SimulatedClients;
 import dev.keelraft.host.fixtures.SimulatedHost;
 import dev.keelraft.testkit.Lives;
+import dev.keelraft.testkit.Simulation;
 import dev.keelraft.testkit.SimulationOptions;
 import dev.keelraft.testsupport.Sampled;
 import dev.keelraft.testsupport.Seeds;
@@ -140,5 +143,11 @@ class SimulationTest {
         Seeds seeds = Seeds.of(6, 64);
         Lives lives = Lives.simulateRuns(SimulationTest::quiescentGroups, seeds.first(), seeds.count());
         System.out.println("host.SimulationTest, groups at rest: " + lives + ", 0 violations");
+    }
+
+    @Test
+    void a_learner_that_has_missed_its_demotion_catches_up_with_the_only_voter() {
+        long seed = 15225801705936L;
+        assertThat(Simulation.run(quiescentGroups(seed), seed).violation()).isEmpty();
     }
 }

@@ -112,7 +112,17 @@ final class OtherHistories {
         }
         // A former member may still ask for votes, or lead an older term. No other member can lead a later one.
         return !(view.leads() && !view.isReplaying() && context.applied().hasAlwaysHadOneVoter())
-                && (message.type() == MessageType.PRE_VOTE || message.term() < view.term());
+                && (message.type() == MessageType.PRE_VOTE
+                        || message.term() < view.term()
+                        || hasMissedItsDemotion(message));
+    }
+
+    /* Without pre-votes and quorum checks, such a learner tells its later term in no other way. */
+    private boolean hasMissedItsDemotion(Message message) {
+        return view.leads()
+                && message.body() instanceof Body.Vote vote
+                && !vote.transfer()
+                && context.applied().hasMember(message.from());
     }
 
     private boolean fitsMembers(Message message) {
