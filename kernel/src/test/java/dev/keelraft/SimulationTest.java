@@ -45,6 +45,12 @@ class SimulationTest {
     }
 
     @Test
+    void a_second_snapshot_after_a_long_silence_of_its_receiver_breaks_no_rule() {
+        assertThat(Simulation.run(SimulationOptions.defaults(), 15225740705750L).violation())
+                .isEmpty();
+    }
+
+    @Test
     @LongRun
     void every_fault_and_every_state_comes_up() {
         Coverage coverage = new Coverage();

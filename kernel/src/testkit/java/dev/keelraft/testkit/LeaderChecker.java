@@ -78,9 +78,12 @@ final class LeaderChecker {
         Seen of = seen(member);
         switch (message.type()) {
             case APPEND_RESPONSE, HEARTBEAT_RESPONSE -> {
-                of.heard
-                        .computeIfAbsent(message.term(), term -> new HashMap<>())
-                        .put(message.from(), member.ticks());
+                Map<Long, Long> answers = of.heard.computeIfAbsent(message.term(), term -> new HashMap<>());
+                long silence = member.ticks() - of.lastOf(message.from(), answers);
+                if (silence > cluster.setup().electionTicks()) {
+                    cluster.snapshotChecker().answersAfterSilence(member, message.from());
+                }
+                answers.put(message.from(), member.ticks());
                 of.outdated = isOutdatedRejection(member, message);
                 if (message.body() instanceof Body.AppendResponse answer && !answer.rejected()) {
                     cluster.snapshotChecker().acknowledged(member, message.from());

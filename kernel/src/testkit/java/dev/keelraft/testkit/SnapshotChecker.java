@@ -37,6 +37,9 @@ final class SnapshotChecker {
         private boolean isOver;
         private boolean isLost;
 
+        /** From this tick on, the leader may assume that a restart has lost the snapshot. */
+        private long retryTick = Long.MAX_VALUE;
+
         Sent(long startedAt, long term, long index, long tick, long at) {
             this.startedAt = startedAt;
             this.term = term;
@@ -70,7 +73,7 @@ final class SnapshotChecker {
         for (Sent sent : earlier) {
             // A process that crashed may have received the snapshot without stepping it. It may still be down.
             sent.isLost |= !sent.isOver && sent.at <= restartedAt;
-            if (ageIsKnown && !sent.isOver && !sent.isLost && now - sent.tick < timeout) {
+            if (ageIsKnown && !sent.isOver && !sent.isLost && now - sent.tick < timeout && now < sent.retryTick) {
                 throw new Violation(
                         Rule.BOUNDED_FLOW,
                         "node " + leader.id() + " sends node " + message.to() + " the snapshot at index " + index
@@ -102,6 +105,12 @@ final class SnapshotChecker {
      */
     void acknowledged(SimulatedMember leader, long receiver) {
         earlier(leader.id(), receiver).forEach(sent -> sent.isOver = true);
+    }
+
+    /** Handles the end of a long silence. The leader cannot tell it from a restart, and waits only for an election timeout. */
+    void answersAfterSilence(SimulatedMember leader, long receiver) {
+        long tick = leader.ticks() + cluster.setup().electionTicks();
+        earlier(leader.id(), receiver).forEach(sent -> sent.retryTick = Math.min(sent.retryTick, tick));
     }
 
     /**
