@@ -134,7 +134,8 @@ final class CarelessStore extends CarelessCounter implements DiskStateMachine {
         rows.forEach((number, row) -> out.putInt(number).putInt(row.length).put(row));
         committed = out.putLong(checksum(out.array())).array();
         committedCount = count;
-        write(false);
+        // The first file serves as the old copy, which a loss of power must not tear.
+        write(lastFile == 0);
         leaveInterrupt();
     }
 
