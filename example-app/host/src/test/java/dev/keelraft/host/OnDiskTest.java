@@ -3,6 +3,7 @@ package dev.keelraft.host;
 import static dev.keelraft.host.fixtures.TcpMembers.COMMAND;
 import static dev.keelraft.host.fixtures.TcpMembers.GROUP;
 import static dev.keelraft.host.fixtures.TcpMembers.done;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -14,13 +15,11 @@ import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.fixtures.ScriptedStore;
 import dev.keelraft.host.fixtures.ScriptedStore.Script;
 import dev.keelraft.host.fixtures.TcpMembers;
+import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.host.internal.disk.StoreDirectories;
 import dev.keelraft.host.internal.state.Applier;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
-import dev.keelraft.wal.Wal;
-import dev.keelraft.wal.WalIdentity;
-import dev.keelraft.wal.WalOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Proxy;
@@ -29,11 +28,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -284,39 +283,45 @@ class OnDiskTest {
 
     /* The commit index of the last command need not be in the log. Then the log refuses a checkpoint of it. */
     @Test
-    @LongRun
     void a_store_that_is_ahead_of_the_stored_commit_index_does_not_keep_the_log_of_all_groups() throws IOException {
-        RaftGroup<ScriptedStore> first = startAmongOthers(1);
-        startAmongOthers(2);
-        write(first, 1);
-        write(startAmongOthers(3), 2);
-        members.host(3).stop();
-        members.host(3).close();
-        Wal wal = Wal.open(
-                members.directory(3),
-                new WalIdentity(TcpMembers.CLUSTER, 3),
-                WalOptions.defaults().onItsOwnThread().withSegmentBytes(WalOptions.MIN_SEGMENT_BYTES));
-        List<String> old = namesIn(members.directory(3).resolve("raft/wal")).stream()
-                .filter(name -> name.endsWith(".wal"))
-                .toList();
-
-        try (RaftHost host = RaftHost.over(
-                wal,
-                TcpMembers.CLUSTER,
-                3,
-                members.transport(3),
-                TcpMembers.options().snapshotLogBytes(1 << 20).build())) {
-            RaftGroup<HeapBank> busy = host.group(20, HeapBank::new, members.upTo(3));
-            for (long other = GROUP + 1; other < 20; other++) {
-                host.group(other, HeapBank::new, members.upTo(3));
-            }
-            host.groupOnDisk(GROUP, script(3)::open, members.upTo(3));
-
-            Await.that("the end of the old segments", () -> {
-                answerOf(busy.propose(new byte[500_000]));
-                return Collections.disjoint(old, namesIn(members.directory(3).resolve("raft/wal")));
-            });
+        VirtualHosts hosts = new VirtualHosts(1, options -> options.snapshotLogBytes(SHORT_LOG));
+        Map<Long, String> all = VirtualHosts.upTo(3);
+        ScriptedStore.Script script = new ScriptedStore.Script();
+        Map<Long, RaftGroup<ScriptedStore>> quiet = new TreeMap<>();
+        for (long member = 1; member <= 3; member++) {
+            quiet.put(member, hosts.start(member).groupOnDisk(GROUP, script::open, all));
         }
+        long leader = hosts.leaderOf(quiet);
+        long follower = leader % 3 + 1;
+        RaftGroup<ScriptedStore> leading = requireNonNull(quiet.get(leader));
+        RaftGroup<ScriptedStore> following = requireNonNull(quiet.get(follower));
+        hosts.answer(leading.propose(COMMAND));
+        hosts.network.run(5_000);
+        hosts.answer(leading.propose(COMMAND));
+        hosts.answer(following.read(store -> true));
+        long applied = following.status().appliedIndex();
+        hosts.kill(follower);
+        long stored =
+                hosts.withLog(follower, wal -> wal.storage(GROUP).hardState().commit());
+        assertThat(stored).isLessThan(applied);
+
+        RaftHost host = hosts.start(follower);
+        Map<Long, String> alone = Map.of(follower, VirtualHosts.address(follower));
+        RaftGroup<HeapBank> busy = host.group(20, HeapBank::new, alone);
+        // With few groups, the process would register at its start, and that entry would allow a checkpoint.
+        for (long other = GROUP + 1; other < 20; other++) {
+            host.group(other, HeapBank::new, alone);
+        }
+        hosts.network.run(1_000);
+        host.groupOnDisk(GROUP, script::open, all);
+        for (int i = 0; i < 100; i++) {
+            hosts.network.run(300);
+            hosts.answer(busy.propose(new byte[20_000]));
+        }
+
+        hosts.close(follower);
+        long first = hosts.withLog(follower, wal -> wal.storage(GROUP).firstIndex());
+        assertThat(first).isGreaterThan(applied);
     }
 
     private RaftGroup<ScriptedStore> startAmongOthers(long member) throws IOException {
