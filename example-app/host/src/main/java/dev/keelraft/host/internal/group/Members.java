@@ -110,6 +110,7 @@ final class Members implements MemberChanges.Group {
                 removals = new HashMap<>(removals);
                 removals.keySet().removeIf(id -> !hasJustLeft(id));
                 removals.put(each.nodeId(), context.host().clock().nanos());
+                view.removed(each.nodeId());
             }
         }
         if (change.context().length > 0) {

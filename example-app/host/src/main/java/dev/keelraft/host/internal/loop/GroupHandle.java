@@ -38,6 +38,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -304,6 +305,10 @@ public final class GroupHandle {
 
     public boolean wasMember() {
         return driver.view().wasMember();
+    }
+
+    public void onRemoval(LongConsumer listener) {
+        driver.view().onRemoval(listener);
     }
 
     /** Returns what queries get, without waiting for the loop thread. */

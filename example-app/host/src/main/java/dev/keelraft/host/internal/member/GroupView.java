@@ -13,6 +13,7 @@ import dev.keelraft.model.RaftRole;
 import dev.keelraft.model.SoftState;
 import java.lang.System.Logger.Level;
 import java.util.List;
+import java.util.function.LongConsumer;
 
 /**
  * What this member knows of its group: the term, who leads, and the members. Other threads see it as a
@@ -71,6 +72,7 @@ public final class GroupView {
 
     private volatile GroupStatus status;
     private volatile boolean wasMember;
+    private volatile LongConsumer removalListener = member -> {};
 
     /** Begins with what the log has, and without members. */
     public GroupView(GroupContext context) {
@@ -300,6 +302,16 @@ public final class GroupView {
                 ? all
                 : all.stream().filter(member -> !neverPromoted.contains(member)).toList();
         publish();
+    }
+
+    /** Sets who hears of each new removal, before the status shows it. Any thread. */
+    public void onRemoval(LongConsumer listener) {
+        removalListener = listener;
+    }
+
+    /** Notes the removal of a member by an entry that is not {@linkplain #isHistory history}. */
+    public void removed(long member) {
+        removalListener.accept(member);
     }
 
     /** Lets other threads see what this class knows now. */

@@ -4,8 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.host.GroupMember;
 import dev.keelraft.host.RaftGroup;
-import dev.keelraft.host.RequestFailedException;
-import dev.keelraft.host.RequestFailure;
 import dev.keelraft.host.Transport;
 import dev.keelraft.host.internal.member.Greetings;
 import dev.keelraft.host.internal.member.HostParts;
@@ -23,7 +21,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Adds a process that asks to join, on the leader. It removes only a member whose address another process has taken
@@ -46,6 +43,9 @@ final class Admission {
     /** The processes that are known to have been members. A late query, or one of release 0.4.0, does not say so. */
     private final Set<List<Long>> added = ConcurrentHashMap.newKeySet();
 
+    /** The last process that has asked to join, by its member. */
+    private final Map<Long, Long> asking = new ConcurrentHashMap<>();
+
     Admission(RaftGroup<?> group, HostParts parts, CommandLine line) {
         this.line = line;
         this.group = group.withTimeout(TIMEOUT);
@@ -53,12 +53,29 @@ final class Admission {
         this.greetings = parts.greetings();
     }
 
+    /** Notes a query, also on a follower: it may lead when the process asks again. */
+    void heard(Query query) {
+        if (query.joins()) {
+            asking.put(query.member(), query.sender().greeting().process());
+        }
+    }
+
+    /** Notes a removal. The process of that member may never have heard that it was added. */
+    void removed(long member) {
+        Long process = asking.remove(member);
+        if (process != null) {
+            added.add(List.of(member, process));
+        }
+    }
+
     /** Begins or continues to add a process. Returns the reason for a refusal, or an empty text. */
     CompletableFuture<String> admit(Query query) {
         long member = query.member();
         String address = query.address();
         List<Long> process = List.of(member, query.sender().greeting().process());
-        Optional<GroupMember> present = find(member);
+        Optional<GroupMember> present = group.status().members().stream()
+                .filter(each -> each.id() == member)
+                .findFirst();
         if (present.isPresent()) {
             added.add(process);
         } else if (query.wasAdded() || added.contains(process)) {
@@ -99,26 +116,12 @@ final class Admission {
                                         .orElse(""));
                 var change = added.contains(process) ? resume(member, address, old) : change(member, address, old);
                 var unused = change.whenComplete((members, failure) -> {
-                    if (find(member).isPresent() || isRemoval(failure)) {
-                        added.add(process);
-                    }
                     admitted.remove(member);
                     LOG.log(Level.INFO, failure == null ? describe(members) : describe(member, failure));
                 });
             }
             return "";
         });
-    }
-
-    private Optional<GroupMember> find(long member) {
-        return group.status().members().stream()
-                .filter(each -> each.id() == member)
-                .findFirst();
-    }
-
-    /* This is how a change ends if another request removes its learner. */
-    private static boolean isRemoval(@Nullable Throwable thrown) {
-        return thrown instanceof RequestFailedException e && e.failure() == RequestFailure.CHANGE_REFUSED;
     }
 
     private static String describe(List<GroupMember> members) {

@@ -36,6 +36,7 @@ final class RunningMember {
         this.ended = group.ended();
         this.line = line;
         this.admission = new Admission(group, parts, line);
+        GroupAccess.parts().handleOf(group).onRemoval(admission::removed);
     }
 
     long id() {
@@ -72,6 +73,7 @@ final class RunningMember {
         if (unconfirmed.sender().identity().matches(query.sender().identity())) {
             heard(query.sender());
         }
+        admission.heard(query);
         long leader = group.status().leader();
         CompletableFuture<Boolean> confirmed = leader != 0
                 ? group.withTimeout(CONFIRMATION_TIMEOUT).read(any -> true).exceptionally(failure -> false)

@@ -394,6 +394,25 @@ class RunningNodeTest {
         assertThat(reply.refusal()).contains("it was removed");
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, 4, false", "2, 4, true", "1, 5, true"})
+    void a_new_leader_refuses_only_a_process_whose_member_was_removed_after_it_had_asked(
+            long process, long removed, boolean joins) throws IOException {
+        RaftGroup<Diary> group = startWithLeader(1);
+        askToJoin(4, FOUR);
+        hosts.answer(group.addLearner(removed, FOUR));
+        hosts.answer(group.remove(removed));
+        hosts.answer(hosts.group(1).transferLeadership(3));
+        hosts.network.run(1_000);
+        startAt(4, FOUR);
+
+        Sender sender = new Sender(CLUSTER, 4, Greeting.of(identity, process));
+        hosts.answer(node.node().reply(new Query(CLUSTER, 4, FOUR, true, sender)));
+        hosts.network.run(2_000);
+
+        assertThat(idsIn(group).contains(4L)).isEqualTo(joins);
+    }
+
     @Test
     void a_request_during_the_removal_of_a_learner_does_not_bring_it_back() throws IOException {
         RaftGroup<Diary> group = startWithLeader(3);
