@@ -117,6 +117,9 @@ public final class MemberChanges {
         /** Whether the group has had the member since the request began. */
         private boolean wasMember;
 
+        /** Whether the member has had the wanted address since then. Another one is from a later move, and stays. */
+        private boolean hadAddress;
+
         /** How many changes of the members were applied while a step of this request was out. */
         private int steps;
 
@@ -320,7 +323,8 @@ public final class MemberChanges {
                 continue;
             }
             request.wasMember |= isMember;
-            Optional<ConfChange> next = nextStep(wish);
+            request.hadAddress |= isMember && hasAddress(wish);
+            Optional<ConfChange> next = nextStep(wish, request.hadAddress);
             if (next.isEmpty()) {
                 requests.remove();
                 request.done.complete(wish.goal == Goal.REPLICA ? replicas() : withoutReplicas());
@@ -436,8 +440,14 @@ public final class MemberChanges {
         return now.voters().contains(id) || now.learners().contains(id);
     }
 
+    private boolean hasAddress(Wish wish) {
+        MemberInfo known = group.members().getOrDefault(wish.member, new MemberInfo("", 0));
+        return ReplicaMark.addressIn(wish.address).equals(ReplicaMark.addressIn(known.address()))
+                && (wish.goal != Goal.MOVED || group.hasStoredAddress(wish.member));
+    }
+
     /** Returns the next step to a goal; empty if the goal is reached. */
-    private Optional<ConfChange> nextStep(Wish wish) {
+    private Optional<ConfChange> nextStep(Wish wish, boolean hadAddress) {
         ConfState now = group.confState();
         boolean isVoter = now.voters().contains(wish.member);
         boolean isLearner = now.learners().contains(wish.member);
@@ -449,10 +459,7 @@ public final class MemberChanges {
         if (!isMember) {
             return wish.goal == Goal.MOVED ? Optional.empty() : change(ChangeType.ADD_LEARNER, wish.member, 0, stored);
         }
-        MemberInfo known = group.members().getOrDefault(wish.member, new MemberInfo("", 0));
-        boolean hasAddress = ReplicaMark.addressIn(stored).equals(ReplicaMark.addressIn(known.address()))
-                && (wish.goal != Goal.MOVED || group.hasStoredAddress(wish.member));
-        if (!wish.address.isEmpty() && !hasAddress) {
+        if (!wish.address.isEmpty() && !hadAddress) {
             return change(ChangeType.UPDATE, wish.member, 0, stored);
         }
         if (wish.goal == Goal.VOTER && isMember(wish.replaced)) {

@@ -142,6 +142,23 @@ class MemberChangesTest {
     }
 
     @Test
+    void an_addition_that_waits_does_not_take_back_a_move() {
+        CompletableFuture<List<GroupMember>> done = ask(3, Goal.VOTER, "old", true);
+        ConfState withLearner = ConfState.of(List.of(1L, 2L), List.of(3L));
+        group.answer = Outcome.CONF_CHANGE_PENDING;
+        group.known.put(3L, new MemberInfo("old", 0));
+        apply(withLearner);
+
+        group.answer = Outcome.ACCEPTED;
+        group.known.put(3L, new MemberInfo("new", 0));
+        apply(withLearner);
+
+        assertThat(group.last()).isEqualTo(new Change(ChangeType.ADD_VOTER, 3) + " ");
+        apply(ConfState.of(List.of(1L, 2L, 3L)));
+        assertThat(done.getNow(List.of())).contains(new GroupMember(3, "new", true));
+    }
+
+    @Test
     void a_new_voter_is_a_learner_first() {
         CompletableFuture<List<GroupMember>> done = ask(3, Goal.VOTER, "c", true);
         assertThat(group.last()).isEqualTo(new Change(ChangeType.ADD_LEARNER, 3) + " c");
