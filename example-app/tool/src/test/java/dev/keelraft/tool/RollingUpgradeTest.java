@@ -21,13 +21,16 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Real processes with a {@link RaftNode} on keel-sqlite go from the last release to this build, under load. Each answer
+ * Real processes with a {@link RaftNode} on keel-sqlite go from an earlier release to this build, under load. Each answer
  * shows {@link Customers} whether a transfer was lost or doubled. The tool of each version works at the ports of the
  * other version; {@code HostChaosTest} checks that for the clients.
  */
 @LongRun
 class RollingUpgradeTest {
+    /** The release with the old rules for SQL. */
     private static final Release OLD = Release.V0_4_0;
+
+    private static final Release LAST = Release.V0_5_0;
     private static final Release NEW = Release.THIS_BUILD;
     private static final int PODS = 3;
 
@@ -62,9 +65,7 @@ class RollingUpgradeTest {
     @Test
     void nodes_are_upgraded_and_replaced_in_a_mixed_group_and_lose_nothing() throws IOException {
         startMissingPods(OLD, 1);
-        try (Customers customers = new Customers(
-                BankServer.CLUSTER,
-                IntStream.range(0, PODS).mapToObj(set::forClients).toList())) {
+        try (Customers customers = startCustomers()) {
             checkRules(OLD, customers);
             customers.pause();
             String inBackup = SqlClient.selectEverywhere(set, SqlClient.EVERYTHING);
@@ -115,6 +116,53 @@ class RollingUpgradeTest {
             System.out.println("RollingUpgradeTest: " + customers.transfers() + " transfers, none lost or doubled");
             restore(backup, inBackup);
         }
+    }
+
+    @Test
+    void nodes_of_the_last_release_and_of_this_build_have_the_same_rules_snapshots_and_digests() throws IOException {
+        Tool lastTool = new ReleasedTool(LAST, directory)::run;
+        startMissingPods(LAST, 3);
+        try (Customers customers = startCustomers()) {
+            try (SqlClient client = new SqlClient(set, 0)) {
+                client.awaitNewRules();
+            }
+            checkRules(NEW, customers);
+            customers.await(200);
+            customers.pause();
+            String inBackup = SqlClient.selectEverywhere(set, SqlClient.EVERYTHING);
+            Path backup = directory.resolve("backup");
+            lastTool.run("backup", backup, set.at()).succeeded();
+            customers.continueWith(BankServer.CLUSTER);
+            operate(Call::of, "of-old-members");
+
+            // An old leader admits a new process, and then that process admits an old one.
+            replace(1, NEW, customers);
+            replace(2, LAST, customers);
+            set.end(0, true);
+            startMissingPods(NEW, 3);
+            operate(lastTool, "of-new-members");
+            Call.untilSuccess(() -> Call.of("raise-version", "3", "--yes", set.at()));
+            checkRules(NEW, customers);
+
+            // After this rollback and upgrade, only equal digests of both versions can outvote pod 1.
+            set.end(0, true);
+            startMissingPods(LAST, 3);
+            set.end(2, false);
+            startMissingPods(NEW, 3);
+            checkStore(0, customers);
+            checkRules(NEW, customers);
+            NEW.assertLoadedIn(Files.readString(set.log(0, NEW)));
+            LAST.assertLoadedIn(Files.readString(set.log(2, LAST)));
+            checkDigests();
+            customers.pause();
+            restore(backup, inBackup);
+        }
+    }
+
+    private Customers startCustomers() {
+        return new Customers(
+                BankServer.CLUSTER,
+                IntStream.range(0, PODS).mapToObj(set::forClients).toList());
     }
 
     /* Each version recovers what the other leaves in a crash. */
