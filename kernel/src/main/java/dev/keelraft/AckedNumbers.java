@@ -53,6 +53,14 @@ final class AckedNumbers implements LongUnaryOperator {
         count++;
     }
 
+    void forget(long node) {
+        for (int i = 0; i < count; i++) {
+            if (nodes[i] == node) {
+                numbers[i] = 0;
+            }
+        }
+    }
+
     /** Returns the highest number that a voter has answered, or 0. */
     @Override
     public long applyAsLong(long voter) {

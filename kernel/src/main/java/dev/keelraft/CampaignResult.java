@@ -7,8 +7,8 @@ public enum CampaignResult {
     /** The node is already the leader. */
     ALREADY_LEADS,
     /**
-     * The node cannot become the leader: it is not a member, is a learner, is about to install a snapshot, or is in the
-     * last possible term.
+     * The node cannot become the leader: it is not a member, is a learner, is about to install a snapshot, has joined
+     * and still lacks committed entries, or is in the last possible term.
      */
     NOT_PROMOTABLE,
     /**

@@ -181,15 +181,7 @@ final class Candidate extends Role implements LongFunction<VoteAnswer> {
         long term = pre ? raft.term() + 1 : raft.term();
         MessageType request = pre ? MessageType.PRE_VOTE : MessageType.VOTE;
         MessageType answer = pre ? MessageType.PRE_VOTE_RESPONSE : MessageType.VOTE_RESPONSE;
-        RaftLog log = raft.log();
-        boolean tells = raft.config().deviates(Deviation.COMMIT_BY_VOTE);
-        Body.Vote body = new Body.Vote(
-                log.lastIndex(),
-                log.lastTerm(),
-                campaign == Raft.Campaign.TRANSFER,
-                tells ? log.committed() : 0,
-                tells ? log.committedTerm() : 0,
-                raft.config().priority());
+        Body.Vote body = raft.voteRequest(campaign);
         for (int i = 0; i < raft.membership().size(); i++) {
             long member = raft.membership().member(i);
             if (member == raft.id()) {

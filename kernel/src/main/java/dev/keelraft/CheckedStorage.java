@@ -97,18 +97,36 @@ final class CheckedStorage implements Storage {
      */
     void forEach(long from, long pageBytes, Consumer<List<Entry>> visitor) {
         long index = from;
+        long term = term(from - 1);
         while (index <= lastIndex()) {
-            List<Entry> page = entries(index, lastIndex() + 1, pageBytes);
-            if (page.isEmpty()) {
-                throw new RaftFailedException(
-                        FailureCause.STORAGE,
-                        "Storage.entries left index " + index
-                                + " pending during the start of the node; it must return entries at once then",
-                        null);
+            List<Entry> page = page(index, lastIndex() + 1, pageBytes);
+            for (Entry entry : page) {
+                if (entry.term() < term) {
+                    throw new RaftFailedException(
+                            FailureCause.STORAGE,
+                            "the stored entry " + entry.index() + " has term " + entry.term()
+                                    + ", after an entry of term " + term
+                                    + ". When a Ready overwrites an entry, the log must also drop all entries after it",
+                            null);
+                }
+                term = entry.term();
             }
             visitor.accept(page);
             index += page.size();
         }
+    }
+
+    /** Returns at least one entry of {@code [low, high)}, while a node is being created. */
+    List<Entry> page(long low, long high, long maxBytes) {
+        List<Entry> page = entries(low, high, maxBytes);
+        if (page.isEmpty()) {
+            throw new RaftFailedException(
+                    FailureCause.STORAGE,
+                    "Storage.entries left index " + low
+                            + " pending during the start of the node; it must return entries at once then",
+                    null);
+        }
+        return page;
     }
 
     @Override

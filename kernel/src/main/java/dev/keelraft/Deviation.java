@@ -59,10 +59,10 @@ enum Deviation {
     /** A leader that gets no report about a snapshot for a long time asks the receiver again what it has. */
     SNAPSHOT_REPORT_TIMES_OUT,
 
-    /** A member tells its term to the leader or candidate of an old term, if its own campaigns would not do so. */
+    /** A member tells its term to the leader of an old term, and to a candidate that it would not ask for a vote. */
     OLD_LEADER_HEARS_OF_NEW_TERM,
 
-    /** A heartbeat carries the term of the entry at its commit index; a member with another entry there fails. */
+    /** A heartbeat carries the term of the entry at its commit index; a member compares committed terms with its own. */
     HEARTBEAT_NAMES_COMMIT_TERM,
 
     /** A member accepts a snapshot that was made before the member was added. */
@@ -87,5 +87,11 @@ enum Deviation {
     COMMIT_NEEDS_NO_ANSWER,
 
     /** A pre-candidate gives way to a better one. If the votes split nevertheless, the best candidate tries again at once. */
-    SPLIT_VOTE_NEEDS_NO_TIMEOUT
+    SPLIT_VOTE_NEEDS_NO_TIMEOUT,
+
+    /** A request for a vote restarts the election timer only if the vote is granted. */
+    REFUSED_VOTE_KEEPS_TIMER,
+
+    /** A node that has joined does not campaign in the old configurations that it replays, see {@link CatchUp}. */
+    JOINER_CATCHES_UP_FIRST
 }

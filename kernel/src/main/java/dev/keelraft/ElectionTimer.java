@@ -39,8 +39,12 @@ final class ElectionTimer {
         };
     }
 
-    void tick(int count) {
+    void tick(long count) {
         elapsed += count;
+    }
+
+    long elapsed() {
+        return elapsed;
     }
 
     /** Returns how many ticks may pass before a follower may campaign. */

@@ -16,6 +16,9 @@ public enum FailureCause {
      * An entry from a leader differs from an entry that this node knows to be committed. Two logs of one group have
      * diverged: the disk or the host of a member has broken a promise. Stop writing to the group, keep all directories,
      * and compare the logs.
+     *
+     * <p>If the message says that this member was bootstrapped with other voters, the group is intact. Start this member
+     * again with an empty storage and {@link RawNode#join}.
      */
     LOG_CONFLICT,
     /**

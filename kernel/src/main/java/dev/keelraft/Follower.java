@@ -91,9 +91,9 @@ final class Follower extends Role {
 
     private void append(long leader, Body.Append append) {
         RaftLog log = raft.log();
+        raft.catchUp().heard(append.commit());
         if (append.prevIndex() < log.committed()) {
-            // An old message. The follower's committed entries match the log of any leader, so there is nothing to
-            // compare.
+            // An old message. The follower's committed entries match the log of any leader.
             acknowledge(leader, log.committed());
             return;
         }
@@ -103,6 +103,7 @@ final class Follower extends Role {
             long lastNew = append.prevIndex() + append.entries().size();
             long committed = log.committed();
             log.commitTo(Math.min(append.commit(), lastNew));
+            raft.catchUp().appended(append);
             boolean isCommitOnly = append.entries().isEmpty() && lastNew == acknowledged && log.committed() > committed;
             if (!isCommitOnly || !raft.config().deviates(Deviation.COMMIT_NEEDS_NO_ANSWER)) {
                 acknowledge(leader, lastNew);
@@ -110,6 +111,10 @@ final class Follower extends Role {
             return;
         }
         long hint = log.lastPossibleMatch(Math.min(append.prevIndex(), log.lastIndex()), append.prevTerm());
+        if (CommittedPrefix.isOnlyBootstrap(raft)) {
+            // The leader then sends its first entries, which show whether the group had the same first voters.
+            hint = 0;
+        }
         long hintTerm = log.term(hint);
         raft.outbox()
                 .send(
@@ -121,7 +126,11 @@ final class Follower extends Role {
 
     private void heartbeat(long leader, Body.Heartbeat heartbeat) {
         raft.log().commitTo(heartbeat.commit(), heartbeat.commitTerm());
-        raft.outbox().send(MessageType.HEARTBEAT_RESPONSE, leader, new Body.HeartbeatResponse(heartbeat.context()));
+        raft.outbox()
+                .send(
+                        MessageType.HEARTBEAT_RESPONSE,
+                        leader,
+                        new Body.HeartbeatResponse(raft.heartbeatAnswer(heartbeat.context())));
     }
 
     private void installSnapshot(long leader, Snapshot snapshot) {

@@ -17,7 +17,7 @@ final class FormerMembers {
 
     private final Raft raft;
 
-    /** The last appends for voters that have left the group, and must not learn about the commit yet. */
+    /** The last appends for members that have left the group, and must not learn about the commit yet. */
     private final List<LastAppend> waiting = new ArrayList<>();
 
     FormerMembers(Raft raft) {
@@ -25,7 +25,7 @@ final class FormerMembers {
     }
 
     /**
-     * Prepares the last appends for voters that leave the group. These appends have the entries that the voters lack up
+     * Prepares the last appends for members that leave the group. These appends have the entries that they lack up
      * to the change, and say that the change is committed.
      *
      * @param peers the peers before the change
@@ -39,8 +39,7 @@ final class FormerMembers {
         for (int i = 0; i < peers.size(); i++) {
             long id = peers.id(i);
             long match = peers.progress(i).match();
-            boolean leaves = raft.membership().voters().contains(id) && !next.contains(id);
-            if (id != raft.id() && leaves && raft.log().term(match) != RaftLog.UNKNOWN_TERM) {
+            if (id != raft.id() && !next.contains(id) && raft.log().term(match) != RaftLog.UNKNOWN_TERM) {
                 waiting.add(new LastAppend(
                         id, new Body.Append(match, raft.log().term(match), index, entries(match + 1, index))));
             }
@@ -78,7 +77,8 @@ final class FormerMembers {
         if (log.term(log.committed()) != raft.term() || !waiting.isEmpty()) {
             return;
         }
-        boolean hasOurLog = log.matches(request.lastIndex(), request.lastTerm());
+        // A compacted entry was in this log if a later entry here has its term: one leader has written both.
+        boolean hasOurLog = log.matches(Math.max(request.lastIndex(), log.firstIndex() - 1), request.lastTerm());
         long index = hasOurLog ? request.lastIndex() : request.commit();
         long term = hasOurLog ? request.lastTerm() : request.commitTerm();
         // Not a heartbeat: a heartbeat refers to entries that a member has acknowledged, and this node has only asked

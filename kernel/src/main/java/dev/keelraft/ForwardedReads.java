@@ -12,20 +12,30 @@ import org.jspecify.annotations.Nullable;
  * <p>The follower sends a token instead of the host's name for the read: if a host used a name twice, a late answer to
  * the first use could confirm the second, with an index that is too old (etcd issue 20418). After each start the tokens
  * begin at a new random number, so that an answer to a read from before a restart confirms nothing.
+ *
+ * <p>A token has that number, and then the incarnation of the follower, if it has one. The message itself has no
+ * incarnation, because another follower may forward it.
  */
 final class ForwardedReads {
     private record Waiting(long token, byte[] context, long deadline) {}
 
     private final RandomGenerator random;
     private final int timeoutTicks;
+    private final long incarnation;
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(1);
     private long now;
     private long lastToken;
     private boolean hasBegun;
 
-    ForwardedReads(RandomGenerator random, int timeoutTicks) {
-        this.random = random;
-        this.timeoutTicks = timeoutTicks;
+    ForwardedReads(RaftConfig config) {
+        this.random = config.random();
+        this.timeoutTicks = config.electionTicks();
+        this.incarnation = config.incarnation();
+    }
+
+    /** Returns the incarnation of the follower that has made a token; 0 if the token has none. */
+    static long incarnationIn(byte[] token) {
+        return token.length == 2 * Long.BYTES ? HeartbeatContext.get(token, Long.BYTES) : 0;
     }
 
     int count() {
@@ -40,15 +50,24 @@ final class ForwardedReads {
         }
         lastToken++;
         waiting.add(new Waiting(lastToken, context, now + timeoutTicks));
-        return HeartbeatContext.number(lastToken);
+        byte[] token = new byte[tokenBytes()];
+        HeartbeatContext.put(token, 0, lastToken);
+        if (incarnation != 0) {
+            HeartbeatContext.put(token, Long.BYTES, incarnation);
+        }
+        return token;
+    }
+
+    private int tokenBytes() {
+        return incarnation == 0 ? Long.BYTES : 2 * Long.BYTES;
     }
 
     /** Removes the read that has a token. Returns the host's context, or null if no read has this token. */
     byte @Nullable [] answered(byte[] token) {
-        if (token.length != Long.BYTES) {
+        if (token.length != tokenBytes()) {
             return null;
         }
-        long number = HeartbeatContext.read(token);
+        long number = HeartbeatContext.get(token, 0);
         for (Iterator<Waiting> all = waiting.iterator(); all.hasNext(); ) {
             Waiting read = all.next();
             if (read.token() == number) {

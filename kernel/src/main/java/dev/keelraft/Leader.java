@@ -226,7 +226,7 @@ final class Leader extends Role implements LongFunction<VoteAnswer> {
             }
         }
         raft.timer().restart();
-        raft.timer().tick((int) (reads.now() - quorumHeardAt));
+        raft.timer().tick(reads.now() - quorumHeardAt);
         for (int i = 0; i < peers.size(); i++) {
             Progress progress = peers.progress(i);
             if (isThere(progress)) {
@@ -984,6 +984,7 @@ final class Leader extends Role implements LongFunction<VoteAnswer> {
             progress[i] = progressOf(ids[i], created);
         }
         peers = new Peers(ids, progress);
+        created.forEach(reads::added);
     }
 
     private Progress progressOf(long id, List<Long> created) {

@@ -43,7 +43,7 @@ final class LeaderReads {
     /** Asks the peers, if there are any, whether this node still leads, to confirm a read. */
     void confirm(long from, byte[] context) {
         boolean nobodyToAsk = isAlone() && raft.config().deviates(Deviation.SINGLE_VOTER_READS_WAIT_FOR_COMMIT);
-        if (takesCheckQuorumForLease() || nobodyToAsk || questionConfirms(from)) {
+        if (takesCheckQuorumForLease() || nobodyToAsk || questionConfirms(from, context)) {
             raft.reads().answer(from, context, raft.log().committed());
             return;
         }
@@ -54,10 +54,13 @@ final class LeaderReads {
     /**
      * Returns whether the leader and the node that asks are a quorum. When that node asked, it followed this leader, so no
      * quorum had elected a newer one. This confirms no other read: an earlier one may have arrived after the node asked.
+     * Another incarnation confirms nothing, because it does not know the votes of the member.
      */
-    private boolean questionConfirms(long from) {
+    private boolean questionConfirms(long from, byte[] token) {
         long self = raft.id();
+        long incarnation = raft.membership().incarnation(from);
         return from != self
+                && (incarnation == 0 || incarnation == ForwardedReads.incarnationIn(token))
                 && raft.config().deviates(Deviation.QUESTION_CONFIRMS_LEADER)
                 && voters().committedIndex(voter -> voter == self || voter == from ? 1 : 0) > 0;
     }
@@ -89,7 +92,7 @@ final class LeaderReads {
 
     /** Handles a node's answer to a heartbeat with this context. */
     void heartbeatAnswered(long from, byte[] context) {
-        lease.answered(from, HeartbeatContext.tick(context));
+        lease.answered(from, HeartbeatContext.tick(context), HeartbeatContext.promise(context));
         long read = HeartbeatContext.read(context);
         if (read > 0) {
             rounds.acknowledge(from, read);
@@ -105,6 +108,11 @@ final class LeaderReads {
         if (raft.config().deviates(Deviation.READS_RECOUNTED_AFTER_CONF_CHANGE)) {
             rounds.answerConfirmed(voters());
         }
+    }
+
+    /** Notes a new member. An earlier member with its id has promised nothing for it. */
+    void added(long member) {
+        lease.forget(member);
     }
 
     /** Ends the lease, because the leader has told a member to campaign. */

@@ -18,11 +18,15 @@ import dev.keelraft.quorum.JointConfig;
  *                          so no less than E-1 whole tick intervals
  * </pre>
  *
+ * <p>Members may differ in their election timeouts, so each answer also says how long the promise is. E is the shortest
+ * promise of this term, and at most the leader's own election timeout.
+ *
  * <p>When the leader tells a member to campaign, the lease ends for the rest of the term: promises do not apply to that
  * campaign, and the message that orders it may arrive at any time.
  */
 final class Lease {
-    private final long length;
+    private final int driftTicks;
+    private int shortestPromiseTicks;
 
     /** The leader's ticks, counted from 1, and the latest tick that each node has answered. */
     private final AckedNumbers ticks;
@@ -30,7 +34,8 @@ final class Lease {
     private boolean ended;
 
     Lease(long self, RaftConfig config) {
-        this.length = config.electionTicks() - 2L - config.leaseDriftTicks();
+        this.driftTicks = config.leaseDriftTicks();
+        this.shortestPromiseTicks = config.electionTicks();
         this.ticks = new AckedNumbers(self);
         ticks.ask(1);
     }
@@ -48,9 +53,17 @@ final class Lease {
         return ticks.newest();
     }
 
-    /** Records that a node has answered a heartbeat that was made in a tick; 0 has no effect. */
-    void answered(long node, long tick) {
-        ticks.answer(node, tick);
+    /** Records that a node has answered a heartbeat that was made in a tick, and what it has promised. */
+    void answered(long node, long tick, int promisedTicks) {
+        if (promisedTicks > 0) {
+            shortestPromiseTicks = Math.min(shortestPromiseTicks, promisedTicks);
+            ticks.answer(node, tick);
+        }
+    }
+
+    /** Forgets the promise of a node, because another disk has its id now. */
+    void forget(long node) {
+        ticks.forget(node);
     }
 
     /** Ends the lease, because this leader has ordered a campaign, and there may be another leader from now on. */
@@ -60,6 +73,7 @@ final class Lease {
 
     boolean isHeld(JointConfig voters) {
         long begun = voters.committedIndex(ticks);
+        long length = shortestPromiseTicks - 2L - driftTicks;
         return !ended && begun > 0 && now() - begun <= length;
     }
 }

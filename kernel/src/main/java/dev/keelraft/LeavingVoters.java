@@ -140,6 +140,17 @@ final class LeavingVoters {
                 || effectOf(change).after().voters().voteResult(answers) == VoteResult.WON;
     }
 
+    /** Returns whether this node is a learner whose log has its removal, and does not know that to be committed. */
+    boolean isLeavingLearner() {
+        return active
+                && log.hasConfChangeAhead()
+                && raft.membership().isLearner(raft.id())
+                && log.hasChangeAhead(
+                        log.committed(),
+                        log.lastIndex(),
+                        change -> change.type() == ChangeType.REMOVE && change.nodeId() == raft.id());
+    }
+
     /** Returns whether this node is the leader and must append a notice. */
     boolean needsNotice() {
         Entry change = committedChange();
@@ -156,9 +167,9 @@ final class LeavingVoters {
         }
     }
 
-    /** Returns the index of the newest notice. */
+    /** Returns the index of the newest notice of this term, or 0. An earlier one may have been overwritten. */
     long notice() {
-        return notice;
+        return noticeTerm == raft.term() ? notice : 0;
     }
 
     private boolean hasNotice(Entry change) {

@@ -85,7 +85,11 @@ final class Raft {
      */
     private int orderedTicks;
 
+    /** Whether the storage has a term, so that the next start is a restart, which renews the promise. */
+    private boolean hasDurableTerm;
+
     private final LeavingVoters leavingVoters;
+    private final CatchUp catchUp;
 
     Raft(RaftConfig config, CheckedStorage storage, Membership membership) {
         this.id = config.id();
@@ -96,6 +100,7 @@ final class Raft {
         this.reads = new Reads(this);
         this.membership = membership;
         this.leavingVoters = new LeavingVoters(this);
+        this.catchUp = new CatchUp(this);
         this.role = new Follower(this);
     }
 
@@ -104,6 +109,12 @@ final class Raft {
         term = hardState.term();
         vote = hardState.vote();
         log.recover(Math.max(hardState.commit(), appliedIndex), appliedIndex);
+        catchUp.recover(hardState);
+        hasDurableTerm = term > 0;
+        if (log.lastTerm() > Math.max(1, term)) {
+            // The group begins with a snapshot. Its next entries must not have a lower term.
+            enterTerm(log.lastTerm());
+        }
         if (term > 0) {
             // It may have made a promise shortly before it stopped.
             promiseLease();
@@ -163,17 +174,21 @@ final class Raft {
         return leavingVoters;
     }
 
+    CatchUp catchUp() {
+        return catchUp;
+    }
+
     /** Returns whether this node was removed from its group, and has applied that. */
     boolean isRemoved() {
         return removed;
     }
 
     HardState hardState() {
-        return new HardState(term, vote, log.committed());
+        return new HardState(term, voteToStore(), log.committed());
     }
 
-    long vote() {
-        return vote;
+    long voteToStore() {
+        return catchUp.voteToStore(vote);
     }
 
     /** Returns the commit index that the host must store with term and vote. */
@@ -183,14 +198,19 @@ final class Raft {
 
     /**
      * Returns whether the node could lead. It must be a voter with the incarnation that the configuration has, with no
-     * snapshot to install first, and with a term left in which it could lead. A node reaches the last term only if a
-     * faulty peer has sent it.
+     * snapshot to install and no history to replay first, and with a term left in which it could lead. A node reaches the
+     * last term only if a faulty peer has sent it.
      */
     boolean isPromotable() {
+        return isPromotable(Campaign.ELECTION);
+    }
+
+    private boolean isPromotable(Campaign campaign) {
         return membership.contains(id)
                 && !membership.isLearner(id)
                 && !membership.isOtherIncarnation(id, config.incarnation())
                 && !log.hasPendingSnapshot()
+                && !catchUp.forbids(campaign)
                 && term != Long.MAX_VALUE;
     }
 
@@ -251,6 +271,7 @@ final class Raft {
         Invariant.check(newTerm >= term, "term %d does not fall below %d", newTerm, term);
         reads.leaderLost();
         if (newTerm != term) {
+            catchUp.termRose(newTerm - term);
             term = newTerm;
             vote = NodeId.NONE;
         }
@@ -273,7 +294,7 @@ final class Raft {
         if (role.kind() == RaftRole.LEADER) {
             return CampaignResult.ALREADY_LEADS;
         }
-        if (!isPromotable()) {
+        if (!isPromotable(campaign)) {
             return CampaignResult.NOT_PROMOTABLE;
         }
         if (log.hasUnappliedConfChange() && !leavingVoters.isOwnLeaveHeldBack()) {
@@ -285,6 +306,7 @@ final class Raft {
         if (promisedTicks > 0 && campaign != Campaign.TRANSFER) {
             return CampaignResult.LEASE_PROMISED;
         }
+        catchUp.end();
         startCampaign(campaign);
         return CampaignResult.STARTED;
     }
@@ -310,6 +332,40 @@ final class Raft {
             becomeCandidate();
         }
         ((Candidate) role).askForVotes(campaign);
+    }
+
+    /** Returns this node's request for a vote or a pre-vote. */
+    Body.Vote voteRequest(Campaign campaign) {
+        boolean tells = config.deviates(Deviation.COMMIT_BY_VOTE);
+        return new Body.Vote(
+                log.lastIndex(),
+                log.lastTerm(),
+                campaign == Campaign.TRANSFER,
+                tells ? log.committed() : 0,
+                tells ? log.committedTerm() : 0,
+                config.priority());
+    }
+
+    /**
+     * Returns whether a node that must not campaign has a reason to exchange commit indexes at each election timeout. A
+     * voter that catches up may be the only one to know of its addition. A learner may have missed the commit of its
+     * removal.
+     */
+    boolean mustInquire() {
+        return (catchUp.isBehind() || leavingVoters.isLeavingLearner())
+                && !log.hasPendingSnapshot()
+                && !log.hasUnappliedConfChange()
+                && term != Long.MAX_VALUE;
+    }
+
+    /** Asks all members for pre-votes, since a learner may lead. The node stays a follower, which counts none. */
+    void inquire() {
+        for (int i = 0; i < membership.size(); i++) {
+            long member = membership.member(i);
+            if (member != id) {
+                outbox.sendAt(term + 1, MessageType.PRE_VOTE, member, voteRequest(Campaign.PRE_ELECTION));
+            }
+        }
     }
 
     // Messages
@@ -377,6 +433,15 @@ final class Raft {
         }
     }
 
+    /** Returns the context for the answer to a heartbeat. It tells the leader what this node has promised. */
+    byte[] heartbeatAnswer(byte[] context) {
+        if (!config.givesLeases()) {
+            return context;
+        }
+        // After a crash, a node without a durable term starts like a new one, which has promised nothing.
+        return hasDurableTerm ? HeartbeatContext.withPromise(context, promisedTicks) : HeartbeatContext.of(0);
+    }
+
     // Time
 
     /**
@@ -390,7 +455,7 @@ final class Raft {
         role.tick();
     }
 
-    /** Returns whether the disk was stalled at the last tick, so that this node can store nothing. */
+    /** Returns whether the disk was stalled at the last tick, and has completed no write since. */
     boolean isDiskStalled() {
         return diskStalled;
     }
@@ -403,7 +468,7 @@ final class Raft {
         if (role.kind() == RaftRole.LEADER || reads.forwardedCount() > 0) {
             return 0;
         }
-        return isPromotable() ? timer.ticksBeforeTimeout() : Integer.MAX_VALUE;
+        return isPromotable() || mustInquire() ? timer.ticksBeforeTimeout() : Integer.MAX_VALUE;
     }
 
     void countTicks(int count) {
@@ -436,8 +501,16 @@ final class Raft {
                 }
             }
             case APPEND, HEARTBEAT, INSTALL_SNAPSHOT -> becomeFollower(message.term(), message.from());
+            case VOTE -> {
+                // Otherwise a candidate that cannot win could keep a slower member from ever campaigning (paper,
+                // figure 2).
+                boolean keepsTimer =
+                        role.kind() != RaftRole.LEADER && config.deviates(Deviation.REFUSED_VOTE_KEEPS_TIMER);
+                long elapsed = keepsTimer ? timer.elapsed() : 0;
+                becomeFollower(message.term(), NodeId.NONE);
+                timer.tick(elapsed);
+            }
             case APPEND_RESPONSE,
-                    VOTE,
                     VOTE_RESPONSE,
                     HEARTBEAT_RESPONSE,
                     READ_INDEX,
@@ -469,10 +542,11 @@ final class Raft {
             // Refuse also a candidate with an old term: this node will not tell it about the newer term by campaigning.
             refuseVote(MessageType.VOTE_RESPONSE, message.from());
         } else if ((type == MessageType.APPEND || type == MessageType.HEARTBEAT)
-                && (config.checkQuorum() || config.preVote() || doesNotAsk(message.from()))) {
+                && (config.checkQuorum()
+                        || config.preVote()
+                        || config.deviates(Deviation.OLD_LEADER_HEARS_OF_NEW_TERM))) {
             // The sender leads an old term. Its followers refuse our requests for votes to protect it, so it must hear
-            // about our term from us. Without these protections our next campaign would tell it, but only if we
-            // campaign, and ask it for its vote.
+            // about our term from us. Our own settings do not show whether they protect it, and we may never campaign.
             outbox.send(MessageType.APPEND_RESPONSE, message.from(), Body.AppendResponse.accepted(0));
         }
         return StepResult.OLD_TERM;
@@ -577,6 +651,7 @@ final class Raft {
             return false;
         }
         Membership restored = Membership.of(snapshot.confState());
+        catchUp.restoring(snapshot.index(), restored);
         log.restore(snapshot);
         membership = restored;
         // A node that is sent a snapshot is a member, also if the snapshot was made before the node was added.
@@ -623,6 +698,10 @@ final class Raft {
         removed = !next.contains(id) && (removed || membership.contains(id));
         if (!(role instanceof Leader leader)) {
             membership = next;
+            if (role instanceof Candidate && !isPromotable() && config.deviates(Deviation.LEAVING_VOTER_LEARNS_LAST)) {
+                // The campaign began while the loss of this node's vote was held back.
+                becomeFollower(term, NodeId.NONE);
+            }
             return;
         }
         leader.formerMembers().dismiss(leader.peers(), next, index);
@@ -678,6 +757,8 @@ final class Raft {
      *     only two different leaders could send. Then the entry is another object
      */
     void persisted(long writtenTerm, @Nullable Entry last, Snapshot snapshot) {
+        diskStalled = false;
+        hasDurableTerm |= writtenTerm > 0;
         if (last != null && writtenTerm == term && log.unstable().holds(last)) {
             if (role instanceof Leader leader) {
                 leader.persisted(last.index());

@@ -1,11 +1,13 @@
 package dev.keelraft;
 
+import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.Snapshot;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -420,6 +422,14 @@ final class RaftLog {
     /** Returns whether the log has a configuration change that is not applied, committed or not. */
     boolean hasConfChangeAhead() {
         return unappliedConfChanges != null;
+    }
+
+    /** Returns whether a configuration change in {@code (after, last]} that is not applied has such a part. */
+    boolean hasChangeAhead(long after, long last, Predicate<ConfChange.Change> part) {
+        return unappliedConfChanges().stream()
+                .filter(entry -> entry.index() > after && entry.index() <= last)
+                .flatMap(entry -> ConfChange.decode(entry).stream())
+                .anyMatch(change -> change.changes().stream().anyMatch(part));
     }
 
     // Storing

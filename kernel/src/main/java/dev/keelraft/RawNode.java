@@ -92,6 +92,9 @@ public final class RawNode {
     /** True if there was no Ready at the last question, and no call since then that could lead to one. */
     private boolean hasNoReady;
 
+    /** The size of the first entries of a new group, until the host has them. A part of them would be a smaller group. */
+    private int bootstrapBytes;
+
     private boolean running;
     private @Nullable RaftFailedException failure;
 
@@ -116,7 +119,7 @@ public final class RawNode {
      * @throws IllegalArgumentException if the storage is not empty, or the voters do not include this node
      */
     public static RawNode bootstrap(RaftConfig config, Storage storage, List<Long> voters) {
-        CheckedStorage checked = empty(storage, "bootstrap");
+        CheckedStorage checked = StartChecks.empty(storage, "bootstrap");
         ConfState confState = ConfState.of(voters);
         if (!confState.voters().contains(config.id())) {
             throw new IllegalArgumentException(
@@ -129,7 +132,9 @@ public final class RawNode {
         }
         Raft raft = new Raft(config, checked, Membership.of(confState));
         raft.bootstrap(List.copyOf(entries));
-        return new RawNode(config, raft, HardState.EMPTY);
+        RawNode node = new RawNode(config, raft, HardState.EMPTY);
+        node.bootstrapBytes = Math.toIntExact(Entry.wireBytes(entries));
+        return node;
     }
 
     /**
@@ -139,7 +144,7 @@ public final class RawNode {
      * @throws IllegalArgumentException if the storage is not empty
      */
     public static RawNode join(RaftConfig config, Storage storage) {
-        Raft raft = new Raft(config, empty(storage, "join"), Membership.EMPTY);
+        Raft raft = new Raft(config, StartChecks.empty(storage, "join"), Membership.EMPTY);
         return new RawNode(config, raft, HardState.EMPTY);
     }
 
@@ -150,17 +155,19 @@ public final class RawNode {
      *     index may be higher than the stored commit index, which need not be synced: an applied entry was committed
      *     (etcd issue 10217)
      * @throws IllegalArgumentException if the storage is empty, if the log begins after the entry that the state
-     *     machine needs next, or if the members are not a valid configuration. Never restart a member whose disk was
-     *     wiped: the votes and entries that it has promised are gone
+     *     machine needs next, or if the members are invalid or contradict the stored snapshot. Never restart a member
+     *     whose disk was wiped: the votes and entries that it has promised are gone
      * @throws RaftFailedException if the storage contradicts itself or cannot be read, or if the log ends before an
      *     entry that was committed or applied ({@link FailureCause#LOG_LOSS})
      */
     public static RawNode restart(RaftConfig config, Storage storage, Applied applied) {
         CheckedStorage checked = new CheckedStorage(storage);
-        HardState hardState = checkWhole(checked, applied);
+        HardState hardState = StartChecks.checkWhole(checked, applied);
         Raft raft = new Raft(config, checked, Membership.of(applied.confState()));
         raft.recover(hardState, applied.index());
-        return new RawNode(config, raft, new HardState(raft.term(), raft.vote(), raft.commitToStore()));
+        // If the applied index has raised the commit index, the first Ready hands that out.
+        long storedCommit = Math.max(hardState.commit(), checked.firstIndex() - 1);
+        return new RawNode(config, raft, new HardState(hardState.term(), hardState.vote(), storedCommit));
     }
 
     /**
@@ -177,13 +184,17 @@ public final class RawNode {
      * members, in a term far above the member's own. <b>The risks:</b>
      *
      * <ul>
-     *   <li>Acknowledged writes that are not in this member's log are gone. Choose the member with the longest log
-     *       (highest last term, then highest last index).
+     *   <li>Acknowledged writes that are not in this member's log are gone. Consider only the logs that contain
+     *       the committed entries of every remaining member. Among these, choose the highest last term, then the highest
+     *       last index.
      *   <li>Writes that were never acknowledged take effect if they are in this member's log.
      *   <li>A lost member that comes back splits the group in two (split brain). Keep it stopped, and never use its id
      *       again.
-     *   <li>The other remaining members follow this member by themselves, if their logs are no longer than its log.
+     *   <li>The other remaining members follow this member by themselves, if its log has their committed entries.
+     *       Otherwise they keep another state, and drop its appends as {@link StepResult#MALFORMED}.
      *       Make the call on one member only.
+     *   <li>If a configuration change was in progress, the other remaining members may still be a quorum by their own
+     *       logs, and elect another leader. {@code kernel/docs/host.md} says when to count them as lost too.
      * </ul>
      *
      * <p>Committed changes that the application would reject ({@link #rejectConfChange}) count as applied.
@@ -201,7 +212,7 @@ public final class RawNode {
     public static ForcedConfiguration forceConfiguration(
             long id, Storage storage, Applied applied, Collection<Long> lost) {
         CheckedStorage checked = new CheckedStorage(storage);
-        HardState hardState = checkWhole(checked, applied);
+        HardState hardState = StartChecks.checkWhole(checked, applied);
         return ForcedConfiguration.of(id, checked, hardState, applied, lost);
     }
 
@@ -216,50 +227,8 @@ public final class RawNode {
      */
     public static ConfState membersAt(long index, Storage storage, Applied applied) {
         CheckedStorage checked = new CheckedStorage(storage);
-        checkWhole(checked, applied);
+        StartChecks.checkWhole(checked, applied);
         return ForcedConfiguration.membersAt(index, checked, applied).confState();
-    }
-
-    /**
-     * Checks that the storage of a member that has run before is complete. Returns its hard state, which is read only
-     * here.
-     */
-    private static HardState checkWhole(CheckedStorage checked, Applied applied) {
-        HardState hardState = checked.hardState();
-        if (hardState.isEmpty() && checked.lastIndex() == 0) {
-            throw new IllegalArgumentException("the storage is empty, so this member cannot restart: "
-                    + "use bootstrap for a new group, or join for an existing one");
-        }
-        checkHasAll(checked, "the stored commit index", hardState.commit());
-        checkHasAll(checked, "the applied index", applied.index());
-        long compacted = checked.firstIndex() - 1;
-        if (applied.index() < compacted) {
-            throw new IllegalArgumentException(
-                    "applied index " + applied.index() + " is too low: the log was compacted up to " + compacted
-                            + ", so the state machine would miss entries");
-        }
-        return hardState;
-    }
-
-    private static void checkHasAll(CheckedStorage storage, String what, long index) {
-        if (index > storage.lastIndex()) {
-            throw new RaftFailedException(
-                    FailureCause.LOG_LOSS,
-                    what + " " + index + " is after the end of the stored log, " + storage.lastIndex()
-                            + ": committed entries were lost",
-                    null);
-        }
-    }
-
-    private static CheckedStorage empty(Storage storage, String call) {
-        CheckedStorage checked = new CheckedStorage(storage);
-        if (!checked.hardState().isEmpty()
-                || checked.lastIndex() != 0
-                || !checked.snapshot().isNone()) {
-            throw new IllegalArgumentException(call + " needs an empty storage, but this one has " + checked.hardState()
-                    + " and a log that ends at " + checked.lastIndex() + ": use restart");
-        }
-        return checked;
     }
 
     // Input
@@ -309,7 +278,7 @@ public final class RawNode {
     /**
      * Returns how many of the next ticks do nothing, if the host calls no other method meanwhile: then there is no Ready
      * either. The host may leave these calls out, and make up for them with {@link #passTicks} before it calls any other
-     * method. 0 for a leader, which sends heartbeats; {@link Integer#MAX_VALUE} for a learner.
+     * method. 0 for a leader, which sends heartbeats; {@link Integer#MAX_VALUE} for a learner that is not being removed.
      */
     public int quietTicks() {
         checkDoor();
@@ -392,7 +361,7 @@ public final class RawNode {
         if (from == NodeId.NONE || (from == config.id() && !mayComeBack(message.type()))) {
             return StepResult.IMPOSSIBLE_SENDER;
         }
-        if (!MessageValidator.isSound(message, config)) {
+        if (!MessageValidator.isSound(message, config) || CommittedPrefix.contradicts(raft, message)) {
             return StepResult.MALFORMED;
         }
         if (message.type().isResponse() && !raft.membership().contains(from)) {
@@ -635,7 +604,7 @@ public final class RawNode {
     }
 
     private boolean promisesChanged() {
-        return raft.term() != handedOutHardState.term() || raft.vote() != handedOutHardState.vote();
+        return raft.term() != handedOutHardState.term() || raft.voteToStore() != handedOutHardState.vote();
     }
 
     private boolean isWaitingForAdvance() {
@@ -685,13 +654,15 @@ public final class RawNode {
         raft.buildMessages();
         RaftLog log = raft.log();
         Unstable unstable = log.unstable();
-        List<Entry> entries = unstable.nextEntries(config.maxReadyBytes());
+        List<Entry> entries = unstable.nextEntries(Math.max(config.maxReadyBytes(), bootstrapBytes));
+        bootstrapBytes = 0;
         Snapshot snapshot = unstable.nextSnapshot();
         // Nothing in this Ready may refer to entries that do not fit into it: they are not durable when this Ready is.
         long end = entries.isEmpty()
                 ? log.lastIndex()
                 : entries.get(entries.size() - 1).index();
         boolean isEnd = end == log.lastIndex();
+        raft.catchUp().storing(end);
         long commit = Math.min(raft.commitToStore(), end);
         Invariant.check(
                 commit >= handedOutHardState.commit(),
@@ -700,7 +671,8 @@ public final class RawNode {
                 handedOutHardState.commit());
         boolean promisesChanged = promisesChanged();
         boolean hardStateChanged = promisesChanged || commit != handedOutHardState.commit();
-        HardState hardState = hardStateChanged ? new HardState(raft.term(), raft.vote(), commit) : HardState.EMPTY;
+        HardState hardState =
+                hardStateChanged ? new HardState(raft.term(), raft.voteToStore(), commit) : HardState.EMPTY;
         long highest = highestToApply(end);
         List<Entry> committed = log.nextCommitted(highest);
         List<Message> afterPersist = raft.outbox().takeAfterPersist(end, isEnd);
@@ -798,7 +770,8 @@ public final class RawNode {
 
     /**
      * Confirms that the committed entries of a Ready are applied. Call this for each Ready that has committed entries,
-     * in the order of the Readys. The call may come before {@link #persisted} for the same Ready.
+     * in the order of the Readys. The call may come before {@link #persisted} for the same Ready. For a Ready without
+     * committed entries the call is allowed, and does nothing.
      *
      * @throws IllegalStateException if another Ready must be applied first, if one of its configuration changes was
      *     neither applied nor rejected, or without asynchronous storage writes
@@ -806,6 +779,9 @@ public final class RawNode {
     public void applied(Ready ready) {
         checkDoor();
         checkAsync("applied");
+        if (Objects.requireNonNull(ready, "ready").committedEntries().isEmpty()) {
+            return;
+        }
         checkNext(toApply, ready, "applied");
         checkConfChangesSettled(ready);
         begin();
@@ -937,7 +913,8 @@ public final class RawNode {
      * <p>The result is true from the moment when {@link #applyConfChange} removes the member until the node stops. A
      * restarted node does not remember the removal. A host that must not start a removed member again stores the
      * removal together with the applied index. A member that was removed while it was cut off learns about the removal
-     * when it asks for votes, if its log has the change.
+     * after an election timeout, if its log has the change, and the leader has not compacted the whole term of its last
+     * entry. This holds for voters and learners.
      */
     public boolean isRemoved() {
         return guarded(raft::isRemoved);

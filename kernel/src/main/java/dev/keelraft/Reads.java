@@ -81,7 +81,7 @@ final class Reads {
         byte[] sent = context;
         if (config.deviates(Deviation.READS_FAIL_VISIBLY)) {
             if (forwarded == null) {
-                forwarded = new ForwardedReads(config.random(), config.electionTicks());
+                forwarded = new ForwardedReads(config);
             }
             sent = forwarded.add(context);
         }

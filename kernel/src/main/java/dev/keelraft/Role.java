@@ -3,6 +3,7 @@ package dev.keelraft;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.EntryType;
 import dev.keelraft.model.Message;
+import dev.keelraft.model.NodeId;
 import dev.keelraft.model.RaftRole;
 import java.util.List;
 
@@ -51,6 +52,9 @@ abstract sealed class Role permits Follower, Candidate, Leader {
         if (raft.isPromotable() && raft.timer().isPastTimeout()) {
             raft.timer().restart();
             raft.campaignAfterTimeout();
+        } else if (raft.timer().isPastTimeout() && raft.mustInquire()) {
+            raft.becomeFollower(raft.term(), NodeId.NONE);
+            raft.inquire();
         }
     }
 }

@@ -31,6 +31,9 @@ public enum StepResult {
     PROPOSAL_REFUSED,
     /** The message is a forwarded read, and the maximum number of reads already waits at the leader. */
     READ_REFUSED,
-    /** The parts of the message contradict each other, or it contains something that this version does not know. */
+    /**
+     * The parts of the message contradict each other, or it contains something that this version does not know. Or its
+     * sender has committed other entries than this node: then the two do not have the same history.
+     */
     MALFORMED
 }

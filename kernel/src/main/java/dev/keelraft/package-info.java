@@ -35,7 +35,8 @@
  *       indexes that mark its progress;
  *   <li>{@code Outbox}: which messages wait for the disk;
  *   <li>{@code tracker.Progress}: what a leader knows about a peer; {@code quorum}: what a majority has decided;
- *       {@code confchange.Changer}: how members change;
+ *       {@code confchange.Changer}: how members change; {@code CatchUp} and {@code LeavingVoters}: when a new member
+ *       may campaign, and when an old one may stop;
  *   <li>{@code Reads} and {@code LeaderReads}: linearizable reads.
  * </ol>
  *

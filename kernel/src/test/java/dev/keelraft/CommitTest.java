@@ -115,8 +115,8 @@ class CommitTest {
             TestNode node = TestNode.withLog(1, 3, PLAIN, 1, 1, 1, 1, 1);
             node.step(MessageType.APPEND, 2, 1, append(3, 1, 3));
             node.sent();
-            // These entries conflict with committed ones if the node reads them, and cannot come from a correct leader.
-            node.step(MessageType.APPEND, 2, 9, append(1, 1, 4, entries(2, 9, 9).toArray(new Entry[0])));
+            // A deposed leader may have other entries at indexes that it has not committed.
+            node.step(MessageType.APPEND, 2, 9, append(1, 1, 1, entries(2, 9, 9).toArray(new Entry[0])));
             assertThat(node.sent())
                     .containsExactly(
                             new Message(MessageType.APPEND_RESPONSE, 1, 2, 9, Body.AppendResponse.accepted(3)));

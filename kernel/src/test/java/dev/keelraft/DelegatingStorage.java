@@ -7,7 +7,15 @@ import java.util.List;
 
 /** A storage in memory whose answers a test can replace with wrong ones. */
 class DelegatingStorage implements Storage {
-    final MemoryStorage memory = new MemoryStorage();
+    final MemoryStorage memory;
+
+    DelegatingStorage() {
+        this(new MemoryStorage());
+    }
+
+    DelegatingStorage(MemoryStorage memory) {
+        this.memory = memory;
+    }
 
     @Override
     public HardState hardState() {

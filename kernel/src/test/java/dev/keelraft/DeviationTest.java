@@ -605,8 +605,8 @@ class DeviationTest {
 
         /** As in etcd's library, the leader learns the term from the next campaign. */
         @Test
-        void on_it_does_not_tell_a_leader_that_it_will_ask_for_its_vote() {
-            assertThat(said(ConfState.of(List.of(1L, 2L, 3L)), true)).isEmpty();
+        void on_a_voter_tells_the_leader_too_because_the_others_may_ignore_its_campaigns() {
+            assertThat(said(ConfState.of(List.of(1L, 2L, 3L)), true)).hasSize(1);
         }
     }
 

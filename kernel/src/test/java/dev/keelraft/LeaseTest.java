@@ -17,6 +17,8 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests reads from a leader's lease (thesis 6.4.1): when the leader has a lease, and what the followers promise for it.
@@ -61,7 +63,10 @@ class LeaseTest {
 
     private static void answer(TestNode leader, byte[] context, long... peers) {
         for (long peer : peers) {
-            leader.answer(MessageType.HEARTBEAT_RESPONSE, peer, new Body.HeartbeatResponse(context));
+            leader.answer(
+                    MessageType.HEARTBEAT_RESPONSE,
+                    peer,
+                    new Body.HeartbeatResponse(HeartbeatContext.withPromise(context, ELECTION_TICKS)));
         }
     }
 
@@ -87,6 +92,65 @@ class LeaseTest {
             assertThat(answersAtOnce(leader)).isTrue();
             assertThat(leader.reads).containsExactly(new ReadState(leader.commit(), bytes("r")));
             assertThat(leader.sent()).isEmpty();
+        }
+
+        /** Lets a real follower answer the next heartbeat, before it has stored anything new. */
+        private void exchange(TestNode leader, RawNode follower) {
+            follower.step(
+                    new Message(MessageType.HEARTBEAT, 1, 2, leader.term(), new Body.Heartbeat(0, heartbeat(leader))));
+            Ready ready = follower.ready();
+            ready.messages().forEach(leader.raw::step);
+            ready.committedEntries().forEach(follower::applyConfChange);
+            follower.advance(ready);
+            leader.sent();
+        }
+
+        @ParameterizedTest
+        @CsvSource({"5, 2", "10, 7", "30, 7"})
+        void holds_its_lease_no_longer_than_the_follower_has_promised(int followerTicks, int length) {
+            TestNode leader = leader();
+            exchange(leader, TestNode.of(2, 3, config -> leases(config).electionTicks(followerTicks)).raw);
+            leader.tick(length);
+            assertThat(answersAtOnce(leader)).isTrue();
+            leader.tick(1);
+            assertThat(answersAtOnce(leader)).isFalse();
+        }
+
+        @Test
+        void asks_a_follower_that_gives_no_promise_for_each_read() {
+            TestNode leader = leader();
+            RawNode follower = TestNode.of(2, 3).raw;
+            exchange(leader, follower);
+            assertThat(answersAtOnce(leader)).isFalse();
+            leader.sent();
+            exchange(leader, follower);
+            assertThat(leader.reads).hasSize(1);
+        }
+
+        @ParameterizedTest
+        @CsvSource({"true", "false"})
+        void gets_no_promise_from_a_member_before_its_first_sync(boolean joins) {
+            TestNode leader = leader();
+            RaftConfig config = leases(TestNode.plain(2)).build();
+            RawNode follower = joins
+                    ? RawNode.join(config, new MemoryStorage())
+                    : RawNode.bootstrap(config, new MemoryStorage(), List.of(1L, 2L, 3L));
+            exchange(leader, follower);
+            assertThat(answersAtOnce(leader)).isFalse();
+            exchange(leader, follower);
+            assertThat(answersAtOnce(leader)).isTrue();
+        }
+
+        @Test
+        void does_not_count_the_promise_of_an_earlier_member_with_the_same_id() {
+            TestNode leader = leader();
+            answer(leader, heartbeat(leader), 2);
+            for (ChangeType type : List.of(ChangeType.REMOVE, ChangeType.ADD_VOTER)) {
+                leader.acknowledge(
+                        leader.propose(ConfChange.of(new Change(type, 2))).index(), 3);
+            }
+            assertThat(leader.members().voters()).contains(2L);
+            assertThat(answersAtOnce(leader)).isFalse();
         }
 
         /** Mutant 53: the answer may have been on its way for a long time. */

@@ -129,13 +129,13 @@ class MaxReadyBytesTest {
 
     /** The first entries of a group come from no leader, so no leader waits for an answer. */
     @Test
-    void the_members_of_a_new_group_come_in_pages_too() {
+    void the_members_of_a_new_group_come_together_so_that_no_crash_leaves_a_smaller_group() {
         RawNode node =
                 RawNode.bootstrap(TestNode.plain(1).maxReadyBytes(1).build(), new MemoryStorage(), List.of(1L, 2L, 3L));
         Ready page = node.ready();
-        assertThat(page.entries()).hasSize(1);
+        assertThat(page.entries()).hasSize(3);
         assertThat(page.messagesAfterPersist()).isEmpty();
-        assertThat(page.hardState()).isEqualTo(new HardState(1, 0, 1));
+        assertThat(page.hardState()).isEqualTo(new HardState(1, 0, 3));
     }
 
     /** A vote request names the last entry, so the request leaves together with that entry. */

@@ -154,8 +154,8 @@ class RawNodeMisuseTest {
         void readys_with_committed_entries_are_applied_in_their_order_each_once() {
             Ready without = proposeAndTake("x");
             node.persisted(without);
-            assertMisuse(
-                    node, () -> node.applied(without), "applied must get each Ready once, in order; no Ready is out");
+            node.applied(without);
+            assertThat(node.status().applied()).isEqualTo(1);
             Ready first = proposeAndTake("y");
             assertThat(first.committedEntries()).hasSize(1);
             node.persisted(first);

@@ -292,8 +292,8 @@ class RawNodeTest {
         @Test
         void a_snapshot_alone_is_enough() {
             RawNode node = RawNode.restart(config(1), new MemoryStorage(snapshot(7, 4)), applied(7));
-            assertThat(node.status().hardState()).isEqualTo(new HardState(0, 0, 7));
-            assertThat(node.hasReady()).isFalse();
+            assertThat(node.status().hardState()).isEqualTo(new HardState(4, 0, 7));
+            assertThat(node.ready().hardState()).isEqualTo(new HardState(4, 0, 7));
             assertThat(node.campaign()).isEqualTo(CampaignResult.STARTED);
         }
 

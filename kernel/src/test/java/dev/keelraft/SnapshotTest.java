@@ -324,7 +324,7 @@ class SnapshotTest {
             assertThat(node.storage.firstIndex()).isEqualTo(10);
             assertThat(node.storage.lastIndex()).isEqualTo(9);
             // The node knows the term of the snapshot's last entry, and the append must match this term.
-            node.step(MessageType.APPEND, 2, 3, new Body.Append(9, 1, 9, entries(10, 3)));
+            node.step(MessageType.APPEND, 2, 3, new Body.Append(9, 1, 8, entries(10, 3)));
             assertThat(((Body.AppendResponse) node.sent().get(0).body()).rejected())
                     .isTrue();
             node.step(MessageType.APPEND, 2, 3, new Body.Append(9, 2, 9, entries(10, 3)));
@@ -338,7 +338,7 @@ class SnapshotTest {
             node.step(MessageType.HEARTBEAT, 2, 1, new Body.Heartbeat(3, new byte[0]));
             node.sent();
             for (long index : new long[] {1, 2, 3}) {
-                install(node, 7, snapshot(index, 7, ConfState.of(List.of(1L))));
+                install(node, 7, snapshot(index, 1, ConfState.of(List.of(1L))));
                 assertThat(acknowledged(node)).isEqualTo(3);
                 assertThat(node.logTerms()).containsExactly(1L, 1L, 1L, 1L);
                 assertThat(node.members()).isEqualTo(THREE);

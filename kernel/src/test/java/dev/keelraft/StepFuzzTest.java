@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Random;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
+import net.jqwik.api.Assume;
 import net.jqwik.api.Combinators;
 import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.ForAll;
@@ -91,6 +92,24 @@ class StepFuzzTest {
                 .as(Settings::new);
     }
 
+    /** Returns false if a leader has shown that the node's bootstrap was wrong. Such a log has no entry of a leader. */
+    private static boolean survives(FuzzedNode node, List<Event> events) {
+        for (Event event : events) {
+            long lastTerm = node.raw.raft().log().lastTerm();
+            try {
+                run(node, event);
+            } catch (RaftFailedException e) {
+                if (lastTerm != 1
+                        || e.failure() != FailureCause.LOG_CONFLICT
+                        || !e.getMessage().contains("bootstrapped")) {
+                    throw e;
+                }
+                return false;
+            }
+        }
+        return true;
+    }
+
     private static void run(FuzzedNode node, Event event) {
         Random random = new Random(event.seed());
         RawNode raw = node.raw;
@@ -126,9 +145,7 @@ class StepFuzzTest {
             Footnotes footnotes) {
         FuzzedNode node = FuzzedNode.start(start, settings);
         footnotes.addAfterFailure(() -> "Messages, the last one last:\n" + node.told());
-        for (Event event : events) {
-            run(node, event);
-        }
+        survives(node, events);
     }
 
     /**
@@ -146,7 +163,7 @@ class StepFuzzTest {
             Footnotes footnotes) {
         FuzzedNode node = FuzzedNode.start(start, settings);
         footnotes.addAfterFailure(() -> "Messages, the last one last:\n" + node.told());
-        events.forEach(event -> run(node, event));
+        Assume.that(survives(node, events));
         Message heartbeat = FuzzedMessages.proof(node.raw, new Random(seed));
         if (!proves(heartbeat, node.raw)) {
             node.step(heartbeat);

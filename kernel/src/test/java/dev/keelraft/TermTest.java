@@ -157,17 +157,16 @@ class TermTest {
      * permanently.
      */
     @Test
-    void a_leader_of_an_earlier_term_is_told_ours_where_leaders_are_protected() {
+    void a_leader_of_an_earlier_term_is_told_ours() {
         for (RaftRole role : RaftRole.values()) {
             for (boolean check : List.of(false, true)) {
-                boolean pre = role == RaftRole.PRE_CANDIDATE;
                 for (MessageType type : OF_A_LEADER) {
                     TestNode node = node(role, config -> config.checkQuorum(check));
                     assertThat(node.step(type, 3, node.term() - 1, body(type, false)))
                             .isEqualTo(StepResult.OLD_TERM);
                     Message telling = new Message(
                             MessageType.APPEND_RESPONSE, 1, 3, node.term(), Body.AppendResponse.accepted(0));
-                    boolean told = (check || pre) && type != MessageType.INSTALL_SNAPSHOT;
+                    boolean told = type != MessageType.INSTALL_SNAPSHOT;
                     assertThat(node.sent()).as("%s at %s", type, role).isEqualTo(told ? List.of(telling) : List.of());
                 }
             }

@@ -36,10 +36,28 @@ final class TestNode {
     final List<FailedRead> failedReads = new ArrayList<>();
 
     private TestNode(RaftConfig config, MemoryStorage storage, Applied applied) {
+        this(config, storage, RawNode.restart(config, storage, applied));
+    }
+
+    private TestNode(RaftConfig config, MemoryStorage storage, RawNode raw) {
         this.id = config.id();
         this.config = config;
         this.storage = storage;
-        this.raw = RawNode.restart(config, storage, applied);
+        this.raw = raw;
+    }
+
+    /** Returns a node at its first start. It joins if there are no founders. */
+    static TestNode fresh(RaftConfig.Builder settings, Long... founders) {
+        RaftConfig config = settings.build();
+        MemoryStorage storage = new MemoryStorage();
+        RawNode raw = founders.length == 0
+                ? RawNode.join(config, storage)
+                : RawNode.bootstrap(config, storage, List.of(founders));
+        return new TestNode(config, storage, raw).run();
+    }
+
+    static RaftConfig.Builder defaults(long id) {
+        return RaftConfig.builder(id, new Random(id));
     }
 
     /** Returns settings for Raft as in the paper: without pre-votes and without a check of the quorum. */

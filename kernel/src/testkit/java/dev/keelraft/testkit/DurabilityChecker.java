@@ -62,7 +62,13 @@ final class DurabilityChecker {
             }
             case VOTE_RESPONSE -> {
                 if (!((Body.VoteResponse) message.body()).rejected()) {
-                    check(message, stored.term() == message.term() && stored.vote() == message.to(), stored);
+                    // A member that catches up stores an id that no node has, and then votes no more after a restart.
+                    boolean isMark =
+                            stored.vote() != NodeId.NONE && !cluster.members().containsKey(stored.vote());
+                    check(
+                            message,
+                            stored.term() == message.term() && (stored.vote() == message.to() || isMark),
+                            stored);
                 }
             }
             case APPEND_RESPONSE -> {

@@ -57,7 +57,10 @@ final class ElectionChecker {
     void leaves(SimulatedMember member, Message message, SafetyChecker.Progress of) {
         switch (message.type()) {
             case PRE_VOTE -> {
-                checkIsVoter(member, message, of);
+                // A learner asks in this way whether its removal is committed.
+                if (of.known().stream().noneMatch(members -> members.learners().contains(member.id()))) {
+                    checkIsVoter(member, message, of);
+                }
                 if (cluster.setup().choices().sendsAtOnce()) {
                     checkIsReady(member, message, of);
                 }

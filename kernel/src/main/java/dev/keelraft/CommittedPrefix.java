@@ -1,0 +1,102 @@
+package dev.keelraft;
+
+import dev.keelraft.model.Body;
+import dev.keelraft.model.ConfChange;
+import dev.keelraft.model.Entry;
+import dev.keelraft.model.EntryType;
+import dev.keelraft.model.Message;
+
+/**
+ * Compares what a leader calls committed with what a follower has committed ({@link
+ * Deviation#HEARTBEAT_NAMES_COMMIT_TERM}). Within one group the two never differ (paper, figure 3: "State Machine
+ * Safety"). They do if a new member was bootstrapped instead of joined, after a rescue with the wrong log, and between
+ * two groups with the same ids.
+ */
+final class CommittedPrefix {
+    private CommittedPrefix() {}
+
+    /**
+     * Returns whether a message contradicts the committed entries. Entries that its sender has not committed prove
+     * nothing: the sender may be a deposed leader.
+     *
+     * @throws RaftFailedException if the contradicted entries are those of this node's own bootstrap
+     */
+    static boolean contradicts(Raft raft, Message message) {
+        if (message.term() < raft.term()) {
+            return false;
+        }
+        if (message.body() instanceof Body.Append append) {
+            return contradicts(raft, append);
+        }
+        return message.body() instanceof Body.InstallSnapshot install
+                && contradicts(
+                        raft, install.snapshot().index(), install.snapshot().term());
+    }
+
+    private static boolean contradicts(Raft raft, Body.Append append) {
+        long last = append.prevIndex() + append.entries().size();
+        long index = Math.min(Math.min(last, append.commit()), raft.log().committed());
+        if (index < append.prevIndex()) {
+            return false;
+        }
+        int count = (int) (index - append.prevIndex());
+        if (isOnlyBootstrap(raft)) {
+            append.entries().subList(0, count).forEach(entry -> checkFounder(raft, entry));
+        }
+        return contradicts(
+                raft,
+                index,
+                count == 0 ? append.prevTerm() : append.entries().get(count - 1).term());
+    }
+
+    private static boolean contradicts(Raft raft, long index, long term) {
+        if (index == 0
+                || index > raft.log().committed()
+                || !raft.config().deviates(Deviation.HEARTBEAT_NAMES_COMMIT_TERM)) {
+            return false;
+        }
+        long own = raft.log().term(index);
+        if (own == term || own == RaftLog.UNKNOWN_TERM) {
+            return false;
+        }
+        if (isOnlyBootstrap(raft)) {
+            throw wrongBootstrap(raft, "entry " + index + " has term " + term + ", not " + own);
+        }
+        // Nothing shows which of the two logs is the wrong one, so this node continues.
+        return true;
+    }
+
+    /** Returns whether the log has one entry for each first voter, and none from an elected leader. */
+    static boolean isOnlyBootstrap(Raft raft) {
+        RaftLog log = raft.log();
+        return log.lastIndex() == raft.membership().size()
+                && log.committed() == log.lastIndex()
+                && log.firstIndex() == 1
+                && log.lastTerm() == 1
+                && raft.config().deviates(Deviation.HEARTBEAT_NAMES_COMMIT_TERM);
+    }
+
+    /* The first entries of all groups have the same indexes and terms. Only their contents differ. */
+    private static void checkFounder(Raft raft, Entry entry) {
+        if (entry.term() == 1 && entry.type() == EntryType.CONF_CHANGE) {
+            long founder = ConfChange.decode(entry)
+                    .map(change -> change.changes().get(0).nodeId())
+                    .orElse(raft.id());
+            if (!raft.membership().contains(founder)) {
+                throw wrongBootstrap(
+                        raft, "entry " + entry.index() + " adds the first voter " + Long.toUnsignedString(founder));
+            }
+        }
+    }
+
+    private static RaftFailedException wrongBootstrap(Raft raft, String difference) {
+        return new RaftFailedException(
+                FailureCause.LOG_CONFLICT,
+                "this member was bootstrapped with the voters "
+                        + raft.membership().confState().voters()
+                        + ", but the leader's committed " + difference
+                        + ". Start a member that is added to a group with an empty storage and RawNode.join;"
+                        + " give all first members the same voters",
+                null);
+    }
+}

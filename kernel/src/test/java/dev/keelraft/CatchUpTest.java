@@ -1,0 +1,242 @@
+package dev.keelraft;
+
+import static dev.keelraft.TestNode.bytes;
+import static dev.keelraft.TestNode.defaults;
+import static dev.keelraft.TestNode.entries;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.keelraft.model.Body;
+import dev.keelraft.model.ConfChange;
+import dev.keelraft.model.ConfChange.Change;
+import dev.keelraft.model.ConfChange.ChangeType;
+import dev.keelraft.model.ConfState;
+import dev.keelraft.model.Entry;
+import dev.keelraft.model.HardState;
+import dev.keelraft.model.Message;
+import dev.keelraft.model.MessageType;
+import dev.keelraft.model.RaftRole;
+import dev.keelraft.model.Snapshot;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests a member that returns under the id of a founder, and replays the history in which the founder was a voter. */
+class CatchUpTest {
+    private static final long LEADER = 2;
+    private static final long TERM = 3;
+    private static final int COMMIT = 9;
+
+    /** Member 1 is alone up to index 4, and then one of two voters. */
+    private static final List<Entry> HISTORY = history();
+
+    private static List<Entry> history() {
+        List<Entry> log = new ArrayList<>(entries(1, 1, 2, 2, 2, 2, 3, 3, 3, 3));
+        log.set(0, addVoter(1, 1, 1));
+        log.set(4, addVoter(2, 5, LEADER));
+        return List.copyOf(log);
+    }
+
+    private static Entry addVoter(long term, long index, long voter) {
+        ConfChange change = ConfChange.of(new Change(ChangeType.ADD_VOTER, voter));
+        return new Entry(term, index, change.entryType(), change.encode());
+    }
+
+    private static Body.Append slice(int after, int last) {
+        return new Body.Append(
+                after, after == 0 ? 0 : HISTORY.get(after - 1).term(), COMMIT, HISTORY.subList(after, last));
+    }
+
+    private static void append(TestNode node, int after, int last) {
+        node.step(MessageType.APPEND, LEADER, Math.max(TERM, node.term()), slice(after, last));
+    }
+
+    private static void install(TestNode node, int index) {
+        Snapshot snapshot = new Snapshot(
+                index, HISTORY.get(index - 1).term(), TestNode.confState(index < 5 ? 1 : 2), bytes("state"));
+        node.step(MessageType.INSTALL_SNAPSHOT, LEADER, TERM, new Body.InstallSnapshot(snapshot));
+    }
+
+    /** Returns a new member that has rejected the leader's first append. */
+    private static TestNode probed(RaftConfig.Builder settings) {
+        TestNode node = TestNode.fresh(settings);
+        append(node, COMMIT, COMMIT);
+        return node;
+    }
+
+    private static TestNode restart(TestNode node) {
+        return TestNode.restarted(node.config, node.storage, ConfState.EMPTY).run();
+    }
+
+    private static void assertWaits(TestNode node) {
+        for (TestNode each : List.of(node, restart(node))) {
+            assertThat(each.members().voters()).contains(1L);
+            each.tick(40);
+            assertThat(each.role()).isEqualTo(RaftRole.FOLLOWER);
+            assertThat(each.raw.campaign()).isEqualTo(CampaignResult.NOT_PROMOTABLE);
+        }
+    }
+
+    private static void assertCampaigns(TestNode node) {
+        assertThat(restart(node).raw.campaign()).isEqualTo(CampaignResult.STARTED);
+        assertThat(node.raw.campaign()).isEqualTo(CampaignResult.STARTED);
+    }
+
+    private static boolean grants(TestNode node, long candidate, long term) {
+        node.sent();
+        node.step(MessageType.VOTE, candidate, term, new Body.Vote(COMMIT, TERM, true, 0, 0, 0));
+        return !((Body.VoteResponse) node.sent(MessageType.VOTE_RESPONSE).get(0).body()).rejected();
+    }
+
+    @Test
+    void off_it_elects_itself_in_the_first_configuration() {
+        TestNode node = probed(Deviations.settings(1, Deviation.JOINER_CATCHES_UP_FIRST, false));
+        append(node, 0, 3);
+        node.tick(20);
+        assertThat(node.role()).isEqualTo(RaftRole.LEADER);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, false", "0, true", "11, false", "11, true"})
+    void it_campaigns_only_when_it_has_caught_up_from_any_prefix_or_snapshot(long incarnation, boolean bySnapshot) {
+        for (int first = 1; first < COMMIT; first++) {
+            TestNode node = probed(defaults(1).incarnation(incarnation));
+            if (bySnapshot) {
+                install(node, first);
+            } else {
+                append(node, 0, first);
+            }
+            for (int last = first; last < COMMIT; last++) {
+                assertWaits(node);
+                node = restart(node);
+                append(node, last, last + 1);
+            }
+            assertThat(node.term()).as("it has deposed no leader").isEqualTo(TERM);
+            assertCampaigns(node);
+        }
+    }
+
+    @Test
+    void a_snapshot_of_its_own_does_not_end_the_wait() {
+        TestNode node = probed(defaults(1));
+        append(node, 0, 3);
+        node.compact(3);
+        assertWaits(node);
+    }
+
+    @Test
+    void a_member_that_catches_up_with_one_ready_stores_no_mark() {
+        TestNode node = probed(defaults(1));
+        append(node, 0, COMMIT);
+        assertThat(node.storage.hardState()).isEqualTo(new HardState(TERM, 0, COMMIT));
+        assertCampaigns(node);
+    }
+
+    @Test
+    void it_waits_after_a_crash_between_the_readys_of_one_append() {
+        TestNode node = probed(defaults(1).maxReadyBytes(1));
+        node.raw.step(new Message(MessageType.APPEND, LEADER, 1, TERM, slice(0, COMMIT)));
+        Ready first = node.raw.ready();
+        node.storage.append(first.snapshot(), first.hardState(), first.entries());
+        assertWaits(restart(node));
+    }
+
+    @Test
+    void it_waits_if_it_has_restarted_before_the_snapshot() {
+        TestNode node = restart(probed(defaults(1)));
+        install(node, 2);
+        assertWaits(node);
+        node = restart(node);
+        append(node, 2, 4);
+        assertWaits(node);
+        append(node, 4, COMMIT);
+        assertCampaigns(node);
+    }
+
+    @Test
+    void it_takes_over_an_idle_group_of_which_it_has_only_a_snapshot() {
+        TestNode node = TestNode.fresh(defaults(1).incarnation(11));
+        install(node, COMMIT);
+        node.step(MessageType.TIMEOUT_NOW, LEADER, TERM, new Body.TimeoutNow());
+        assertThat(node.role()).isEqualTo(RaftRole.CANDIDATE);
+    }
+
+    @Test
+    void it_votes_once_in_a_term_and_still_waits() {
+        TestNode node = probed(defaults(1));
+        append(node, 0, 3);
+        assertThat(grants(node, 4, TERM + 1)).isTrue();
+        assertThat(grants(node, 5, TERM + 1)).isFalse();
+        node = restart(node);
+        assertThat(grants(node, 5, TERM + 1)).isFalse();
+        assertThat(grants(node, 5, TERM + 2)).isTrue();
+        assertWaits(node);
+    }
+
+    @Test
+    void it_moves_to_the_next_term_if_it_has_stored_a_vote() {
+        TestNode node = TestNode.fresh(defaults(1));
+        assertThat(grants(node, LEADER, TERM)).isTrue();
+        append(node, 0, 3);
+        assertThat(node.term()).isEqualTo(TERM + 1);
+        assertWaits(node);
+    }
+
+    @Test
+    void it_tells_the_voters_its_commit_index_but_counts_no_answer() {
+        TestNode node = probed(defaults(1));
+        append(node, 0, 6);
+        node.raw.passTicks(19);
+        assertThat(node.sent(MessageType.PRE_VOTE))
+                .extracting(message -> ((Body.Vote) message.body()).commit())
+                .containsExactly(6L);
+        node.step(MessageType.PRE_VOTE_RESPONSE, LEADER, TERM + 1, Body.VoteResponse.GRANTED);
+        assertThat(node.term()).isEqualTo(TERM);
+        assertWaits(node);
+    }
+
+    @Test
+    void it_does_not_wait_for_entries_that_a_rescue_has_given_up() {
+        TestNode node = probed(defaults(1));
+        append(node, 0, 5);
+        long term = TERM + ForcedConfiguration.TERMS_SKIPPED;
+        node.follow(LEADER, term);
+        assertWaits(node);
+        node.step(MessageType.APPEND, LEADER, term, new Body.Append(5, 2, 6, entries(6, term)));
+        assertCampaigns(node);
+    }
+
+    @Test
+    void it_waits_from_the_next_append_if_an_earlier_release_has_left_it_alone() {
+        TestNode old = probed(Deviations.settings(1, Deviation.JOINER_CATCHES_UP_FIRST, false));
+        append(old, 0, 2);
+        TestNode node = TestNode.restarted(defaults(1).build(), old.storage, ConfState.EMPTY)
+                .run();
+        append(node, 2, 3);
+        assertWaits(node);
+    }
+
+    @Test
+    void a_real_founder_that_lags_keeps_its_term_and_its_right_to_campaign() {
+        TestNode old = probed(Deviations.settings(1, Deviation.JOINER_CATCHES_UP_FIRST, false));
+        append(old, 0, 6);
+        assertThat(grants(old, LEADER, TERM + 1)).isTrue();
+        // Its host has applied only the first entry again.
+        TestNode node = TestNode.restarted(defaults(1).maxCommittedBytes(1).build(), old.storage, ConfState.EMPTY);
+        Ready first = node.raw.ready();
+        first.committedEntries().forEach(node.raw::applyConfChange);
+        node.raw.advance(first);
+        append(node, 6, 7);
+        assertThat(node.storage.hardState()).isEqualTo(new HardState(TERM + 1, LEADER, 7));
+        assertCampaigns(node);
+    }
+
+    @Test
+    void a_real_sole_founder_leads_again_after_a_stranger_has_raised_its_term() {
+        TestNode node = TestNode.fresh(defaults(1).incarnation(11), 1L);
+        node.tick(20);
+        append(node, COMMIT, COMMIT);
+        assertCampaigns(node);
+    }
+}

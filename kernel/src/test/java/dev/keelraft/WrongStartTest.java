@@ -1,0 +1,149 @@
+package dev.keelraft;
+
+import static dev.keelraft.TestNode.bytes;
+import static dev.keelraft.TestNode.defaults;
+import static dev.keelraft.TestNode.entries;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.keelraft.model.Body;
+import dev.keelraft.model.ConfChange;
+import dev.keelraft.model.ConfChange.Change;
+import dev.keelraft.model.ConfChange.ChangeType;
+import dev.keelraft.model.ConfState;
+import dev.keelraft.model.Entry;
+import dev.keelraft.model.HardState;
+import dev.keelraft.model.MessageType;
+import dev.keelraft.model.RaftRole;
+import dev.keelraft.model.Snapshot;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests that a start which contradicts the storage or the group is refused, and that correct starts are not. */
+class WrongStartTest {
+    private static final RaftConfig CONFIG = defaults(1).build();
+    private static final ConfState THREE = TestNode.confState(3);
+
+    /** Returns a leader of 1, 2 and 3, which has a snapshot at index 4 and a command after it. */
+    private static TestNode leader() {
+        TestNode leader = TestNode.fresh(TestNode.plain(1), 1L, 2L, 3L).win();
+        leader.acknowledge(leader.propose("x").index(), 2);
+        leader.compact(4);
+        return leader;
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {4, 5})
+    void members_that_contradict_the_snapshot_are_refused(long index) {
+        MemoryStorage storage = leader().storage;
+        for (ConfState given :
+                List.of(ConfState.EMPTY, TestNode.confState(1), ConfState.of(List.of(1L, 2L), List.of(3L)))) {
+            assertThatThrownBy(() -> RawNode.restart(CONFIG, storage, new Applied(index, given)))
+                    .isInstanceOf(IllegalArgumentException.class)
+                    .hasMessageContainingAll(given.toString(), THREE.toString(), "Pass the members");
+        }
+    }
+
+    @Test
+    void a_change_after_the_snapshot_may_be_applied_or_rejected_and_explains_nothing_else() {
+        TestNode leader = leader();
+        leader.acknowledge(
+                leader.propose(ConfChange.of(new Change(ChangeType.ADD_VOTER, 4)))
+                        .index(),
+                2);
+        for (ConfState given : List.of(THREE, TestNode.confState(4))) {
+            assertThat(RawNode.restart(CONFIG, leader.storage, new Applied(6, given))
+                            .status()
+                            .confState())
+                    .isEqualTo(given);
+        }
+        for (Applied wrong : List.of(new Applied(6, TestNode.confState(5)), new Applied(5, TestNode.confState(4)))) {
+            assertThatThrownBy(() -> RawNode.restart(CONFIG, leader.storage, wrong))
+                    .isInstanceOf(IllegalArgumentException.class);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {0, 1})
+    void a_hard_state_that_is_older_than_the_log_is_refused(long term) {
+        Storage forgetful = new DelegatingStorage(leader().storage) {
+            @Override
+            public HardState hardState() {
+                return new HardState(term, 0, 0);
+            }
+        };
+        assertThatThrownBy(() -> RawNode.restart(CONFIG, forgetful, new Applied(4, THREE)))
+                .isInstanceOf(RaftFailedException.class)
+                .hasMessageContainingAll("has term " + term, "entry 5 has term 2", "Ready.hardState");
+    }
+
+    @Test
+    void a_group_that_begins_with_only_a_snapshot_continues_after_its_term() {
+        MemoryStorage storage = new MemoryStorage(new Snapshot(5, 5, TestNode.confState(1), bytes("s")));
+        TestNode node = TestNode.restarted(CONFIG, storage, ConfState.EMPTY).win();
+        assertThat(node.logTerms()).containsExactly(6L);
+    }
+
+    @Test
+    void a_log_with_a_falling_term_is_refused() {
+        Storage untruncated = new DelegatingStorage(leader().storage) {
+            @Override
+            public List<Entry> entries(long low, long high, long maxBytes) {
+                return TestNode.entries(5, 1);
+            }
+        };
+        assertThatThrownBy(() -> RawNode.restart(CONFIG, untruncated, new Applied(4, THREE)))
+                .isInstanceOf(RaftFailedException.class)
+                .hasMessageContaining("entry 5 has term 1, after an entry of term 2");
+    }
+
+    @Test
+    void a_commit_index_that_the_applied_index_has_raised_is_handed_out() {
+        MemoryStorage storage = TestNode.withLog(1, 3, config -> config, 2, 1, 2, 2).storage;
+        RawNode node = RawNode.restart(CONFIG, storage, new Applied(2, THREE));
+        assertThat(node.hasReady()).isTrue();
+        assertThat(node.ready().hardState()).isEqualTo(new HardState(2, 0, 2));
+    }
+
+    @Test
+    void a_new_member_that_bootstraps_fails_and_the_group_continues() {
+        for (Long[] founders : new Long[][] {{4L}, {1L, 2L, 4L}, {1L, 2L, 3L, 4L}, {1L, 2L, 3L, 4L, 5L, 6L, 7L}}) {
+            List<TestNode> nodes = new ArrayList<>();
+            for (long id = 1; id <= 3; id++) {
+                nodes.add(TestNode.fresh(defaults(id), 1L, 2L, 3L));
+            }
+            TestCluster group = new TestCluster(nodes);
+            group.elect(1).propose(ConfChange.of(new Change(ChangeType.ADD_VOTER, 4)));
+            group.nodes.add(TestNode.fresh(defaults(4), founders));
+            assertThatThrownBy(group::settle)
+                    .isInstanceOfSatisfying(
+                            RaftFailedException.class,
+                            e -> assertThat(e.failure()).isEqualTo(FailureCause.LOG_CONFLICT))
+                    .hasMessageContainingAll(List.of(founders).toString(), "RawNode.join");
+            group.nodes.set(3, TestNode.fresh(defaults(4)));
+            group.propose(1, "x");
+            group.tick(2);
+            assertThat(group.node(4).appliedTexts()).contains("x");
+        }
+    }
+
+    @Test
+    void the_committed_entries_of_another_history_are_dropped_and_end_no_node() {
+        TestNode leader = leader();
+        leader.sent();
+        assertThat(List.of(
+                        leader.step(MessageType.APPEND, 2, 9, new Body.Append(5, 7, 5, List.of())),
+                        leader.step(MessageType.APPEND, 2, 9, new Body.Append(4, 2, 8, entries(5, 7, 7))),
+                        leader.step(
+                                MessageType.INSTALL_SNAPSHOT,
+                                2,
+                                9,
+                                new Body.InstallSnapshot(new Snapshot(5, 7, THREE, bytes("s"))))))
+                .containsOnly(StepResult.MALFORMED);
+        assertThat(leader.role()).isEqualTo(RaftRole.LEADER);
+        assertThat(leader.sent()).isEmpty();
+    }
+}
