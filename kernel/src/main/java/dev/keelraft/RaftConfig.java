@@ -10,8 +10,9 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /**
- * The settings of a node. Every member of a group should have the same settings, except for {@link #id},
- * {@link #random}, {@link #priority} and {@link #incarnation}.
+ * The settings of a node. They are fixed while the node runs. To change one in a running group, make a <i>rolling
+ * restart</i>: restart one member at a time with the new value, and wait until it has caught up. Each setting says what
+ * holds while members differ in it.
  *
  * <pre>
  *   RaftConfig config = RaftConfig.builder(id, new Random(seed)).electionTicks(20).build();
@@ -302,13 +303,24 @@ public final class RaftConfig {
          * Sets the shortest election timeout, in ticks. For each timeout a node draws a new random length, from this
          * value up to one less than twice this value, so that two elections seldom collide (paper, 5.2). The value must
          * be more than {@link #heartbeatTicks}. Default: 10.
+         *
+         * <p>Members may differ, if each value is several times the highest {@link #heartbeatTicks} of the group. The
+         * member with the lowest value usually leads. Change it by a rolling restart. <b>To lower it on a member with
+         * {@link #leaseReads}, keep that member stopped for its old election timeout.</b> The restarted node does not
+         * know how long its last promise was.
          */
         public Builder electionTicks(int ticks) {
             electionTicks = ticks;
             return this;
         }
 
-        /** Sets the interval between a leader's heartbeats, in ticks. At least 1. Default: 1. */
+        /**
+         * Sets the interval between a leader's heartbeats, in ticks. At least 1. Default: 1.
+         *
+         * <p>Members may differ, and the leader's value applies. Change it by a rolling restart. Raise
+         * {@link #electionTicks} on all members before you raise this value, and lower this value on all members before
+         * you lower that one.
+         */
         public Builder heartbeatTicks(int ticks) {
             heartbeatTicks = ticks;
             return this;
@@ -318,6 +330,10 @@ public final class RaftConfig {
          * Sets whether to use pre-votes: a node then asks the other members if it could win before it starts a new term
          * (thesis 9.6). Default: on. If this is off, a node that was cut off deposes a healthy leader when it comes
          * back.
+         *
+         * <p>Members may differ; change it by a rolling restart. Each member answers pre-votes, whatever its own
+         * setting. Give a member without pre-votes no lower {@link #electionTicks} than the others. If it has missed a
+         * configuration change, it could otherwise begin new terms faster than a new voter can ask for its vote.
          */
         public Builder preVote(boolean on) {
             preVote = on;
@@ -389,6 +405,12 @@ public final class RaftConfig {
          * incarnation: it does not help to elect the new one, but it does follow it. Do not use incarnations in a group
          * that has members with etcd's library. Such members neither store nor check them, and their snapshots would
          * make other members forget them at different times.
+         *
+         * <p>Each member has its own number, and keeps it for as long as it keeps its directory. To introduce
+         * incarnations, set them by a rolling restart, and then propose an {@code UPDATE} for each member. Use an id
+         * again only if all members that can still run have applied its old number, or its removal. A node that joins
+         * does not campaign in the configurations from before that, which it replays. A copy of a disk from before that
+         * has no such protection: do not start it.
          */
         public Builder incarnation(long incarnation) {
             this.incarnation = incarnation;
@@ -399,6 +421,8 @@ public final class RaftConfig {
          * Sets whether a leader steps down if it has not heard from a quorum for an election timeout, and whether
          * followers that hear from a leader refuse to vote (thesis 6.2 and 4.2.3). Default: on. If this is off, a
          * leader that was cut off continues to lead, without followers.
+         *
+         * <p>Members may differ; change it by a rolling restart. A leader is protected only while a majority has it on.
          */
         public Builder checkQuorum(boolean on) {
             checkQuorum = on;
@@ -410,6 +434,8 @@ public final class RaftConfig {
          * change. Default: on. If this is off, it continues to lead until its host transfers leadership. As a learner
          * it accepts proposals as before. If it was removed, it only replicates the entries that it has, and accepts no
          * proposal except the one that leaves a joint configuration.
+         *
+         * <p>Members may differ, and the leader's value applies. Change it by a rolling restart.
          */
         public Builder stepDownOnRemoval(boolean on) {
             stepDownOnRemoval = on;
@@ -420,6 +446,9 @@ public final class RaftConfig {
          * Sets whether a follower forwards proposals to the leader. Default: off, because a forwarded proposal gets no
          * answer, and may be lost or arrive twice. Hosts should forward proposals themselves, with an RPC that returns
          * the {@link ProposalResult}.
+         *
+         * <p>Members may differ; change it by a rolling restart. A leader accepts forwarded proposals, whatever its own
+         * setting.
          */
         public Builder forwardProposals(boolean on) {
             forwardProposals = on;
@@ -430,8 +459,9 @@ public final class RaftConfig {
          * Sets whether a leader sends each new commit index to its followers at once. Default: on. If this is off, the
          * index travels with the next append or heartbeat. A single proposal then needs half as many messages, and
          * followers apply it up to {@link #heartbeatTicks} later. The leader still sends the index at once to a
-         * follower that has sent it a read or a proposal, and to all followers during a configuration change. Members
-         * may differ in this setting.
+         * follower that has sent it a read or a proposal, and to all followers during a configuration change.
+         *
+         * <p>Members may differ, and the leader's value applies. Change it by a rolling restart.
          */
         public Builder announceCommits(boolean on) {
             announceCommits = on;
@@ -443,13 +473,20 @@ public final class RaftConfig {
          * each with {@link RawNode#persisted} and {@link RawNode#applied} instead of {@link RawNode#advance}. Default:
          * off. If this is on, a slow disk delays neither ticks nor heartbeats, and the host gets committed entries only
          * when they are durable on this node too.
+         *
+         * <p>Members may differ; change it by a rolling restart.
          */
         public Builder asyncStorageWrites(boolean on) {
             asyncStorageWrites = on;
             return this;
         }
 
-        /** Sets the largest payload of a proposal, in bytes. Larger proposals are refused. At least 1. Default: 8 MiB. */
+        /**
+         * Sets the largest payload of a proposal, in bytes. Larger proposals are refused. At least 1. Default: 8 MiB.
+         *
+         * <p>Members may differ, and the leader's value applies. Change it by a rolling restart. Before you raise it,
+         * make sure that the transport and the log of every member accept such an entry.
+         */
         public Builder maxEntryBytes(int bytes) {
             maxEntryBytes = bytes;
             return this;
@@ -458,6 +495,9 @@ public final class RaftConfig {
         /**
          * Sets how many bytes of entries, in their encoded size, one append may contain. A single larger entry is sent
          * alone. At least 0, which means one entry per append. Default: 1 MiB.
+         *
+         * <p>Members may differ, and the leader's value applies. Change it by a rolling restart. Before you raise it,
+         * make sure that the transport of every member accepts such a message.
          */
         public Builder maxMessageBytes(long bytes) {
             maxMessageBytes = bytes;
@@ -466,7 +506,10 @@ public final class RaftConfig {
 
         /**
          * Sets how many bytes of entries to store one {@link Ready} may contain. A single larger entry comes alone. The
-         * remaining entries come with the next Ready. At least 1. Default: 32 MiB.
+         * remaining entries come with the next Ready, except that those of {@link RawNode#bootstrap} always come together.
+         * At least 1. Default: 32 MiB.
+         *
+         * <p>Members may differ; change it by a rolling restart.
          */
         public Builder maxReadyBytes(long bytes) {
             maxReadyBytes = bytes;
@@ -476,6 +519,8 @@ public final class RaftConfig {
         /**
          * Sets how many bytes of committed entries, in their encoded size, the host may have to apply at a time, over
          * all unconfirmed Readys. One entry is always allowed. At least 1. Default: 16 MiB.
+         *
+         * <p>Members may differ; change it by a rolling restart.
          */
         public Builder maxCommittedBytes(long bytes) {
             maxCommittedBytes = bytes;
@@ -486,13 +531,19 @@ public final class RaftConfig {
          * Sets how many bytes of payload a leader accepts beyond the applied entries. It refuses further proposals
          * until some of these entries are applied. A single larger proposal is accepted if no other is waiting. At
          * least 1. Default: 256 MiB.
+         *
+         * <p>Members may differ, and the leader's value applies. Change it by a rolling restart.
          */
         public Builder maxUncommittedBytes(long bytes) {
             maxUncommittedBytes = bytes;
             return this;
         }
 
-        /** Sets how many appends may be in flight to one peer. At least 1. Default: 256. */
+        /**
+         * Sets how many appends may be in flight to one peer. At least 1. Default: 256.
+         *
+         * <p>Members may differ, and the leader's value applies. Change it by a rolling restart.
+         */
         public Builder maxInflightMessages(int count) {
             maxInflightMessages = count;
             return this;
@@ -501,6 +552,8 @@ public final class RaftConfig {
         /**
          * Sets how many bytes of payload may be in flight to one peer. One append may exceed the limit. At least
          * {@link #maxMessageBytes}. Default: 64 MiB.
+         *
+         * <p>Members may differ, and the leader's value applies. Change it by a rolling restart.
          */
         public Builder maxInflightBytes(long bytes) {
             maxInflightBytes = bytes;
@@ -517,6 +570,8 @@ public final class RaftConfig {
          * to the disk on the thread of the kernel cannot provide them.
          *
          * <p>Default: 0, which means twice {@link #electionTicks}.
+         *
+         * <p>Members may differ; change it by a rolling restart.
          */
         public Builder diskStallTicks(int ticks) {
             diskStallTicks = ticks;
@@ -528,6 +583,8 @@ public final class RaftConfig {
          * and asks the peer again what it has. Choose more ticks than the transfer of a snapshot ever takes, or the
          * snapshot is sent twice. When the host has reported that the snapshot has arrived, the peer's host has half of
          * this time to install it. Default: 0, which means 60 times {@link #electionTicks}.
+         *
+         * <p>Members may differ, and the leader's value applies. Change it by a rolling restart.
          */
         public Builder snapshotTimeoutTicks(int ticks) {
             snapshotTimeoutTicks = ticks;
@@ -537,6 +594,8 @@ public final class RaftConfig {
         /**
          * Sets how many reads may wait for an answer at once, including the reads that other nodes have sent to a
          * leader. Further reads are refused. At least 1. Default: 4,096.
+         *
+         * <p>Members may differ; change it by a rolling restart.
          */
         public Builder maxPendingReads(int count) {
             maxPendingReads = count;
@@ -545,7 +604,7 @@ public final class RaftConfig {
 
         /**
          * Sets whether a leader may hold a lease, for reads with {@link ReadPolicy#LEASE}. Default: off. A lease
-         * depends on a promise of every member, so turn this on for all members or for none. A member that hears from a
+         * depends on the promise that this setting makes a member give. A member that hears from a
          * leader, or was just restarted, neither campaigns nor votes for an election timeout, unless the leader asks
          * for it. If the whole group restarts, this costs up to one more election timeout.
          *
@@ -553,6 +612,12 @@ public final class RaftConfig {
          * {@link #leaseDriftTicks} allows. After a pause (of the process, the machine, or the garbage collector) the
          * host must make the overdue calls of {@link RawNode#tick} <em>before</em> the next read. If a host cannot
          * guarantee both, leave leases off. Leases need {@link #checkQuorum}.
+         *
+         * <p>Members may differ. A leader has a lease only while a quorum has this on, and otherwise asks its peers for
+         * each read. The lease is shorter than the shortest {@link #electionTicks} among the members that have promised
+         * in its term. Change the setting by a rolling restart. <b>To turn it off, keep each member stopped for its
+         * election timeout</b>, so that its last promise expires. A leader of a release before 0.6.0 assumes that all
+         * members have its own settings: upgrade all members first.
          */
         public Builder leaseReads(boolean on) {
             leaseReads = on;
@@ -563,6 +628,9 @@ public final class RaftConfig {
          * Sets the allowance for clock drift: a lease expires this many ticks before the followers' promise not to vote
          * does. With the default and an election timeout of 10 ticks, a member's clock may run faster than the leader's
          * by one part in eight. At least 0, and at most {@link #electionTicks} - 2. Default: 1.
+         *
+         * <p>Members may differ, and the leader's value applies. Change it by a rolling restart. It must allow for the
+         * fastest clock of the group.
          */
         public Builder leaseDriftTicks(int ticks) {
             leaseDriftTicks = ticks;
