@@ -1,6 +1,7 @@
 package dev.keelraft;
 
 import dev.keelraft.model.ConfState;
+import dev.keelraft.model.Snapshot;
 import java.util.Objects;
 
 /**
@@ -25,5 +26,15 @@ public record Applied(long index, ConfState confState) {
         if (index < 0) {
             throw new IllegalArgumentException("negative applied index: " + index);
         }
+    }
+
+    /**
+     * Returns the value for a state machine that was restored from a snapshot; {@link #NOTHING} for
+     * {@link Snapshot#NONE}.
+     *
+     * @since 0.6.0
+     */
+    public static Applied of(Snapshot snapshot) {
+        return new Applied(snapshot.index(), snapshot.confState());
     }
 }

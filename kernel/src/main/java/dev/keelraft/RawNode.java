@@ -940,6 +940,33 @@ public final class RawNode {
     }
 
     /**
+     * Describes a snapshot of the state machine as it is now: the applied index, and the term and the members at that
+     * index. Capture the state before you apply another entry. Store the snapshot after the Readys that you have taken.
+     *
+     * @param data see {@link Snapshot#data()}
+     * @return empty if no snapshot can be stored now: nothing is applied, a leader's snapshot is about to replace the
+     *     state, or no Ready has had the applied index as committed yet. Ask again after the next Ready
+     * @throws IllegalStateException if the host has not confirmed all committed entries that it was given, with
+     *     {@link #advance} or {@link #applied}: the node cannot know which of them the state includes
+     * @since 0.6.0
+     */
+    public Optional<Snapshot> snapshotOfApplied(byte[] data) {
+        Objects.requireNonNull(data, "data");
+        checkDoor();
+        long index = raft.log().applied();
+        if (raft.log().applying() > index) {
+            throw new IllegalStateException("the entries up to index "
+                    + raft.log().applying() + " are being applied, but only those up to " + index
+                    + " are confirmed: call advance or applied before you take a snapshot");
+        }
+        if (index == 0 || raft.log().hasPendingSnapshot() || index > handedOutHardState.commit()) {
+            return Optional.empty();
+        }
+        ConfState members = raft.membership().confState();
+        return guarded(() -> Optional.of(new Snapshot(index, raft.log().term(index), members, data)));
+    }
+
+    /**
      * Returns the index up to which the host can compact the log without forcing a live member to fetch a snapshot.
      * This is the lowest of:
      *
