@@ -42,6 +42,7 @@ final class RawNodeCalls {
             Map.entry("reportActive", node -> node.reportActive(2)),
             Map.entry("reportSnapshot", node -> node.reportSnapshot(2, true)),
             Map.entry("entriesFetched", RawNode::entriesFetched),
+            Map.entry("snapshotOfApplied", node -> node.snapshotOfApplied(new byte[0])),
             Map.entry("safeCompactIndex", RawNode::safeCompactIndex),
             Map.entry("hasReady", RawNode::hasReady),
             Map.entry("ready", RawNode::ready),
