@@ -101,7 +101,7 @@ class StepFuzzTest {
             } catch (RaftFailedException e) {
                 if (lastTerm != 1
                         || e.failure() != FailureCause.LOG_CONFLICT
-                        || !e.getMessage().contains("bootstrapped")) {
+                        || !e.toString().contains("bootstrapped")) {
                     throw e;
                 }
                 return false;
