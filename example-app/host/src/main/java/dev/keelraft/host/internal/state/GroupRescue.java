@@ -87,6 +87,12 @@ final class GroupRescue {
             Optional<Long> withState = stateFor(member);
             if (withState.isPresent()) {
                 checkReports(log(member));
+                List<Long> rivals = rivalsOf(member);
+                if (!rivals.isEmpty()) {
+                    return new Impossible("a change of the members was in progress, so the members " + textOf(rivals)
+                            + " could be elected without member " + Ids.text(member) + ", which has the best log."
+                            + " Name " + textOf(rivals) + " as lost too, and replace them afterwards");
+                }
                 return rescue(member, withState.get());
             }
         }
@@ -98,6 +104,22 @@ final class GroupRescue {
                         ? ", and no other member has it. Put a store back, or restore a backup"
                         : ", and the others lack committed entries that no log has any more. Put a store back, or"
                                 + " name " + textOf(without) + " as lost, which gives up these entries"));
+    }
+
+    /** Returns the members that could win an election among the voters that they know, and so begin a second history. */
+    private List<Long> rivalsOf(long owner) {
+        return logs.keySet().stream()
+                .filter(member -> member != owner && canWinWithout(owner, member))
+                .toList();
+    }
+
+    private boolean canWinWithout(long owner, long candidate) {
+        LogEnd.Members known = log(candidate).committedMembers();
+        return log(candidate).hasState()
+                && (known.voters().contains(candidate) || known.outgoing().contains(candidate))
+                && known.hasMajority(voter -> voter != owner
+                        && logs.containsKey(voter)
+                        && LogEnd.LENGTH.compare(log(voter), log(candidate)) <= 0);
     }
 
     private boolean isOnlyVoterWithoutState(long member) {
