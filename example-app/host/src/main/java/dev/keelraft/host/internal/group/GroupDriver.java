@@ -162,7 +162,7 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
 
     @Override
     public void tick(long nowNanos) {
-        if (!context.disk().standsStill() && !campaigns.replaysItselfAlone() && !view.isLeaderExcused()) {
+        if (!context.disk().standsStill() && !view.isLeaderExcused()) {
             node().tick();
             campaigns.tick();
         }

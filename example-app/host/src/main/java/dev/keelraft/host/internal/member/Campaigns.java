@@ -107,7 +107,7 @@ public final class Campaigns {
         context.scheduler().requestTurn();
         List<Long> survivors = new ArrayList<>(status.confState().voters());
         survivors.remove(Long.valueOf(leader));
-        // A sole survivor may be at an old place of the log. It campaigns at its tick if it is alone.
+        // A sole survivor has no majority, unless it is the only voter. Then it campaigns at its tick.
         if (!survivors.contains(context.member()) || survivors.size() == 1) {
             return;
         }
@@ -155,16 +155,6 @@ public final class Campaigns {
     /** Stops hurrying, because an election has begun or ended. A campaign could now depose the winner. */
     public void end() {
         ticksLeft = 0;
-    }
-
-    /**
-     * Returns whether this member is the only voter at an old place of the log, as one that returns to the group may
-     * be. It must not elect itself then.
-     */
-    public boolean replaysItselfAlone() {
-        return context.applied().index() < view.knownCommit()
-                && context.storage().lastIndex() < view.knownCommit()
-                && isAlone();
     }
 
     private boolean isAlone() {

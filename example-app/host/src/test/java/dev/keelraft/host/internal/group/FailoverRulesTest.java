@@ -266,18 +266,6 @@ class FailoverRulesTest {
         assertThat(asksAtTick()).isEqualTo(asks);
     }
 
-    @ParameterizedTest
-    @CsvSource({"10, true, 0, false", "11, true, 0, true", "11, false, 0, false", "11, true, 11, false"})
-    void the_only_voter_knows_when_it_lacks_committed_entries(long commit, boolean isAlone, int writes, boolean lacks) {
-        parts.configure(ConfState.of(isAlone ? List.of(SELF) : List.of(SELF, 8L)));
-        for (int i = 0; i < writes; i++) {
-            var unused = parts.member.write("key", 1);
-            parts.member.tick();
-        }
-        parts.view.heard(new Message(MessageType.APPEND, GONE, SELF, TERM, new Body.Append(0, 0, commit, List.of())));
-        assertThat(campaigns.replaysItselfAlone()).isEqualTo(lacks);
-    }
-
     @Test
     void a_member_that_grants_a_pre_vote_asks_only_after_it_has_refused_one() {
         begin(false);
