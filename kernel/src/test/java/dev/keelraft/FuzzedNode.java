@@ -87,6 +87,11 @@ final class FuzzedNode {
     private long committedTerm;
     private long handedOut;
 
+    /** The index of the last applied configuration change, and the members after it. */
+    private long lastChange;
+
+    private ConfState changedMembers = ConfState.EMPTY;
+
     private FuzzedNode(RawNode raw, MemoryStorage disk, boolean async) {
         this.raw = raw;
         this.disk = disk;
@@ -266,7 +271,8 @@ final class FuzzedNode {
                 if (entry.index() % 5 == 0) {
                     raw.rejectConfChange(entry);
                 } else {
-                    raw.applyConfChange(entry);
+                    changedMembers = raw.applyConfChange(entry).confState();
+                    lastChange = entry.index();
                 }
             }
         }
@@ -280,7 +286,11 @@ final class FuzzedNode {
         if (index < disk.firstIndex() || applied < disk.snapshot().index()) {
             return;
         }
-        disk.saveSnapshot(new Snapshot(applied, disk.term(applied), status.confState(), new byte[] {7}));
+        // The node may already have the members of a snapshot that is not stored yet.
+        ConfState members = lastChange > disk.snapshot().index()
+                ? changedMembers
+                : disk.snapshot().confState();
+        disk.saveSnapshot(new Snapshot(applied, disk.term(applied), members, new byte[] {7}));
         disk.compact(index);
     }
 

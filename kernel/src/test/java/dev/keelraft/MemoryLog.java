@@ -39,7 +39,7 @@ final class MemoryLog implements HostLog {
     }
 
     private final Disk disk;
-    private final MemoryStorage storage = new MemoryStorage();
+    private final UncheckedStorage storage = new UncheckedStorage();
 
     /** Opens the log with the data on the disk. */
     MemoryLog(Disk disk) {

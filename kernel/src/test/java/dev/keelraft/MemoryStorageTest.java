@@ -141,7 +141,7 @@ class MemoryStorageTest {
         assertThat(storage.snapshot()).isEqualTo(snapshot(6, 7));
         assertThatThrownBy(() -> storage.installSnapshot(snapshot(5, 7)))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("snapshot at 5 is older than the one at 6");
+                .hasMessage("snapshot at 5 is older than the one at 6; drop the older one");
         assertThat(storage.lastIndex()).isEqualTo(6);
     }
 
@@ -154,7 +154,7 @@ class MemoryStorageTest {
         for (long index : new long[] {7, 9}) {
             assertThatThrownBy(() -> storage.saveSnapshot(snapshot(index, 5)))
                     .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessageContaining("[8, 8]");
+                    .hasMessageContaining(index == 7 ? "older than the one at 8" : "[3, 8]");
         }
         assertThat(storage.snapshot()).isEqualTo(snapshot(8, 5));
     }

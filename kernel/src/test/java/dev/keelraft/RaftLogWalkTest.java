@@ -139,7 +139,7 @@ class RaftLogWalkTest {
                 case RESTORE -> {
                     term++;
                     long index = model.committed + 1 + event.a();
-                    Snapshot snapshot = new Snapshot(index, term, ConfState.EMPTY, new byte[0]);
+                    Snapshot snapshot = new Snapshot(index, term, ConfState.of(List.of(1L)), new byte[0]);
                     log.restore(snapshot);
                     model.restore(snapshot);
                 }

@@ -289,7 +289,7 @@ class StorageContractTest {
                                     ? storage().entries(ready.snapshot().index() + 1, last + 1, RaftConfig.NO_LIMIT)
                                     : List.of();
                             super.append(ready);
-                            ((MemoryStorage) storage()).append(tail);
+                            ((UncheckedStorage) storage()).append(Snapshot.NONE, HardState.EMPTY, tail);
                         }
                     }),
             answers(
@@ -344,7 +344,7 @@ class StorageContractTest {
                             HardState before = storage().hardState();
                             super.append(ready);
                             if (!ready.snapshot().isNone()) {
-                                ((MemoryStorage) storage()).setHardState(before);
+                                ((UncheckedStorage) storage()).append(Snapshot.NONE, before, List.of());
                             }
                         }
                     }));

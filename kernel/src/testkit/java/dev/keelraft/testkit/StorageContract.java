@@ -410,7 +410,9 @@ public abstract class StorageContract {
         feed.install(2, first);
         assertEquals(first, reader.snapshot());
         assertArrayEquals(first.data(), reader.snapshot().data());
-        feed.entries(3, 11, 20);
+        ConfChange leave = ConfChange.leave();
+        feed.entries(3, List.of(new Entry(3, 11, leave.entryType(), leave.encode())));
+        feed.entries(3, 12, 19);
         assertEquals(first, reader.snapshot());
         feed.saveSnapshot(20);
         assertEquals(ReadyFeed.snapshot(20, 3), reader.snapshot());
