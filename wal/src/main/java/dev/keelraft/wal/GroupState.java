@@ -1,6 +1,7 @@
 package dev.keelraft.wal;
 
 import dev.keelraft.model.HardState;
+import dev.keelraft.model.Snapshot;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +45,8 @@ final class GroupState {
 
     /** Covers all of (startIndex, lastIndex]; during a replay, only the last part of this range. */
     private final TermRuns terms;
+
+    private final ConfChangeRange confChanges = new ConfChangeRange();
 
     /** Creates the state of a group that has stored nothing. */
     GroupState() {
@@ -111,6 +114,10 @@ final class GroupState {
         return terms;
     }
 
+    ConfChangeRange confChanges() {
+        return confChanges;
+    }
+
     /**
      * Returns the term of an index in {@code [startIndex(), lastIndex()]}, or {@link TermRuns#UNKNOWN} during a replay.
      */
@@ -135,7 +142,7 @@ final class GroupState {
             found = commitViolation(batch);
         }
         if (found == null && !batch.snapshot().isNone() && !batch.isInstalled()) {
-            found = snapshotViolation(batch.snapshot(), commitAfter(batch));
+            found = snapshotViolation(batch.snapshot().snapshot(), commitAfter(batch));
         }
         return found == null && batch.compactIndex() != 0 ? compactViolation(batch) : found;
     }
@@ -208,7 +215,9 @@ final class GroupState {
         return Math.max(hardState.commit(), batch.hardState().commit());
     }
 
-    private @Nullable String snapshotViolation(SavedSnapshot saved, long commit) {
+    /** Returns which rule a snapshot of the application breaks, or null. */
+    @Nullable
+    String snapshotViolation(Snapshot saved, long commit) {
         long least = Math.max(startIndex, newestSnapshot().index());
         if (saved.index() < least || saved.index() > commit) {
             return "a snapshot at " + saved.index() + " is not in [" + least + ", " + commit

@@ -23,6 +23,8 @@ import java.util.function.Supplier;
  * forgot this, a power loss would destroy the state of the group permanently. Thread-safe.
  */
 final class SnapshotDirectory {
+    private static final String WRITE_AGAIN = "Write the snapshot again, under another name";
+
     /** The value in {@link #inUse} for a file that is about to be deleted. */
     private static final int DELETED = -1;
 
@@ -63,14 +65,17 @@ final class SnapshotDirectory {
         if (unforced.contains(described.name())) {
             throw new WalAppendRefused(
                     "an earlier sync of the snapshot file " + file + " has failed, and a second sync may report success"
-                            + " for data that is not on the disk; write the snapshot again, under another name");
+                            + " for data that is not on the disk",
+                    WRITE_AGAIN);
         }
         try {
             FileStamp before = files.stamp(file);
             SnapshotFile found = SnapshotFile.of(files, file);
             if (!found.equals(described)) {
-                throw new WalAppendRefused("the snapshot file " + file + " does not match its description: it is "
-                        + found + ", not " + described);
+                throw new WalAppendRefused(
+                        "the snapshot file " + file + " does not match its description: it is " + found + ", not "
+                                + described,
+                        WRITE_AGAIN);
             }
             force(file, described.name());
             // A write after this check is detected as a change of a prepared file.
@@ -105,7 +110,8 @@ final class SnapshotDirectory {
         Path file = path(prepared.file());
         if (!prepared.isOf(this)) {
             throw new WalAppendRefused(
-                    "the snapshot file " + file + " was prepared for another log, or before the log was opened");
+                    "the snapshot file " + file + " was prepared for another log, or before the log was opened",
+                    "Prepare the file with this log");
         }
         try {
             if (!files.stamp(file).equals(prepared.stamp())) {
@@ -118,11 +124,11 @@ final class SnapshotDirectory {
 
     private static WalAppendRefused changed(Path file) {
         return new WalAppendRefused(
-                "the snapshot file " + file + " was changed or replaced during or after its preparation");
+                "the snapshot file " + file + " was changed or replaced during or after its preparation", WRITE_AGAIN);
     }
 
     private static WalAppendRefused missing(Path file) {
-        return new WalAppendRefused("the snapshot file " + file + " is missing");
+        return new WalAppendRefused("the snapshot file " + file + " is missing", WRITE_AGAIN);
     }
 
     /** Chooses the name of a new file, and marks the file as in use. */

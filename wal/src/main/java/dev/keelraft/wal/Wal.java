@@ -350,14 +350,15 @@ public final class Wal implements AutoCloseable {
         append(group, ready.hardState(), ready.snapshot(), prepared.file(), prepared, ready.entries());
     }
 
-    /** Appends the parts of a Ready: see {@link #append(Ready, SnapshotFile)}. */
+    /** Appends any batch that the format allows to group 0. */
     void append(HardState hardState, Snapshot snapshot, SnapshotFile snapshotFile, List<Entry> entries) {
-        append(Groups.FIRST, hardState, snapshot, snapshotFile, null, entries);
+        append(Groups.FIRST, hardState, snapshot, snapshotFile, entries);
     }
 
-    /** Appends the parts of a Ready to the log of one group: see {@link #append(long, Ready, SnapshotFile)}. */
+    /** Appends any batch that the format allows, without {@link CallChecks}. */
     void append(long id, HardState hardState, Snapshot snapshot, SnapshotFile snapshotFile, List<Entry> entries) {
-        append(id, hardState, snapshot, snapshotFile, null, entries);
+        Group group = groups.of(id);
+        store(group, batchOf(group, hardState, snapshot, snapshotFile, entries), null, entries, false);
     }
 
     private void append(
@@ -367,22 +368,32 @@ public final class Wal implements AutoCloseable {
             SnapshotFile snapshotFile,
             @Nullable PreparedSnapshot prepared,
             List<Entry> entries) {
+        checkOpen();
+        Group group = groups.of(id);
+        Batch batch = batchOf(group, hardState, snapshot, snapshotFile, entries);
+        CallChecks.checkTerm(group.state(), batch);
+        store(group, batch, prepared, entries, false);
+    }
+
+    private static Batch batchOf(
+            Group group, HardState hardState, Snapshot snapshot, SnapshotFile snapshotFile, List<Entry> entries) {
         if (snapshot.isNone() != snapshotFile.isNone()) {
             throw new WalAppendRefused(
                     snapshot.isNone()
                             ? "there is a snapshot file, " + snapshotFile + ", but no snapshot"
-                            : "there is no file for " + snapshot);
+                            : "there is no file for " + snapshot,
+                    "Pass a file with a snapshot, and SnapshotFile.NONE without one");
         }
-        Group group = groups.of(id);
         Batch batch = group.newBatch();
         batch.hardState(hardState);
         if (!snapshot.isNone()) {
             batch.snapshot(new SavedSnapshot(snapshot, snapshotFile), true);
         }
         if (!batch.entries(entries)) {
-            throw new WalAppendRefused("the entries of the batch are not consecutive");
+            throw new WalAppendRefused("the entries of the batch are not consecutive: "
+                    + entries.get(batch.entryCount()).index() + " follows " + batch.lastIndex());
         }
-        store(group, batch, prepared, entries, false);
+        return batch;
     }
 
     /**
@@ -403,14 +414,18 @@ public final class Wal implements AutoCloseable {
      * @param group a group that has stored nothing
      * @param snapshot names the members, and the index and term that the log continues from; both at least 1
      * @param prepared the file of the snapshot; no two groups may use the same file name
-     * @throws WalAppendRefused if the group has a log, or the file was changed after it was prepared; nothing has changed
+     * @throws WalAppendRefused if the group has a log, the snapshot has no term or no valid members, or the file was
+     *     changed after it was prepared; nothing has changed
      * @throws WalSpaceExhausted if there is no disk space; nothing has changed
      * @throws WalFailed if this or an earlier call has failed
      */
     public void begin(long group, Snapshot snapshot, PreparedSnapshot prepared) {
         if (!groups.of(group).state().isEmpty()) {
-            throw new WalAppendRefused("group " + Long.toUnsignedString(group) + " already has a log");
+            throw new WalAppendRefused(
+                    "group " + Long.toUnsignedString(group) + " already has a log",
+                    "Restart its node from that log, or choose another group id");
         }
+        CallChecks.checkFirstSnapshot(snapshot);
         HardState hardState = new HardState(snapshot.term(), NodeId.NONE, snapshot.index());
         append(group, hardState, snapshot, prepared.file(), prepared, List.of());
         sync();
@@ -424,7 +439,7 @@ public final class Wal implements AutoCloseable {
      * with {@link dev.keelraft.RawNode#restart} afterwards.
      *
      * @throws WalAppendRefused if the result contradicts the log, for example in a second call with the same
-     *     configuration; nothing has changed
+     *     configuration, or if the log has grown since the result was computed; nothing has changed
      * @throws WalSpaceExhausted if there is no disk space; nothing has changed
      * @throws WalFailed if this or an earlier call has failed
      */
@@ -440,6 +455,7 @@ public final class Wal implements AutoCloseable {
      * @param forced see {@link #forceConfiguration(ForcedConfiguration)}
      */
     public void forceConfiguration(long group, ForcedConfiguration forced) {
+        CallChecks.checkForced(writableState(group), forced);
         append(group, forced.hardState(), Snapshot.NONE, SnapshotFile.NONE, null, forced.entries());
         sync();
         storage(group).catchUp();
@@ -474,7 +490,7 @@ public final class Wal implements AutoCloseable {
      * member can start from the older one.
      *
      * @param snapshot a snapshot at an index that is applied, and that the log has stored as committed; not older than
-     *     the newest snapshot
+     *     the newest snapshot. It has the term and the members at that index
      * @param snapshotFile the complete file of the snapshot. This method reads, checks and syncs the file, as
      *     {@link #append(Ready, SnapshotFile)} does
      * @throws WalAppendRefused if the snapshot contradicts the log, or the file does not match its description; nothing
@@ -525,8 +541,16 @@ public final class Wal implements AutoCloseable {
 
     private void save(long group, Snapshot snapshot, SnapshotFile snapshotFile, @Nullable PreparedSnapshot prepared) {
         if (snapshot.isNone() || snapshotFile.isNone()) {
-            throw new WalAppendRefused("a snapshot needs an index and a file");
+            throw new WalAppendRefused(
+                    "a snapshot needs an index and a file, but has index " + snapshot.index() + " and " + snapshotFile,
+                    "Write the state to a file after an entry was applied");
         }
+        CallChecks.checkSnapshot(writableState(group), snapshot);
+        storeSnapshot(group, snapshot, snapshotFile, prepared);
+    }
+
+    /** Stores any snapshot that the format allows, and syncs. */
+    void storeSnapshot(long group, Snapshot snapshot, SnapshotFile snapshotFile, @Nullable PreparedSnapshot prepared) {
         Group saving = groups.of(group);
         Batch batch = saving.newBatch();
         batch.snapshot(new SavedSnapshot(snapshot, snapshotFile), false);
@@ -541,7 +565,7 @@ public final class Wal implements AutoCloseable {
      *
      * @param index at most the index of the newest snapshot. If the log already starts after this index, for example
      *     after an installed snapshot, this method only deletes segments
-     * @throws WalAppendRefused if no snapshot covers the index; nothing has changed
+     * @throws WalAppendRefused if no snapshot with valid members covers the index; nothing has changed
      * @throws WalSpaceExhausted if there is no disk space, not even the space that is reserved for this call; nothing
      *     has changed
      * @throws WalFailed if this or an earlier call has failed
@@ -561,10 +585,7 @@ public final class Wal implements AutoCloseable {
         checkOpen();
         Group releasing = groups.of(group);
         GroupState state = releasing.state();
-        if (index > state.newestSnapshot().index()) {
-            throw new WalAppendRefused("the log cannot be released up to " + index + ": the newest snapshot is at "
-                    + state.newestSnapshot().index());
-        }
+        CallChecks.checkRelease(state, index);
         if (index > state.startIndex()) {
             Batch batch = releasing.newBatch();
             batch.compact(index, state.term(index));
@@ -731,9 +752,7 @@ public final class Wal implements AutoCloseable {
         if (batch.isEmpty()) {
             return;
         }
-        if (group.isGone()) {
-            throw new WalAppendRefused("group " + Long.toUnsignedString(group.id()) + " was removed");
-        }
+        checkNotRemoved(group);
         String violation = group.state().violation(batch);
         if (violation != null) {
             throw new WalAppendRefused(violation);
@@ -750,13 +769,14 @@ public final class Wal implements AutoCloseable {
         RecordWriter records = writer.begin(group, payloadBytes, reserved);
         long lsn = writer.endLsn();
         try {
-            write(records, batch, entries);
+            write(records, batch, entries, group.state().confChanges());
             writer.finish();
             group.state().apply(batch);
             if (!batch.snapshot().isNone()) {
                 List<SavedSnapshot> both = new ArrayList<>(group.referenced());
                 both.add(batch.snapshot());
                 group.reference(both);
+                group.state().confChanges().coverThrough(batch.snapshot().index());
             }
             if (!batch.snapshot().isNone() || batch.compactIndex() != 0) {
                 unsettled.add(group);
@@ -787,12 +807,16 @@ public final class Wal implements AutoCloseable {
         return bytes;
     }
 
-    private static void write(RecordWriter records, Batch batch, List<Entry> entries) {
+    private static void write(RecordWriter records, Batch batch, List<Entry> entries, ConfChangeRange confChanges) {
         if (!batch.snapshot().isNone()) {
             records.snapshot(batch.isInstalled() ? RecordType.INSTALL : RecordType.SNAPSHOT, batch.snapshot());
         }
         for (int i = 0; i < entries.size(); i++) {
-            records.entry(entries.get(i));
+            Entry entry = entries.get(i);
+            records.entry(entry);
+            if (entry.type().isConfChange()) {
+                confChanges.add(entry.index());
+            }
         }
         if (!batch.hardState().isEmpty()) {
             records.hardState(batch.hardState());
@@ -813,6 +837,21 @@ public final class Wal implements AutoCloseable {
             throw LogWriter.tooManyFiles("the snapshot file " + snapshots.path(described), e);
         } catch (IOException e) {
             throw writer.poison("the snapshot file " + snapshots.path(described) + " could not be read and synced", e);
+        }
+    }
+
+    private GroupState writableState(long id) {
+        checkOpen();
+        Group group = groups.of(id);
+        checkNotRemoved(group);
+        return group.state();
+    }
+
+    private static void checkNotRemoved(Group group) {
+        if (group.isGone()) {
+            throw new WalAppendRefused(
+                    "group " + Long.toUnsignedString(group.id()) + " was removed",
+                    "Stop its node. Call recreate only for a member that joins the group as a new one");
         }
     }
 

@@ -26,7 +26,7 @@ class FormatTest {
     private static final Layout LAYOUT = Layout.in(Driver.DATA);
     private static final long MILLIS = 1_700_000_000_000L;
     private static final ConfState MEMBERS =
-            new ConfState(List.of(1L, 7L), List.of(2L), List.of(9L), List.of(3L, 4L), true);
+            new ConfState(List.of(1L), List.of(2L, 3L), List.of(7L, 9L), List.of(3L), true);
 
     private final Driver host = new Driver(new MemoryFiles(), Driver.smallOptions(1));
     private SnapshotFile file = SnapshotFile.NONE;
@@ -164,8 +164,8 @@ class FormatTest {
                 .isEqualTo(List.of(7, 3, 1));
         assertThat(List.of(bytes.getInt(at + 40), bytes.getInt(at + 44), bytes.getInt(at + 48), bytes.getInt(at + 52)))
                 .as("members")
-                .isEqualTo(List.of(2, 1, 1, 2));
-        assertThat(longs(bytes, at + 56, 6)).isEqualTo(List.of(1L, 7L, 2L, 9L, 3L, 4L));
+                .isEqualTo(List.of(1, 2, 2, 1));
+        assertThat(longs(bytes, at + 56, 6)).isEqualTo(List.of(1L, 2L, 3L, 7L, 9L, 3L));
         assertThat(text(bytes, at + 104, 7)).isEqualTo("snap-é");
         assertThat(hex(bytes, at + 111, 9)).as("data, padding").isEqualTo("070809000000000000");
     }

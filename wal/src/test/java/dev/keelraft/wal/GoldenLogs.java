@@ -248,7 +248,7 @@ final class GoldenLogs {
 
     private void save(long group, long index, long term, ConfState members) {
         SnapshotFile file = file(300 + (int) index);
-        wal.saveSnapshot(group, new Snapshot(index, term, members, new byte[0]), file);
+        wal.storeSnapshot(group, new Snapshot(index, term, members, new byte[0]), file, null);
     }
 
     private SnapshotFile file(int bytes) {

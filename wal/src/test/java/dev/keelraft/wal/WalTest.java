@@ -471,7 +471,7 @@ class WalTest {
     void snapshots_keep_their_members() {
         host.create();
         host.append(new HardState(1, 1, 3), host.some(1, 1, 3, 10));
-        ConfState joint = new ConfState(List.of(-3L, 5L), List.of(5L), List.of(6L), List.of(8L), true);
+        ConfState joint = new ConfState(List.of(-3L, 5L), List.of(5L, 8L), List.of(6L), List.of(8L), true);
         host.saveSnapshot(1);
         SnapshotFile file = host.wal().referencedSnapshots().get(0);
         Snapshot snapshot = new Snapshot(2, 1, joint, new byte[] {1, 2, 3, 4, 5, 6, 7, 8, 9});

@@ -1,0 +1,131 @@
+package dev.keelraft.wal;
+
+import static java.util.Collections.disjoint;
+
+import dev.keelraft.ForcedConfiguration;
+import dev.keelraft.model.ConfState;
+import dev.keelraft.model.HardState;
+import dev.keelraft.model.Snapshot;
+
+/**
+ * Compares the arguments of a host with the log, and throws {@link WalAppendRefused} with the remedy. Unlike the rules of
+ * {@link GroupState}, these checks do not run at a replay: a log must open even if an earlier release has stored such
+ * arguments.
+ */
+final class CallChecks {
+    private static final String USE_APPLIED_MEMBERS =
+            "Give the snapshot the members at its index: those of the last applyConfChange or snapshot up to there";
+
+    private CallChecks() {}
+
+    /** Checks that the member cannot restart in a term before that of its own entries, and vote in it again. */
+    static void checkTerm(GroupState state, Batch batch) {
+        HardState after = batch.hardState().isEmpty() ? state.hardState() : batch.hardState();
+        if (batch.entryCount() > 0 && batch.lastTerm() > after.term() && !after.isEmpty()) {
+            throw new WalAppendRefused(
+                    "the entry at " + batch.lastIndex() + " has term " + batch.lastTerm()
+                            + ", but the hard state has term " + after.term(),
+                    "Append every Ready in order, also one without entries");
+        }
+    }
+
+    /** Checks the snapshot with which a new group begins. */
+    static void checkFirstSnapshot(Snapshot first) {
+        if (first.index() < 1 || first.term() < 1) {
+            throw new WalAppendRefused(
+                    "a log cannot begin at index " + first.index() + " of term " + first.term(),
+                    "Give the snapshot an index and a term of at least 1");
+        }
+        checkMembers(first, "Give the snapshot the first members of the group");
+    }
+
+    /** Checks a snapshot of the application's own state. */
+    static void checkSnapshot(GroupState state, Snapshot created) {
+        checkIndexAndTerm(state, created);
+        checkMembers(created, USE_APPLIED_MEMBERS);
+        Snapshot before = state.newestSnapshot().snapshot();
+        if (!created.confState().equals(before.confState())
+                && isUsable(before.confState())
+                && !state.confChanges().mayBeBetween(before.index(), created.index())) {
+            throw new WalAppendRefused(
+                    "the snapshot at " + created.index() + " has " + created.confState() + ", but the one at "
+                            + before.index() + " has " + before.confState()
+                            + ", and no entry between them changes the members",
+                    USE_APPLIED_MEMBERS);
+        }
+    }
+
+    /*
+     * The log does not raise its commit index to that of a snapshot. It cannot know that the entries were applied, and a
+     * Ready that is still on its way would then lower the commit index.
+     */
+    private static void checkIndexAndTerm(GroupState state, Snapshot created) {
+        long commit = state.hardState().commit();
+        String violation = state.snapshotViolation(created, commit);
+        if (violation == null) {
+            return;
+        }
+        if (created.index() > commit) {
+            throw new WalAppendRefused(
+                    violation,
+                    "Take the snapshot at an applied index, and append the node's Readys before you save it");
+        }
+        if (created.index() < state.newestSnapshot().index()) {
+            throw new WalAppendRefused(violation, "Drop this snapshot, because the log has a newer one");
+        }
+        throw new WalAppendRefused(violation, "Give the snapshot the term of the entry at its index");
+    }
+
+    private static void checkMembers(Snapshot snapshot, String remedy) {
+        ConfState members = snapshot.confState();
+        if (!isUsable(members)) {
+            String defect = members.voters().isEmpty() ? "no voters" : "an invalid configuration";
+            throw new WalAppendRefused(
+                    "the snapshot at " + snapshot.index() + " has " + defect + ": " + members, remedy);
+        }
+    }
+
+    /** Returns whether the kernel can restart with these members, and elect a leader. */
+    private static boolean isUsable(ConfState members) {
+        return !members.voters().isEmpty()
+                && disjoint(members.learners(), members.voters())
+                && disjoint(members.learners(), members.votersOutgoing())
+                && disjoint(members.learnersNext(), members.voters())
+                && members.votersOutgoing().containsAll(members.learnersNext())
+                && (members.isJoint() || !members.autoLeave())
+                && members.incarnations().stream().allMatch(named -> isMember(named.id(), members));
+    }
+
+    private static boolean isMember(long id, ConfState members) {
+        return members.voters().contains(id)
+                || members.votersOutgoing().contains(id)
+                || members.learners().contains(id);
+    }
+
+    /** Checks that the newest snapshot can replace the entries up to an index. */
+    static void checkRelease(GroupState state, long index) {
+        Snapshot newest = state.newestSnapshot().snapshot();
+        if (index > newest.index()) {
+            throw new WalAppendRefused(
+                    "the log cannot be released up to " + index + ": the newest snapshot is at " + newest.index(),
+                    "Save a newer snapshot first, or release only up to " + newest.index());
+        }
+        if (index > state.startIndex()) {
+            checkMembers(newest, "Save a snapshot with the members at its index before you release entries");
+        }
+    }
+
+    /** Checks that a forced configuration continues the log. One for a shorter log would replace acknowledged entries. */
+    static void checkForced(GroupState state, ForcedConfiguration forced) {
+        if (forced.entries().isEmpty()) {
+            return;
+        }
+        long end = forced.entries().get(0).index() - 1;
+        if (end != state.lastIndex()) {
+            throw new WalAppendRefused(
+                    "the configuration was forced for a log that ends at " + end + ", but this log ends at "
+                            + state.lastIndex(),
+                    "Stop the node, call RawNode.forceConfiguration with this log, and store its result once");
+        }
+    }
+}
