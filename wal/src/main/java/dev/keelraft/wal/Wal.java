@@ -51,6 +51,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Threads.</b> The log starts no thread. Only one thread at a time may call the methods of this class, except for
  * methods that may be called on any thread, as their descriptions say. {@link WalStorage} says what may run at the same
  * time as {@code sync} and, with {@link WalOptions#ownThread}, at the same time as all methods of this class.
+ * Threads may take turns. A write that overlaps a call against these rules throws {@link IllegalStateException}.
  * Interrupting a thread in one of these methods has no effect on the method, and the thread's interrupted status stays
  * set.
  */
@@ -69,6 +70,9 @@ public final class Wal implements AutoCloseable {
 
     /** The groups that have saved or released a snapshot since the last sync. */
     private final List<Group> unsettled = new ArrayList<>();
+
+    private final ThreadGuard guard = new ThreadGuard(
+            "only one thread at a time may write a log. Queue the call for the thread that appends and syncs");
 
     private boolean closed;
 
@@ -368,11 +372,16 @@ public final class Wal implements AutoCloseable {
             SnapshotFile snapshotFile,
             @Nullable PreparedSnapshot prepared,
             List<Entry> entries) {
-        checkOpen();
-        Group group = groups.of(id);
-        Batch batch = batchOf(group, hardState, snapshot, snapshotFile, entries);
-        CallChecks.checkTerm(group.state(), batch);
-        store(group, batch, prepared, entries, false);
+        boolean entered = guard.enter();
+        try {
+            checkOpen();
+            Group group = groups.of(id);
+            Batch batch = batchOf(group, hardState, snapshot, snapshotFile, entries);
+            CallChecks.checkTerm(group.state(), batch);
+            store(group, batch, prepared, entries, false);
+        } finally {
+            guard.exit(entered);
+        }
     }
 
     private static Batch batchOf(
@@ -551,11 +560,16 @@ public final class Wal implements AutoCloseable {
 
     /** Stores any snapshot that the format allows, and syncs. */
     void storeSnapshot(long group, Snapshot snapshot, SnapshotFile snapshotFile, @Nullable PreparedSnapshot prepared) {
-        Group saving = groups.of(group);
-        Batch batch = saving.newBatch();
-        batch.snapshot(new SavedSnapshot(snapshot, snapshotFile), false);
-        store(saving, batch, prepared, List.of(), true);
-        sync();
+        boolean entered = guard.enter();
+        try {
+            Group saving = groups.of(group);
+            Batch batch = saving.newBatch();
+            batch.snapshot(new SavedSnapshot(snapshot, snapshotFile), false);
+            store(saving, batch, prepared, List.of(), true);
+            sync();
+        } finally {
+            guard.exit(entered);
+        }
     }
 
     /**
@@ -582,20 +596,25 @@ public final class Wal implements AutoCloseable {
      * @param index see {@link #release(long)}
      */
     public void release(long group, long index) {
-        checkOpen();
-        Group releasing = groups.of(group);
-        GroupState state = releasing.state();
-        CallChecks.checkRelease(state, index);
-        if (index > state.startIndex()) {
-            Batch batch = releasing.newBatch();
-            batch.compact(index, state.term(index));
-            store(releasing, batch, null, List.of(), true);
+        boolean entered = guard.enter();
+        try {
+            checkOpen();
+            Group releasing = groups.of(group);
+            GroupState state = releasing.state();
+            CallChecks.checkRelease(state, index);
+            if (index > state.startIndex()) {
+                Batch batch = releasing.newBatch();
+                batch.compact(index, state.term(index));
+                store(releasing, batch, null, List.of(), true);
+            }
+            // An installed snapshot may have moved the start of the log too. The segments before it may be deleted only
+            // when that snapshot is durable.
+            sync();
+            writer.drop();
+            writer.prepareSpare();
+        } finally {
+            guard.exit(entered);
         }
-        // An installed snapshot may have moved the start of the log too. The segments before it may be deleted only
-        // when that snapshot is durable.
-        sync();
-        writer.drop();
-        writer.prepareSpare();
     }
 
     /**
@@ -629,16 +648,21 @@ public final class Wal implements AutoCloseable {
      * @throws WalFailed if this or an earlier call has failed
      */
     public void remove(long group) {
-        checkOpen();
-        writer.beginSparse();
-        Group removed = groups.of(group);
-        long removals = removed.removals() + 1;
-        writer.begin(removed, RecordWriter.REMOVED_BYTES, true).removed(removals);
-        writer.finish();
-        writer.hasRecords(groups.remove(group, removals));
-        recovered.remove(group);
-        sync();
-        writer.drop();
+        boolean entered = guard.enter();
+        try {
+            checkOpen();
+            writer.beginSparse();
+            Group removed = groups.of(group);
+            long removals = removed.removals() + 1;
+            writer.begin(removed, RecordWriter.REMOVED_BYTES, true).removed(removals);
+            writer.finish();
+            writer.hasRecords(groups.remove(group, removals));
+            recovered.remove(group);
+            sync();
+            writer.drop();
+        } finally {
+            guard.exit(entered);
+        }
     }
 
     /**
@@ -710,16 +734,21 @@ public final class Wal implements AutoCloseable {
      *     sync will ever be acknowledged
      */
     public void sync() {
-        checkOpen();
-        writer.moveStates();
-        writer.sync();
-        for (int i = 0; i < unsettled.size(); i++) {
-            Group group = unsettled.get(i);
-            group.reference(group.state().snapshots());
-        }
-        unsettled.clear();
-        if (ownThread) {
-            writer.drop();
+        boolean entered = guard.enter();
+        try {
+            checkOpen();
+            writer.moveStates();
+            writer.sync();
+            for (int i = 0; i < unsettled.size(); i++) {
+                Group group = unsettled.get(i);
+                group.reference(group.state().snapshots());
+            }
+            unsettled.clear();
+            if (ownThread) {
+                writer.drop();
+            }
+        } finally {
+            guard.exit(entered);
         }
     }
 
@@ -745,8 +774,20 @@ public final class Wal implements AutoCloseable {
         }
     }
 
-    /* Stores a filled batch. The checks come first, then the room for the batch. After that, only the disk can fail. */
     private void store(
+            Group group, Batch batch, @Nullable PreparedSnapshot prepared, List<Entry> entries, boolean reserved) {
+        // Without a thread of its own, the log changes the view in this call.
+        ThreadGuard view = ownThread ? guard : group.storage().guard();
+        boolean entered = view.enter();
+        try {
+            storeBatch(group, batch, prepared, entries, reserved);
+        } finally {
+            view.exit(entered);
+        }
+    }
+
+    /* Stores a filled batch. The checks come first, then the room for the batch. After that, only the disk can fail. */
+    private void storeBatch(
             Group group, Batch batch, @Nullable PreparedSnapshot prepared, List<Entry> entries, boolean reserved) {
         checkOpen();
         if (batch.isEmpty()) {

@@ -26,6 +26,9 @@ import java.util.concurrent.Executor;
  * deleted by a later {@link Wal#sync}, when {@code catchUp} has removed their entries from the view. So no file is
  * deleted that may still be read.
  *
+ * <p>If a read of terms or entries overlaps a change of the view by another thread, the later call throws
+ * {@link IllegalStateException}.
+ *
  * <p>A failed read throws {@link WalFailed}, and damage throws {@link WalCorrupt}; the kernel then stops its group with
  * the cause STORAGE. If a read in the background fails, the exception is thrown when the entry is requested again.
  */
@@ -37,6 +40,11 @@ public final class WalStorage implements Storage {
     private final TermRuns terms;
     private final EntryCache cache;
     private final EntryReader reader;
+
+    private final ThreadGuard guard =
+            new ThreadGuard("only one thread at a time may read or change the storage of a log."
+                    + " To write the log on another thread, open it with WalOptions.onItsOwnThread,"
+                    + " and call catchUp only on the node's thread");
 
     private HardState hardState;
     private Snapshot snapshot;
@@ -103,9 +111,10 @@ public final class WalStorage implements Storage {
      */
     @Override
     public long term(long index) {
+        guard.check();
         if (index < startIndex || index > lastIndex) {
             throw new IndexOutOfBoundsException(
-                    "index " + index + " is not in [" + startIndex + ", " + lastIndex + "]");
+                    "index " + index + " is not in [" + startIndex + ", " + lastIndex + "]" + remedy());
         }
         return index == startIndex ? startTerm : terms.term(index);
     }
@@ -120,9 +129,18 @@ public final class WalStorage implements Storage {
      */
     @Override
     public List<Entry> entries(long low, long high, long maxBytes) {
+        boolean entered = guard.enter();
+        try {
+            return read(low, high, maxBytes);
+        } finally {
+            guard.exit(entered);
+        }
+    }
+
+    private List<Entry> read(long low, long high, long maxBytes) {
         if (low <= startIndex || high <= low || high - 1 > lastIndex) {
             throw new IndexOutOfBoundsException(
-                    "[" + low + ", " + high + ") is not in [" + firstIndex() + ", " + lastIndex + "]");
+                    "[" + low + ", " + high + ") is not in [" + firstIndex() + ", " + lastIndex + "]" + remedy());
         }
         if (closed) {
             throw new IllegalStateException("the log is closed");
@@ -153,6 +171,10 @@ public final class WalStorage implements Storage {
             found.add(entry);
         }
         return List.of(found.toArray(new Entry[0]));
+    }
+
+    private String remedy() {
+        return updates.first() == null ? "" : "; the log has newer writes: call catchUp before persisted";
     }
 
     @Override
@@ -189,6 +211,10 @@ public final class WalStorage implements Storage {
         reader.readInBackground(executor, whenFetched);
     }
 
+    ThreadGuard guard() {
+        return guard;
+    }
+
     /** Returns the batch for the next call of {@link #add}. */
     Batch nextBatch() {
         return updates.next().batch();
@@ -212,11 +238,16 @@ public final class WalStorage implements Storage {
      * {@link Wal#append} has returned, to see the content of the Ready.
      */
     public void catchUp() {
-        for (ViewUpdate update = updates.first(); update != null; update = updates.first()) {
-            apply(update.batch(), update.entries(), update.frameLsn(), update.frameBytes());
-            updates.removeFirst();
+        boolean entered = guard.enter();
+        try {
+            for (ViewUpdate update = updates.first(); update != null; update = updates.first()) {
+                apply(update.batch(), update.entries(), update.frameLsn(), update.frameBytes());
+                updates.removeFirst();
+            }
+            releasedIndex = startIndex;
+        } finally {
+            guard.exit(entered);
         }
-        releasedIndex = startIndex;
     }
 
     /** Returns the index up to which no entry is read any more. May be called on any thread. */
@@ -299,6 +330,7 @@ public final class WalStorage implements Storage {
      * longer.
      */
     public void trim(long index) {
+        guard.check();
         while (cache.hasRecent() && cache.recentBytes() > KEPT_BYTES && cache.oldestRecent() <= index) {
             int row = frames.rowOf(cache.oldestRecent());
             if (frames.lsn(row) >= segments.writtenLsn() || frames.endIndex(row) > index + 1) {
