@@ -115,18 +115,17 @@ final class EntryDeque {
             return List.of(end);
         }
         Entry[] copied = new Entry[(int) (high - low)];
-        for (int i = 0; i < copied.length; i++) {
-            copied[i] = get(low + i);
-        }
+        int from = slot(get(low).index());
+        int beforeWrap = Math.min(copied.length, slots.length - from);
+        System.arraycopy(slots, from, copied, 0, beforeWrap);
+        System.arraycopy(slots, 0, copied, beforeWrap, copied.length - beforeWrap);
         return List.of(copied);
     }
 
     /** Appends an entry, whose index must be the next. */
     void add(Entry entry) {
         long index = lastIndex + 1;
-        if (entry.index() != index) {
-            throw new IllegalArgumentException("entry " + entry + " cannot follow index " + lastIndex);
-        }
+        checkFollows(lastIndex, entry);
         if (index - firstIndex == slots.length) {
             grow();
         }
@@ -137,11 +136,28 @@ final class EntryDeque {
 
     /** Appends entries, at least one. The list must be immutable, because {@link #within} may return it. */
     void addAll(List<Entry> entries) {
-        for (int i = 0; i < entries.size(); i++) {
-            add(entries.get(i));
+        int count = entries.size();
+        while (lastIndex + count - firstIndex >= slots.length) {
+            grow();
         }
+        long index = lastIndex;
+        int longest = longestPayload;
+        for (int i = 0; i < count; i++) {
+            Entry entry = entries.get(i);
+            checkFollows(index, entry);
+            longest = Math.max(longest, entry.payloadBytes());
+            slots[slot(++index)] = entry;
+        }
+        lastIndex = index;
+        longestPayload = longest;
         last = entries;
         lastFrom = entries.get(0).index();
+    }
+
+    private static void checkFollows(long index, Entry entry) {
+        if (entry.index() != index + 1) {
+            throw new IllegalArgumentException("entry " + entry + " cannot follow index " + index);
+        }
     }
 
     /** Removes all entries from an index on. */
@@ -156,10 +172,10 @@ final class EntryDeque {
     void removeThrough(long index) {
         last = null;
         long end = Math.min(index, lastIndex);
-        for (long removed = firstIndex; removed <= end; removed++) {
-            slots[slot(removed)] = null;
-        }
         lastRemoved = (int) Math.max(0, end + 1 - firstIndex);
+        for (int i = 0; i < lastRemoved; i++) {
+            slots[slot(firstIndex + i)] = null;
+        }
         firstIndex += lastRemoved;
         if (isEmpty()) {
             release(firstIndex);

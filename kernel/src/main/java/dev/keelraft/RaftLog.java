@@ -142,11 +142,12 @@ final class RaftLog {
      * if the host must fetch them first. The log must have all of them.
      */
     private List<Entry> entries(long low, long high, long maxBytes) {
-        Invariant.check(low >= firstIndex(), "index %d >= first index %d", low, firstIndex());
         long offset = unstable.offset();
         if (low >= offset) {
             return unstable.entries().within(low, high, maxBytes);
         }
+        long first = firstIndex();
+        Invariant.check(low >= first, "index %d >= first index %d", low, first);
         long cut = Math.min(high, offset);
         List<Entry> stored = storage.entries(low, cut, maxBytes);
         if (high <= offset || stored.size() < cut - low) {
