@@ -1,36 +1,31 @@
 package dev.keelraft.map;
 
+import static java.net.HttpURLConnection.HTTP_CONFLICT;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
-import dev.keelraft.RaftConfig;
+import com.sun.net.httpserver.HttpServer;
+import dev.keelraft.FailureCause;
+import dev.keelraft.RaftFailedException;
 import dev.keelraft.wal.Wal;
-import dev.keelraft.wal.WalIdentity;
+import dev.keelraft.wal.WalIdentityMismatch;
 import dev.keelraft.wal.WalOptions;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
-import java.net.SocketAddress;
-import java.nio.channels.ServerSocketChannel;
-import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Function;
+import java.util.function.Consumer;
 import org.jctools.queues.varhandle.MpscBlockingConsumerVarHandleArrayQueue;
 
 /**
- * A running member: the thread that owns a {@link Replica}, with its inbox and its clock. Any thread may call it.
- *
- * <p>A request that fails with {@code RejectedExecutionException} has no effect. After a {@code TimeoutException}, a
- * write may or may not take effect. Futures complete on the member's thread, so their callbacks must not block.
+ * A running member: the thread that owns a {@link Replica}, with its inbox and its clock. Any other thread may call it,
+ * and waits for the answer. A call that throws {@link Refusal} has no effect. After a timeout, which is a
+ * {@code CompletionException}, a change may or may not take effect.
  */
 final class Member implements AutoCloseable {
     /** Work for the member's thread. */
@@ -38,39 +33,70 @@ final class Member implements AutoCloseable {
         void applyTo(Replica replica) throws IOException;
     }
 
-    private static final int MAX_INPUTS = 1024;
-    private static final int ENTRIES_PER_SNAPSHOT = 100;
-    private static final int REQUEST_TIMEOUT_SECONDS = 5;
-    private static final long TICK_NANOS = MILLISECONDS.toNanos(100);
+    /** Work that throws a {@link Refusal}, or completes its result, now or later. */
+    interface Request<T> {
+        void begin(Replica replica, CompletableFuture<T> result) throws IOException;
 
-    private final BlockingQueue<Input> inbox = new MpscBlockingConsumerVarHandleArrayQueue<>(MAX_INPUTS);
-    private final CompletableFuture<Void> ended;
-    private volatile boolean isRunning = true;
-
-    /** Starts or restarts a member, which owns the bound port from now on. {@code group} includes this member. */
-    Member(WalIdentity identity, Path data, ServerSocketChannel port, Map<Long, SocketAddress> group) {
-        Executor thread = task -> new Thread(task, "member-" + identity.memberId()).start();
-        ended = CompletableFuture.runAsync(() -> run(identity, data, port, group), thread);
+        default Input answering(CompletableFuture<T> result) {
+            return replica -> {
+                try {
+                    begin(replica, result);
+                } catch (Refusal refusal) {
+                    result.completeExceptionally(refusal);
+                }
+            };
+        }
     }
 
-    /** Writes a value, if this member leads. The result is the index of the write, which is durable on a majority. */
-    CompletableFuture<Long> put(String key, String value) {
-        byte[] command = Store.command(key, value);
-        return ask(result -> replica -> replica.requests.write(command, result));
+    static final int TIMEOUT_SECONDS = 5;
+    private static final int MAX_INPUTS = 1024;
+    private static final int ENTRIES_PER_SNAPSHOT = 100;
+    private static final long TICK_NANOS = MILLISECONDS.toNanos(100);
+
+    /** Completes when the log and the port are closed; with the failure, if the member has failed. */
+    final CompletableFuture<Void> ended;
+
+    private final BlockingQueue<Input> inbox = new MpscBlockingConsumerVarHandleArrayQueue<>(MAX_INPUTS);
+    private volatile boolean isRunning = true;
+
+    /** Starts or restarts a member, which owns the bound server from now on. */
+    Member(Flags flags, HttpServer server, Consumer<String> log) {
+        Executor thread = task -> new Thread(task, "member-" + flags.id()).start();
+        ended = CompletableFuture.runAsync(() -> run(flags, server, log), thread);
+    }
+
+    /** Writes a value, if this member leads. Returns when the write is durable on a majority. */
+    void put(byte[] key, byte[] value) {
+        this.<Long>ask((replica, result) -> replica.requests.write(Store.command(key, value), result));
     }
 
     /** Reads a value, on any member. The result reflects every write that was acknowledged before this call. */
-    CompletableFuture<Optional<String>> get(String key) {
-        Objects.requireNonNull(key, "key");
-        return ask(result -> replica -> replica.requests.read(key, result));
+    Optional<byte[]> get(byte[] key) {
+        return ask((replica, result) -> replica.requests.read(key, result));
     }
 
-    private <T> CompletableFuture<T> ask(Function<CompletableFuture<T>, Input> request) {
+    void add(long id, String address) {
+        this.<Long>ask((replica, result) -> replica.requests.add(id, address, result));
+    }
+
+    void remove(long id) {
+        this.<Long>ask((replica, result) -> replica.requests.remove(id, result));
+    }
+
+    String describeMembers() {
+        return ask((replica, result) -> result.complete(replica.requests.describeMembers()));
+    }
+
+    <T> T ask(Request<T> request) {
         CompletableFuture<T> result = new CompletableFuture<>();
-        if (!isRunning || !inbox.offer(request.apply(result))) {
-            Requests.refuse(result, isRunning ? "the inbox is full" : "the member has stopped");
+        if (!isRunning || !inbox.offer(request.answering(result))) {
+            throw Refusal.tryAgain(isRunning ? "overloaded: the inbox is full" : "the member has stopped");
         }
-        return result.orTimeout(REQUEST_TIMEOUT_SECONDS, SECONDS);
+        try {
+            return result.orTimeout(TIMEOUT_SECONDS, SECONDS).join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof Refusal refusal ? refusal : e;
+        }
     }
 
     /** Lets a thread of the network wait for space in the inbox: the report on a snapshot must not be lost. */
@@ -80,26 +106,44 @@ final class Member implements AutoCloseable {
         }
     }
 
-    private void run(WalIdentity identity, Path data, ServerSocketChannel port, Map<Long, SocketAddress> group) {
-        WalOptions options = WalOptions.defaults().withSegmentBytes(4 << 20);
-        try (port;
-                Wal wal = Wal.exists(data) ? Wal.open(data, identity, options) : Wal.create(data, identity, options);
-                Network network = new Network(identity.clusterId(), port, group, this::post)) {
-            // A new seed at each start, so that the kernel recognises answers to reads from before the restart.
-            RaftConfig config =
-                    RaftConfig.builder(identity.memberId(), new SecureRandom()).build();
-            serve(new Replica(config, List.copyOf(group.keySet()), wal, network, ENTRIES_PER_SNAPSHOT));
-        } catch (IOException | InterruptedException | RuntimeException e) {
-            System.getLogger(Member.class.getName()).log(Level.ERROR, identity + " has failed", e);
+    private void run(Flags flags, HttpServer server, Consumer<String> log) {
+        try (Network network = new Network(flags.cluster(), this::post, log);
+                Api api = new Api(server, flags.cluster(), this, network)) {
+            api.start();
+            try (Wal wal = openLog(flags)) {
+                // A new seed at each start, so that the kernel recognises answers to reads from before the restart.
+                Replica replica = new Replica(flags, new SecureRandom(), wal, network, ENTRIES_PER_SNAPSHOT, log);
+                log.accept("listens at " + flags.address());
+                serve(replica);
+            }
+            if (isRunning) {
+                isRunning = false;
+                log.accept("was removed from the cluster, and ends. A new member needs a new id and directory");
+                SECONDS.sleep(1); // Lets the last answers leave, and a leader's transfer. Their loss only costs time.
+            }
+        } catch (WalIdentityMismatch e) {
+            throw new Refusal(HTTP_CONFLICT, e.getMessage() + " Use the --id and --founders of its first start.");
+        } catch (RaftFailedException e) {
+            boolean isLost = e.failure() == FailureCause.LOG_LOSS;
+            throw isLost ? new Refusal(HTTP_CONFLICT, e.getMessage() + ". " + Roster.LOST_DIRECTORY) : e;
+        } catch (IOException | InterruptedException e) {
             throw new CompletionException(e);
         } finally {
             isRunning = false;
         }
     }
 
+    private static Wal openLog(Flags flags) {
+        WalOptions options = WalOptions.defaults().withSegmentBytes(4 << 20);
+        return Wal.exists(flags.data())
+                ? Wal.open(flags.data(), flags.identity(), options)
+                : Wal.create(flags.data(), flags.identity(), options);
+    }
+
     private void serve(Replica replica) throws IOException, InterruptedException {
+        replica.handleReadys(); // Replays the log, so that the roster is complete before the first packet.
         long nextTick = System.nanoTime();
-        while (isRunning) {
+        while (isRunning && !replica.isRemoved()) {
             Input input = inbox.poll(nextTick - System.nanoTime(), NANOSECONDS);
             for (int count = 1; input != null; count++) { // These inputs share one sync.
                 input.applyTo(replica);
@@ -113,7 +157,6 @@ final class Member implements AutoCloseable {
         }
     }
 
-    /** Stops the member, and waits until its log and its port are closed. Throws its failure, if it has failed. */
     @Override
     public void close() {
         isRunning = false;

@@ -1,122 +1,116 @@
 package dev.keelraft.map;
 
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
+import static java.net.HttpURLConnection.HTTP_NO_CONTENT;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.keelraft.proto.MalformedMessageException;
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
+import dev.keelraft.map.Api.Answer;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
-import java.net.ProtocolException;
-import java.net.Socket;
-import java.net.SocketAddress;
-import java.nio.channels.ServerSocketChannel;
-import java.nio.channels.SocketChannel;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
+import java.net.URI;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 
-/** Plain sockets, with one thread for each connection, so that a slow peer delays no other. Peers are trusted. */
+/** Posts packets to the {@link Api} of other members, with one thread for each, so that a slow one delays no other. */
 final class Network implements Replica.Transport, AutoCloseable {
-    static final int MAX_QUEUED_PACKETS = 256;
-    private static final int MAX_INBOUND_CONNECTIONS = 16;
-    private static final int TIMEOUT_MILLIS = 5000;
-    private static final System.Logger LOG = System.getLogger(Network.class.getName());
+    static final int MAX_QUEUED_PACKETS = 1024;
+    private static final int TIMEOUT_MILLIS = (Member.TIMEOUT_SECONDS + 1) * 1000;
 
-    // The sockets come from channels, so an interrupt closes them.
+    private record Outgoing(String address, Packet packet) {}
+
     private final ExecutorService threads = Executors.newCachedThreadPool();
-    private final Map<Long, BlockingQueue<Packet>> outboxes = new HashMap<>();
-    private final long clusterId;
+    private final Map<Long, BlockingQueue<Outgoing>> outboxes = new HashMap<>();
+    private final String cluster;
     private final Consumer<Member.Input> inbox;
+    private final Consumer<String> log;
 
-    Network(long clusterId, ServerSocketChannel port, Map<Long, SocketAddress> peers, Consumer<Member.Input> inbox) {
-        this.clusterId = clusterId;
+    Network(String cluster, Consumer<Member.Input> inbox, Consumer<String> log) {
+        this.cluster = cluster;
         this.inbox = inbox;
-        peers.forEach((id, address) -> {
-            BlockingQueue<Packet> outbox = new ArrayBlockingQueue<>(MAX_QUEUED_PACKETS);
-            outboxes.put(id, outbox);
-            threads.execute(() -> send(address, outbox));
-        });
-        for (int i = 0; i < MAX_INBOUND_CONNECTIONS; i++) {
-            threads.execute(() -> receive(port));
-        }
+        this.log = log;
     }
 
     @Override
-    public boolean offer(Packet packet) {
-        BlockingQueue<Packet> outbox = outboxes.get(packet.message().to());
-        return outbox != null && outbox.offer(packet);
+    public boolean offer(String address, Packet packet) {
+        return outboxes.computeIfAbsent(packet.to(), this::newOutbox).offer(new Outgoing(address, packet));
     }
 
-    private void send(SocketAddress address, BlockingQueue<Packet> outbox) {
+    private BlockingQueue<Outgoing> newOutbox(long id) {
+        BlockingQueue<Outgoing> outbox = new ArrayBlockingQueue<>(MAX_QUEUED_PACKETS);
+        threads.execute(() -> drain(id, outbox));
+        return outbox;
+    }
+
+    private void drain(long id, BlockingQueue<Outgoing> outbox) {
+        Optional<String> lastProblem = Optional.empty();
         try {
             while (true) {
-                connectAndSend(address, outbox.take(), outbox);
+                List<Outgoing> batch = new ArrayList<>(List.of(outbox.take()));
+                outbox.drainTo(batch);
+                String address = batch.get(batch.size() - 1).address();
+                List<Packet> packets = batch.stream().map(Outgoing::packet).toList();
+                Optional<String> problem = post(address, packets);
+                inbox.accept(replica -> packets.forEach(packet -> replica.sent(packet, problem.isEmpty())));
+                if (!problem.equals(lastProblem)) {
+                    log.accept("member " + id + " at " + address + " " + problem.orElse("answers"));
+                }
+                lastProblem = problem;
             }
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
         }
     }
 
-    /** Sends until the connection breaks or is idle. An idle connection ends before the receiver's timeout. */
-    private void connectAndSend(SocketAddress address, Packet first, BlockingQueue<Packet> outbox)
-            throws InterruptedException {
-        Packet packet = first;
-        try (Socket socket = SocketChannel.open().socket()) {
-            socket.setTcpNoDelay(true);
-            socket.setSoTimeout(TIMEOUT_MILLIS);
-            socket.connect(address, TIMEOUT_MILLIS);
-            var out = new DataOutputStream(new BufferedOutputStream(socket.getOutputStream()));
-            for (Packet next = first; next != null; next = outbox.poll(TIMEOUT_MILLIS / 10, MILLISECONDS)) {
-                packet = next;
-                packet.write(out, clusterId);
-                if (packet.isSnapshot()) {
-                    report(packet, socket.getInputStream().read() >= 0);
-                }
+    /** Returns the problem, if the packets may not have arrived. The kernel sends again what it still needs. */
+    private Optional<String> post(String address, List<Packet> packets) {
+        try {
+            byte[] body = Parts.join(packets.stream().map(Packet::encode).toList());
+            Answer answer = call("POST", address + "/raft", body);
+            if (answer.status() == HTTP_NO_CONTENT) {
+                return Optional.empty();
             }
+            Refusal refusal = new Refusal(answer.status(), new String(answer.body(), UTF_8).strip());
+            inbox.accept(replica -> replica.refused(refusal));
+            return Optional.of("refuses: " + refusal.getMessage());
         } catch (IOException e) {
-            report(packet, false); // The kernel sends again what it still needs.
+            return Optional.of("does not answer: " + e.getMessage());
         }
     }
 
-    private void report(Packet packet, boolean arrived) {
-        inbox.accept(replica -> replica.sent(packet.message(), arrived));
-    }
-
-    private void receive(ServerSocketChannel port) {
-        while (port.isOpen()) {
-            try (Socket socket = port.accept().socket()) {
-                socket.setSoTimeout(TIMEOUT_MILLIS);
-                var in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
-                while (true) {
-                    Packet packet = Packet.read(in, clusterId);
-                    inbox.accept(replica -> replica.receive(packet));
-                    if (packet.isSnapshot()) {
-                        socket.getOutputStream().write(1); // confirms the arrival
-                    }
-                }
-            } catch (ProtocolException | MalformedMessageException e) {
-                LOG.log(Level.WARNING, "closed a connection: {0}", e.getMessage());
-            } catch (IOException e) {
-                LOG.log(Level.DEBUG, "a connection has ended", e);
+    /** Sends one request to another member. Any thread may call this. */
+    Answer call(String method, String target, byte[] body) throws IOException {
+        var http = (HttpURLConnection) URI.create("http://" + target).toURL().openConnection(Proxy.NO_PROXY);
+        http.setRequestMethod(method);
+        http.setRequestProperty(Api.CLUSTER_HEADER, cluster);
+        http.setConnectTimeout(TIMEOUT_MILLIS);
+        http.setReadTimeout(TIMEOUT_MILLIS);
+        http.setInstanceFollowRedirects(false);
+        http.setDoOutput(true);
+        if (!method.equals("POST")) { // Otherwise the JDK may send the request twice, which only packets allow.
+            http.setFixedLengthStreamingMode(body.length);
+        }
+        http.getOutputStream().write(body);
+        int status = http.getResponseCode();
+        try (InputStream in = status < HTTP_BAD_REQUEST ? http.getInputStream() : http.getErrorStream()) {
+            if (http.getHeaderField(Api.CLUSTER_HEADER) == null) {
+                throw new IOException("another program has this address");
             }
+            return new Answer(status, in == null ? new byte[0] : in.readAllBytes());
         }
     }
 
-    /** Closes the port and all connections, and waits for the threads, so that the port can be bound again. */
     @Override
     public void close() {
         threads.shutdownNow();
-        try {
-            threads.awaitTermination(Long.MAX_VALUE, MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
     }
 }

@@ -1,57 +1,36 @@
 package dev.keelraft.map;
 
+import static dev.keelraft.map.Refusal.require;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.proto.DecodeLimits;
 import dev.keelraft.proto.MalformedMessageException;
 import dev.keelraft.proto.MessageCodec;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.net.ProtocolException;
 import java.util.List;
-import java.util.zip.CRC32C;
+import java.util.Optional;
 
-/** A message between members. {@code state} is the content of a snapshot, and empty for all other messages. */
-record Packet(Message message, byte[] state) {
-    static final int MAX_BYTES = 16 << 20;
-
+/** A message with its sender, or the sender alone. {@code state} is the content of a snapshot, and otherwise empty. */
+record Packet(Peer sender, long to, Optional<Message> message, byte[] state) {
     boolean isSnapshot() {
-        return message.type() == MessageType.INSTALL_SNAPSHOT;
+        return message.isPresent() && message.get().type() == MessageType.INSTALL_SNAPSHOT;
     }
 
-    void write(DataOutputStream out, long clusterId) throws IOException {
-        out.writeLong(clusterId);
-        for (byte[] part : List.of(MessageCodec.encode(message), state)) {
-            out.writeInt(part.length);
-            out.write(part);
-            out.writeInt(checksum(part));
-        }
-        out.flush();
+    byte[] encode() {
+        byte[] encoded = message.map(MessageCodec::encode).orElse(new byte[0]);
+        return Parts.join(List.of(sender.encode(), Long.toString(to).getBytes(UTF_8), encoded, state));
     }
 
-    static Packet read(DataInputStream in, long clusterId) throws IOException, MalformedMessageException {
-        if (in.readLong() != clusterId) {
-            throw new ProtocolException("not a packet of cluster " + clusterId);
+    static Packet decode(byte[] bytes) {
+        List<byte[]> parts = Parts.split(bytes);
+        require(parts.size() == 4, "damaged data: not a packet");
+        long to = Long.parseLong(new String(parts.get(1), UTF_8));
+        try {
+            Message message = parts.get(2).length == 0 ? null : MessageCodec.decode(parts.get(2), DecodeLimits.DEFAULT);
+            return new Packet(Peer.decode(parts.get(0)), to, Optional.ofNullable(message), parts.get(3));
+        } catch (MalformedMessageException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
         }
-        return new Packet(MessageCodec.decode(readPart(in), DecodeLimits.DEFAULT), readPart(in));
-    }
-
-    private static byte[] readPart(DataInputStream in) throws IOException {
-        int length = in.readInt();
-        if (length < 0 || length > MAX_BYTES) {
-            throw new ProtocolException("invalid length: " + length);
-        }
-        byte[] part = in.readNBytes(length);
-        if (in.readInt() != checksum(part)) {
-            throw new ProtocolException("wrong checksum");
-        }
-        return part;
-    }
-
-    static int checksum(byte[] bytes) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes);
-        return (int) crc.getValue();
     }
 }

@@ -1,14 +1,19 @@
 package dev.keelraft.map;
 
+import static java.net.HttpURLConnection.HTTP_CONFLICT;
+import static java.net.HttpURLConnection.HTTP_FORBIDDEN;
+import static java.net.HttpURLConnection.HTTP_GONE;
+
 import dev.keelraft.Applied;
 import dev.keelraft.RaftConfig;
 import dev.keelraft.RawNode;
 import dev.keelraft.Ready;
+import dev.keelraft.Status;
 import dev.keelraft.model.Body;
-import dev.keelraft.model.ConfState;
+import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.Message;
-import dev.keelraft.model.MessageType;
+import dev.keelraft.model.NodeId;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.wal.SnapshotFile;
 import dev.keelraft.wal.SnapshotInUse;
@@ -19,41 +24,55 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
+import java.util.function.Consumer;
 
 /**
  * Connects the kernel, the log and the map of one member. One thread owns a replica: it makes any number of calls, and
- * then calls {@link #handleReadys}. After an exception, discard the replica, and open the log again.
+ * then calls {@link #handleReadys}. After an exception other than a {@link Refusal}, discard the replica, and open the
+ * log again.
  */
 final class Replica {
     /** Carries packets to other members. */
     interface Transport {
         /** Queues a packet, or returns false. Reports lost packets and all snapshots later, to {@link Replica#sent}. */
-        boolean offer(Packet packet);
+        boolean offer(String address, Packet packet);
     }
 
+    private static final int TICKS_PER_GREETING = 10;
+
     final RawNode node;
+    final Roster roster;
     final Requests requests;
     private final Store store = new Store();
     private final Wal wal;
     private final Transport transport;
     private final int entriesPerSnapshot;
-    private Applied applied = Applied.NOTHING;
+    private final Consumer<String> log;
+    private long appliedIndex;
+    private long ticks;
+    private boolean isToldOfRemoval;
 
-    /** Starts a replica. {@code firstVoters} is the same on each first member, and empty on one that joins later. */
-    Replica(RaftConfig config, List<Long> firstVoters, Wal wal, Transport transport, int entriesPerSnapshot)
+    Replica(Flags flags, Random random, Wal wal, Transport transport, int entriesPerSnapshot, Consumer<String> log)
             throws IOException {
         this.wal = wal;
         this.transport = transport;
         this.entriesPerSnapshot = entriesPerSnapshot;
+        this.log = log;
+        roster = new Roster(flags, wal.recovered().incarnation().getLeastSignificantBits());
         install(wal.recovered().snapshot(), wal.recovered().snapshotFile());
+        RaftConfig config = RaftConfig.builder(flags.id(), random).build();
+        List<Long> founders = List.copyOf(flags.founders().keySet());
         if (!wal.storage().isNew()) {
-            node = RawNode.restart(config, wal.storage(), applied);
-        } else if (firstVoters.isEmpty()) {
-            node = RawNode.join(config, wal.storage());
+            node = RawNode.restart(
+                    config, wal.storage(), Applied.of(wal.recovered().snapshot()));
+        } else if (founders.contains(flags.id())) {
+            node = RawNode.bootstrap(config, wal.storage(), founders);
         } else {
-            node = RawNode.bootstrap(config, wal.storage(), firstVoters);
+            node = RawNode.join(config, wal.storage());
+            log.accept("is no founder, and joins once the cluster has had a PUT /members/" + flags.id());
         }
-        requests = new Requests(node, store);
+        requests = new Requests(node, store, roster);
     }
 
     void handleReadys() throws IOException {
@@ -71,39 +90,58 @@ final class Replica {
             send(ready.messagesAfterPersist()); // votes and acknowledgements: now durable
             install(ready.snapshot(), received); // if there is one
             ready.committedEntries().forEach(this::apply);
-            requests.answerReads(ready, applied.index());
+            requests.answerReads(ready, appliedIndex);
             node.advance(ready);
         }
-        if (applied.index() - wal.storage().snapshot().index() >= entriesPerSnapshot) {
+        if (appliedIndex - wal.storage().snapshot().index() >= entriesPerSnapshot) {
             saveSnapshot();
         }
     }
 
     private void apply(Entry entry) {
-        ConfState members = applied.confState();
         if (entry.type().isConfChange()) {
-            members = node.applyConfChange(entry).confState();
+            node.applyConfChange(entry); // The leader has checked that the change is valid.
+            roster.apply(ConfChange.decode(entry).orElseThrow());
+            requests.answerWrite(entry, true);
         } else if (entry.payloadBytes() > 0) { // The first entry of each leader is empty.
             requests.answerWrite(entry, store.apply(entry.data()));
         }
-        applied = new Applied(entry.index(), members);
+        appliedIndex = entry.index();
     }
 
     void tick() {
         node.tick();
         requests.forgetAbandoned();
+        Status status = node.status();
+        roster.nextChange(status).ifPresent(node::proposeConfChange); // If refused, the next tick tries again.
+        // A greeting spreads this member's address. A refusal of it tells a member that it was removed while away.
+        if (ticks++ % TICKS_PER_GREETING == 0
+                && (!roster.hasSelf() || status.softState().lead() == NodeId.NONE)) {
+            roster.members().stream()
+                    .filter(peer -> peer.id() != roster.self.id())
+                    .forEach(peer -> send(new Packet(roster.self, peer.id(), Optional.empty(), new byte[0])));
+        }
+    }
+
+    /** Returns whether this member may end. Unlike {@link RawNode#isRemoved}, the roster survives a restart. */
+    boolean isRemoved() {
+        return roster.isRemoved(roster.self.id()) || isToldOfRemoval;
     }
 
     // Messages
 
     void receive(Packet packet) throws IOException {
+        if (packet.to() != roster.self.id()) {
+            throw new Refusal(HTTP_FORBIDDEN, "this is the address of member " + roster.self.id());
+        }
+        roster.admit(packet.sender());
         if (!packet.isSnapshot()) {
-            node.step(packet.message());
+            packet.message().ifPresent(node::step);
             return;
         }
         try (SnapshotInUse file = wal.newSnapshotFile()) {
             SnapshotFile received = write(file, packet.state());
-            node.step(packet.message());
+            packet.message().ifPresent(node::step);
             handleReadys(received); // at once, so that a Ready's snapshot always belongs to this file
         }
         wal.deleteUnusedSnapshots();
@@ -115,57 +153,77 @@ final class Replica {
             if (message.body() instanceof Body.InstallSnapshot body) {
                 Optional<SnapshotInUse> found = wal.snapshotToSend(body.snapshot());
                 if (found.isEmpty()) { // A newer snapshot has replaced the file.
-                    sent(message, false);
+                    node.reportSnapshot(message.to(), false);
                     continue;
                 }
                 try (SnapshotInUse file = found.get()) {
                     state = read(file.file());
                 }
             }
-            if (!transport.offer(new Packet(message, state))) {
-                sent(message, false);
-            }
+            send(new Packet(roster.self, message.to(), Optional.of(message), state));
         }
     }
 
-    void sent(Message message, boolean arrived) {
-        if (message.type() == MessageType.INSTALL_SNAPSHOT) {
-            node.reportSnapshot(message.to(), arrived);
+    private void send(Packet packet) {
+        Optional<String> address = roster.address(packet.to());
+        if (address.isEmpty() || !transport.offer(address.get(), packet)) {
+            sent(packet, false);
+        }
+    }
+
+    void sent(Packet packet, boolean arrived) {
+        if (packet.isSnapshot()) {
+            node.reportSnapshot(packet.to(), arrived);
         }
         if (!arrived) {
-            node.reportUnreachable(message.to());
+            node.reportUnreachable(packet.to());
+        }
+    }
+
+    /** Handles what another member's {@link #receive} has thrown. Throws it if this member has the wrong directory. */
+    void refused(Refusal refusal) {
+        isToldOfRemoval |= refusal.status == HTTP_GONE;
+        // A recorded voter stays: the refusal then comes from another cluster with the same founders.
+        if (refusal.status == HTTP_CONFLICT && !roster.hasSelf()) {
+            throw refusal;
         }
     }
 
     // Snapshots
 
     void saveSnapshot() throws IOException {
-        long index = applied.index();
-        Snapshot snapshot = new Snapshot(index, wal.storage().term(index), applied.confState(), new byte[0]);
+        Optional<Snapshot> snapshot = node.snapshotOfApplied(new byte[0]);
+        if (snapshot.isEmpty()) { // Not now: the loop asks again.
+            return;
+        }
         try (SnapshotInUse file = wal.newSnapshotFile()) {
-            wal.saveSnapshot(snapshot, write(file, store.snapshot())); // syncs the file, too
+            byte[] state = Parts.join(List.of(roster.snapshot(), store.snapshot()));
+            wal.saveSnapshot(snapshot.get(), write(file, state)); // syncs the file, too
         }
         // Keeps entries for a slow follower, but only a bounded number.
-        wal.release(Math.max(node.safeCompactIndex(), index - entriesPerSnapshot));
+        wal.release(Math.max(node.safeCompactIndex(), appliedIndex - entriesPerSnapshot));
         wal.deleteUnusedSnapshots();
     }
 
     private void install(Snapshot snapshot, SnapshotFile file) throws IOException {
         if (!snapshot.isNone()) {
-            store.restore(read(file));
-            applied = new Applied(snapshot.index(), snapshot.confState());
+            List<byte[]> state = Parts.split(read(file));
+            roster.restore(state.get(0));
+            store.restore(state.get(1));
+            log.accept("has installed the snapshot of index " + snapshot.index());
+            appliedIndex = snapshot.index();
         }
     }
 
     private static SnapshotFile write(SnapshotInUse file, byte[] state) throws IOException {
         Files.write(file.path(), state, StandardOpenOption.CREATE_NEW);
-        return new SnapshotFile(file.path().getFileName().toString(), state.length, Packet.checksum(state));
+        return new SnapshotFile(file.path().getFileName().toString(), state.length, Parts.checksum(state));
     }
 
     private byte[] read(SnapshotFile file) throws IOException {
         Path path = wal.snapshotDirectory().resolve(file.name());
         byte[] state = Files.readAllBytes(path);
-        if (Packet.checksum(state) != file.crc32c()) {
+        if (Parts.checksum(state) != file.crc32c()) {
             throw new IOException("damaged snapshot file: " + path);
         }
         return state;

@@ -1,66 +1,47 @@
 package dev.keelraft.map;
 
-import java.io.ByteArrayOutputStream;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** The state machine: a map of strings. A command is one key with its value; a snapshot is a sequence of commands. */
+/** The state machine: a map of bytes. A command is a key with its value; a snapshot is the last command of each key. */
 final class Store {
-    // These limits keep a snapshot below Packet.MAX_BYTES.
-    static final int MAX_KEYS = 8000;
-    static final int MAX_COMMAND_CHARS = 1000;
+    /** The limit of a snapshot, which is sent from memory. */
+    static final int MAX_BYTES = 16 << 20;
 
-    private final Map<String, String> values = new TreeMap<>();
+    private final Map<byte[], byte[]> commands = new TreeMap<>(Arrays::compare);
+    private int bytes;
 
-    static byte[] command(String key, String value) {
-        int chars = key.length() + value.length();
-        if (chars > MAX_COMMAND_CHARS) {
-            throw new IllegalArgumentException("key and value have " + chars + " chars, over " + MAX_COMMAND_CHARS);
-        }
-        ByteBuffer bytes = ByteBuffer.allocate(Character.BYTES * (2 + chars));
-        bytes.asCharBuffer()
-                .put((char) key.length())
-                .put(key)
-                .put((char) value.length())
-                .put(value);
-        return bytes.array();
+    static byte[] command(byte[] key, byte[] value) {
+        return Parts.join(List.of(key, value));
     }
 
     /** Applies a command, or returns false if the map is full. All members must decide alike. */
     boolean apply(byte[] command) {
-        CharBuffer in = ByteBuffer.wrap(command).asCharBuffer();
-        String key = readString(in);
-        boolean fits = values.size() < MAX_KEYS || values.containsKey(key);
-        if (fits) {
-            values.put(key, readString(in));
+        byte[] key = Parts.split(command).get(0);
+        byte[] old = commands.get(key);
+        int growth = Parts.size(command) - (old == null ? 0 : Parts.size(old));
+        if (bytes + growth > MAX_BYTES) {
+            return false;
         }
-        return fits;
+        commands.put(key, command);
+        bytes += growth;
+        return true;
     }
 
-    Optional<String> get(String key) {
-        return Optional.ofNullable(values.get(key));
+    Optional<byte[]> get(byte[] key) {
+        return Optional.ofNullable(commands.get(key)).map(Parts::split).map(parts -> parts.get(1));
     }
 
     byte[] snapshot() {
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        values.forEach((key, value) -> out.writeBytes(command(key, value)));
-        return out.toByteArray();
+        return Parts.join(commands.values());
     }
 
     void restore(byte[] snapshot) {
-        values.clear();
-        CharBuffer in = ByteBuffer.wrap(snapshot).asCharBuffer();
-        while (in.hasRemaining()) {
-            values.put(readString(in), readString(in));
-        }
-    }
-
-    private static String readString(CharBuffer in) {
-        char[] chars = new char[in.get()];
-        in.get(chars);
-        return new String(chars);
+        commands.clear();
+        bytes = 0;
+        Parts.split(snapshot).forEach(this::apply);
     }
 }

@@ -4,9 +4,10 @@
  * <ol>
  *   <li>{@code Replica}: the Ready loop, restarts and snapshots. It has no thread, clock or socket, so a test can drive it.
  *   <li>{@code Requests}: when a write is acknowledged, and when a read is linearizable.
+ *   <li>{@code Roster}: the addresses, and how members are added and removed.
  *   <li>{@code Member}: the thread, the inbox and the clock.
- *   <li>{@code Store}, {@code Network} and {@code Packet}: the state machine and the sockets. Replace them with your own.
- *   <li>{@code Main}: three members, a failover and a restart.
+ *   <li>{@code Store}, {@code Api} and {@code Network}: the state machine and HTTP. Replace them with your own.
+ *   <li>{@code Main}: runs one member with its {@code Flags}, or the {@code Demo} with three.
  * </ol>
  */
 package dev.keelraft.map;

@@ -1,16 +1,16 @@
 package dev.keelraft.map;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.keelraft.RaftConfig;
 import dev.keelraft.RawNode;
 import dev.keelraft.Status;
-import dev.keelraft.model.Message;
 import dev.keelraft.model.RaftRole;
 import dev.keelraft.wal.VolatileDisk;
 import dev.keelraft.wal.Wal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -20,7 +20,10 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
+import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
@@ -31,12 +34,18 @@ final class Cluster {
 
     private record Running(Replica replica, Wal wal, Queue<Runnable> inbox) {}
 
+    private record Sent(String address, Packet packet) {}
+
     final Random random;
     private final long seed;
     private final int entriesPerSnapshot;
     private final Map<Long, VolatileDisk> disks = new TreeMap<>();
     private final Map<Long, Running> running = new TreeMap<>();
-    private final List<Packet> network = new ArrayList<>();
+    private final List<Sent> network = new ArrayList<>();
+    private final Map<Long, Integer> moves = new TreeMap<>();
+
+    /** The members that have learned of their removal. They do not start again. */
+    final Set<Long> ended = new TreeSet<>();
 
     /** The member that is cut off, or 0. */
     long isolated;
@@ -55,18 +64,19 @@ final class Cluster {
     }
 
     void start(long id) {
-        if (!running.containsKey(id)) {
+        if (!running.containsKey(id) && !ended.contains(id)) {
             start(id, disk(id).open(id));
         }
     }
 
     void start(long id, Wal wal) {
-        RaftConfig config =
-                RaftConfig.builder(id, new Random(random.nextLong())).build();
-        List<Long> firstVoters = VOTERS.contains(id) ? VOTERS : List.of();
-        Replica.Transport transport = packet -> !isFault() && network.add(packet);
+        SortedMap<Long, String> founders = new TreeMap<>();
+        VOTERS.forEach(founder -> founders.put(founder, "host" + founder + ":0"));
+        Flags flags = new Flags(id, Path.of("unused"), address(id), founders);
+        Replica.Transport transport = (address, packet) -> !isFault() && network.add(new Sent(address, packet));
         try {
-            Replica replica = new Replica(config, firstVoters, wal, transport, entriesPerSnapshot);
+            Replica replica =
+                    new Replica(flags, new Random(random.nextLong()), wal, transport, entriesPerSnapshot, line -> {});
             RawNode node = replica.node;
             Queue<Runnable> inbox = new ArrayDeque<>();
             Executor executor = inbox::add;
@@ -83,6 +93,35 @@ final class Cluster {
         disk(id).crash();
     }
 
+    void wipe(long id) {
+        running.remove(id);
+        disks.remove(id);
+    }
+
+    /** Gives a stopped member another address. */
+    void move(long id) {
+        moves.merge(id, 1, Integer::sum);
+    }
+
+    String address(long id) {
+        return "host" + id + ":" + moves.getOrDefault(id, 0);
+    }
+
+    void snapshot(long id) {
+        if (wal(id).storage().snapshot().index() < status(id).applied()) {
+            on(id, Replica::saveSnapshot);
+        }
+    }
+
+    Replica replica(long id) {
+        return Objects.requireNonNull(running.get(id)).replica();
+    }
+
+    /** Returns the members in the view of a running member. */
+    List<Long> members(long id) {
+        return replica(id).roster.members().stream().map(Peer::id).toList();
+    }
+
     VolatileDisk disk(long id) {
         return disks.computeIfAbsent(id, unused -> new VolatileDisk(random));
     }
@@ -92,7 +131,7 @@ final class Cluster {
     }
 
     Status status(long id) {
-        return Objects.requireNonNull(running.get(id)).replica().node.status();
+        return replica(id).node.status();
     }
 
     /** Returns the leader with the highest term, or 0. */
@@ -104,14 +143,26 @@ final class Cluster {
     }
 
     CompletableFuture<Long> put(long id, String key, String value) {
-        CompletableFuture<Long> result = new CompletableFuture<>();
-        on(id, replica -> replica.requests.write(Store.command(key, value), result));
-        return result;
+        byte[] command = Store.command(key.getBytes(UTF_8), value.getBytes(UTF_8));
+        return ask(id, (replica, result) -> replica.requests.write(command, result));
     }
 
     CompletableFuture<Optional<String>> get(long id, String key) {
-        CompletableFuture<Optional<String>> result = new CompletableFuture<>();
-        on(id, replica -> replica.requests.read(key, result));
+        return this.<Optional<byte[]>>ask(id, (replica, result) -> replica.requests.read(key.getBytes(UTF_8), result))
+                .thenApply(value -> value.map(bytes -> new String(bytes, UTF_8)));
+    }
+
+    CompletableFuture<Long> add(long id, long added, String address) {
+        return ask(id, (replica, result) -> replica.requests.add(added, address, result));
+    }
+
+    CompletableFuture<Long> remove(long id, long removed) {
+        return ask(id, (replica, result) -> replica.requests.remove(removed, result));
+    }
+
+    private <T> CompletableFuture<T> ask(long id, Member.Request<T> request) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        on(id, request.answering(result));
         return result;
     }
 
@@ -131,6 +182,9 @@ final class Cluster {
         if (disk(id).isOff()) {
             interruptedWrites++;
             crash(id);
+        } else if (member.replica().isRemoved()) {
+            ended.add(id);
+            crash(id);
         }
     }
 
@@ -141,13 +195,26 @@ final class Cluster {
         }
     }
 
-    /** Runs until all members know the leader, and have applied its whole log. */
+    /** Runs until all running members are recorded, answer the leader, and have applied its whole log. */
     void settle() {
         runUntil(() -> leader() != 0
-                && running.keySet().stream()
-                        .map(this::status)
-                        .allMatch(status -> status.softState().lead() == leader()
-                                && status.applied() == status(leader()).lastIndex()));
+                && status(leader()).peers().stream()
+                        .filter(peer -> running.containsKey(peer.id()))
+                        .allMatch(this::isSettled));
+    }
+
+    private boolean isSettled(Status.Peer peer) {
+        Status status = status(peer.id());
+        return replica(peer.id()).roster.hasSelf()
+                && (peer.id() == leader() || peer.recentlyActive())
+                && status.softState().lead() == leader()
+                && status.applied() == status(leader()).lastIndex();
+    }
+
+    void pass(int ticks) {
+        for (int tick = 0; tick < ticks; tick++) {
+            tick(() -> {});
+        }
     }
 
     /** Ticks each member, and delivers some packets. The other packets stay on their way. */
@@ -167,23 +234,31 @@ final class Cluster {
         }
     }
 
-    private void deliver(Packet packet) {
-        Message message = packet.message();
-        long to = message.to();
-        boolean arrives = running.containsKey(to) && to != isolated && message.from() != isolated && !isFault();
+    private void deliver(Sent sent) {
+        Packet packet = sent.packet();
+        long from = packet.sender().id();
+        long to = packet.to();
+        boolean listens = running.containsKey(to) && sent.address().equals(address(to));
+        boolean arrives = listens && to != isolated && from != isolated && !isFault();
+        List<Refusal> refusals = new ArrayList<>();
         if (arrives) {
             on(to, replica -> {
                 long lastIndex = status(to).lastIndex();
-                replica.receive(packet);
+                try {
+                    replica.receive(packet);
+                } catch (Refusal refusal) {
+                    refusals.add(refusal);
+                }
                 installedSnapshots += packet.isSnapshot() && status(to).lastIndex() > lastIndex ? 1 : 0;
                 if (random.nextInt(4) > 0) { // Otherwise several inputs share a Ready.
                     replica.handleReadys();
                 }
             });
         }
+        refusals.forEach(refusal -> on(from, replica -> replica.refused(refusal)));
         // A sender does not notice every loss.
         if (packet.isSnapshot() || (!arrives && random.nextBoolean())) {
-            on(message.from(), replica -> replica.sent(message, arrives));
+            on(from, replica -> replica.sent(packet, arrives && refusals.isEmpty()));
         }
     }
 

@@ -1,33 +1,99 @@
 package dev.keelraft.map;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
+import dev.keelraft.testsupport.Needs;
+import java.io.File;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the packaged jar, as the README does. */
+/** Runs the packaged jar, as the pages do. */
 class CommandIT {
+    private static final Path JAVA = Path.of(System.getProperty("java.home"), "bin", "java");
+
+    @TempDir
+    private Path directory;
+
     @Test
-    void the_command_survives_the_stop_of_its_leader_and_exits(@TempDir Path directory) throws Exception {
-        Path java = Path.of(System.getProperty("java.home"), "bin", "java");
+    void the_command_survives_the_stop_of_its_leader_and_exits() throws IOException {
+        assertThat(run(
+                        new ProcessBuilder(JAVA.toString(), "-Djava.io.tmpdir=" + directory, "-jar", "target/map.jar"),
+                        0))
+                .containsPattern(
+                        "(?s)member (\\d) leads\\RStopped member \\1.*member (?!\\1)\\d leads\\RRestarted member \\1")
+                .contains("Member 1 has all 300", "Member 2 has all 300", "Member 3 has all 300")
+                .doesNotContain("Exception");
+    }
+
+    @Test
+    void a_wrong_flag_gets_its_name_and_the_usage() throws IOException {
+        assertThat(run(new ProcessBuilder(JAVA.toString(), "-jar", "target/map.jar", "--join"), 2))
+                .contains("unknown flag: --join", "usage:");
+    }
+
+    @Test
+    @LongRun
+    void the_commands_of_the_page_keep_all_values_through_a_kill_and_changes_of_members() throws IOException {
+        Needs.shell();
+        String path = System.getenv().getOrDefault("PATH", "");
+        for (String program : List.of("bash", "curl")) {
+            assumeTrue(
+                    Stream.of(path.split(":")).anyMatch(folder -> Files.isExecutable(Path.of(folder, program))),
+                    "this system has no " + program);
+        }
+        String commands = Pattern.compile("(?s)```sh\\R(.*?)```")
+                .matcher(Files.readString(Path.of("README.md")))
+                .results()
+                .map(block -> block.group(1))
+                .collect(Collectors.joining());
+        ProcessBuilder shell = new ProcessBuilder("bash", "-c", withFreePorts(commands)).directory(new File("../.."));
+        shell.environment().put("PATH", JAVA.getParent() + ":" + path);
+        shell.environment().put("TMPDIR", directory.toString());
+        assertThat(run(shell, 0))
+                .contains("\nhello\n", "member 4: has installed the snapshot")
+                .containsPattern("member (\\d) has ended\n(member (?!\\1)\\d has 120 values\n){3}");
+    }
+
+    private static String withFreePorts(String commands) throws IOException {
+        List<ServerSocket> sockets = new ArrayList<>();
+        for (int i = 0; i < 4; i++) {
+            sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
+        }
+        for (ServerSocket socket : sockets) {
+            socket.close();
+        }
+        return Pattern.compile("700([1-4])")
+                .matcher(commands)
+                .replaceAll(port ->
+                        "" + sockets.get(Integer.parseInt(port.group(1)) - 1).getLocalPort());
+    }
+
+    private String run(ProcessBuilder command, int exitCode) throws IOException {
         Path output = directory.resolve("output");
-        Process process = new ProcessBuilder(java.toString(), "-Djava.io.tmpdir=" + directory, "-jar", "target/map.jar")
-                .redirectErrorStream(true)
+        Process process = command.redirectErrorStream(true)
                 .redirectOutput(output.toFile())
                 .start();
         try {
             Await.that("the end of the process", () -> !process.isAlive());
         } finally {
+            process.descendants().forEach(ProcessHandle::destroyForcibly);
             process.destroyForcibly();
+            System.out.println(Files.readString(output));
         }
-        assertThat(Files.readString(output))
-                .containsPattern(
-                        "(?s)member (\\d) leads\\RStopped member \\1.*member (?!\\1)\\d leads\\RRestarted member \\1")
-                .contains("Member 1 has all 300", "Member 2 has all 300", "Member 3 has all 300")
-                .doesNotContain("Exception");
-        assertThat(process.exitValue()).isZero();
+        assertThat(process.exitValue()).isEqualTo(exitCode);
+        return Files.readString(output);
     }
 }

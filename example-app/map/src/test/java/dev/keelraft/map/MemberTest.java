@@ -1,136 +1,207 @@
 package dev.keelraft.map;
 
+import static java.net.HttpURLConnection.HTTP_GONE;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.keelraft.model.Body;
-import dev.keelraft.model.Message;
-import dev.keelraft.model.MessageType;
+import com.sun.net.httpserver.HttpServer;
+import dev.keelraft.map.Peer.State;
 import dev.keelraft.testsupport.Await;
-import dev.keelraft.wal.WalIdentity;
-import dev.keelraft.wal.WalIdentityMismatch;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.Socket;
-import java.net.SocketAddress;
-import java.nio.channels.ServerSocketChannel;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests members with their threads, sockets and files. */
+/** Tests members with their threads, sockets and files, through HTTP. Each char of a body stands for one byte. */
 class MemberTest {
-    private static final long CLUSTER_ID = 7;
-    private static final Packet HEARTBEAT =
-            new Packet(new Message(MessageType.HEARTBEAT, 2, 1, 1, new Body.Heartbeat(0, new byte[0])), new byte[0]);
+    private static final HttpClient CLIENT =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private static final Duration PAUSE = Duration.ofMillis(50);
+    private static final Packet GREETING =
+            new Packet(new Peer(2, "127.0.0.1:2", 7, State.VOTER), 1, Optional.empty(), new byte[0]);
 
     @TempDir
     private Path directory;
 
-    private final Map<Long, SocketAddress> group = new TreeMap<>();
+    private final Map<Long, HttpServer> servers = new TreeMap<>();
+    private final List<Member> members = new ArrayList<>();
+    private final Queue<String> log = new ConcurrentLinkedQueue<>();
+
+    @AfterEach
+    void stop() {
+        members.stream().filter(member -> !member.ended.isDone()).forEach(Member::close);
+        servers.values().forEach(server -> server.stop(0));
+    }
 
     @Test
-    void two_members_serve_while_the_third_never_starts() throws IOException {
-        try (var first = bind(1);
-                var second = bind(2);
-                var silent = bind(3);
-                Member one = start(1, first);
-                Member two = start(2, second)) {
-            Await.value("a write", () -> answer(one.put("k", "v")).or(() -> answer(two.put("k", "v"))));
-            assertThat(Await.value("a read", () -> answer(one.get("k")))).contains("v");
-            assertThat(Await.value("a read", () -> answer(two.get("k")))).contains("v");
-            assertThat(silent.isOpen()).isTrue();
+    void both_members_serve_while_the_third_never_starts() {
+        start(1, 1, 2, 3);
+        start(2, 1, 2, 3);
+        for (long id = 1; id <= 2; id++) {
+            assertThat(ask(id, "PUT /keys/k", "from " + id)).isEqualTo("204 ");
+            assertThat(ask(3 - id, "GET /keys/k", "")).isEqualTo("200 from " + id);
+            assertThat(ask(id, "DELETE /members/9", "")).startsWith("404 9 is not a member");
+        }
+        assertThat(ask(1, "GET /members", "")).contains("3 " + address(3) + " EXPECTED");
+    }
+
+    @Test
+    void odd_keys_and_values_are_kept_and_wrong_requests_are_named() {
+        start(1, 1);
+        List<String> keys = List.of("a+b", "a%20b", "a/b", "a/b/", "%FF", "%FE", "%00", "%E2%82%AC", "k".repeat(1024));
+        keys.forEach(key -> assertThat(ask(1, "PUT /keys/" + key, key)).isEqualTo("204 "));
+        for (String value : List.of("", " \0\377\r\n", "v".repeat(Api.MAX_VALUE_BYTES))) {
+            assertThat(ask(1, "PUT /keys/k", value)).isEqualTo("204 ");
+            assertThat(ask(1, "GET /keys/%6B", "")).isEqualTo("200 " + value);
+        }
+        assertThat(ask(1, "PUT /keys/k", "v".repeat(1 << 20))).startsWith("413 the body is over the limit of 65536");
+        assertThat(ask(1, "PUT /keys/" + "k".repeat(1025), "")).startsWith("400 the key has 1025 bytes");
+        assertThat(ask(1, "PUT /keys/k?value=1", "")).startsWith("400 unexpected query");
+        assertThat(ask(1, "GET /keys/absent", "")).startsWith("404 no such key: absent");
+        for (String request : List.of("GET /", "PUT /k", "PUT /keys/", "POST /keys/k", "POST /raft", "PUT /members")) {
+            assertThat(ask(1, request, "")).startsWith("400 unknown request " + request);
+        }
+        assertThat(ask(1, "PUT /members/two", address(2))).startsWith("400 invalid id 'two'");
+        assertThat(ask(1, "PUT /members/2", "")).startsWith("400 invalid address ''");
+        assertThat(ask(1, "PUT /members/2", address(1))).startsWith("409 member 1 has the address");
+        assertThat(ask(1, "PUT /members/1", address(2))).startsWith("409 member 1 is already a voter");
+        assertThat(ask(1, "DELETE /members/1", "")).startsWith("409 member 1 is the last voter");
+        keys.forEach(key -> assertThat(ask(1, "GET /keys/" + key, "")).isEqualTo("200 " + key));
+    }
+
+    @Test
+    void an_address_of_another_cluster_member_or_program_is_named_and_harms_neither_side() {
+        start(1, 1);
+        start(2, 2);
+        start(9, 1);
+        server(3).createContext("/", exchange -> {
+            exchange.getRequestBody().close();
+            exchange.sendResponseHeaders(HTTP_GONE, -1);
+            exchange.close();
+        });
+        server(3).start();
+        ask(1, "PUT /members/2", address(2));
+        ask(1, "PUT /members/3", address(3));
+        ask(1, "PUT /members/4", address(9));
+        for (String words : List.of("--founders are 2=" + address(2), "another program", "address of member 9")) {
+            Await.that(words, () -> log.stream().anyMatch(line -> line.contains(words)));
+        }
+        assertThat(ask(1, "PUT /keys/k", "v")).isEqualTo("204 ");
+        assertThat(ask(2, "GET /keys/k", "")).startsWith("404");
+    }
+
+    @Test
+    void clients_over_the_limit_are_refused_at_once() {
+        Member member = start(1, 1);
+        ask(1, "PUT /keys/k", "v");
+        Semaphore stall = new Semaphore(0);
+        member.ask((replica, result) -> {
+            result.complete(true);
+            stall.acquireUninterruptibly();
+        });
+        try {
+            var answers = Stream.generate(() -> send(1, "GET /keys/k", ""))
+                    .limit(2L * Api.MAX_CLIENTS)
+                    .toList();
+            Await.that(
+                    "a refusal",
+                    () -> answers.stream().anyMatch(answer -> answer.getNow("").contains("overloaded")));
+        } finally {
+            stall.release();
+        }
+        assertThat(ask(1, "GET /keys/k", "")).isEqualTo("200 v");
+    }
+
+    @Test
+    void a_packet_with_any_damaged_byte_is_refused() {
+        for (int i = 0; i < GREETING.encode().length; i++) {
+            byte[] bytes = GREETING.encode();
+            byte[] cut = Arrays.copyOf(bytes, i);
+            bytes[i] = (byte) ~bytes[i];
+            assertThatThrownBy(() -> Packet.decode(cut)).hasMessageContaining("damaged data");
+            assertThatThrownBy(() -> Packet.decode(bytes)).hasMessageContaining("damaged data");
         }
     }
 
     @Test
-    void garbage_on_the_port_and_invalid_requests_cost_only_themselves() throws IOException {
-        try (Member member = start(1, bind(1))) {
-            for (byte[] garbage : damagedPackets()) {
-                try (Socket socket = new Socket()) {
-                    socket.connect(group.get(1L));
-                    socket.setSoTimeout(Await.SECONDS * 1000);
-                    socket.getOutputStream().write(garbage);
-                    socket.shutdownOutput();
-                    assertThat(socket.getInputStream().read()).isNegative();
-                }
-            }
-            assertThatThrownBy(() -> member.put("k", "v".repeat(1000)).join()).hasMessageContaining("1001 chars");
-            Await.value("a write", () -> answer(member.put("", "€\0")));
-            assertThat(Await.value("a read", () -> answer(member.get("")))).contains("€\0");
-        }
-    }
-
-    @Test
-    void a_packet_with_any_damaged_byte_is_refused() throws IOException {
-        for (byte[] bytes : damagedPackets()) {
-            assertThatThrownBy(() -> Packet.read(new DataInputStream(new ByteArrayInputStream(bytes)), CLUSTER_ID))
-                    .isInstanceOf(IOException.class);
-        }
-    }
-
-    @Test
-    void a_peer_that_reads_nothing_fills_only_its_own_queue() throws IOException {
-        try (var silent = bind(1);
-                var port = bind(2);
-                Network network = new Network(CLUSTER_ID, port, Map.of(1L, silent.getLocalAddress()), input -> {})) {
-            Packet large = new Packet(HEARTBEAT.message(), new byte[Packet.MAX_BYTES]);
-            assertThat(Stream.generate(() -> network.offer(large)).limit(2L * Network.MAX_QUEUED_PACKETS))
+    void a_peer_that_reads_nothing_fills_only_its_own_queue() {
+        try (Network network = new Network("cluster", input -> {}, log::add)) {
+            assertThat(Stream.generate(() -> network.offer(address(1), GREETING))
+                            .limit(3L * Network.MAX_QUEUED_PACKETS))
                     .startsWith(true)
                     .contains(false);
+            assertThat(network.offer(address(3), new Packet(GREETING.sender(), 3, Optional.empty(), new byte[0])))
+                    .isTrue();
         }
     }
 
     @Test
-    void a_member_that_cannot_open_its_log_refuses_requests_and_frees_its_port() throws IOException {
-        start(1, bind(1)).close();
-        ServerSocketChannel port = bind(2);
-        Member member = new Member(new WalIdentity(CLUSTER_ID, 2), directory.resolve("1"), port, group);
-        assertThatThrownBy(member::close).hasCauseInstanceOf(WalIdentityMismatch.class);
-        assertThatThrownBy(() -> member.get("k").join()).hasMessageContaining("stopped");
-        assertThat(port.isOpen()).isFalse();
+    void a_port_in_use_is_named() {
+        assertThatThrownBy(() -> Api.bind(address(1))).hasMessageContaining("cannot listen at " + address(1));
     }
 
-    private static List<byte[]> damagedPackets() throws IOException {
-        ByteArrayOutputStream whole = new ByteArrayOutputStream();
-        HEARTBEAT.write(new DataOutputStream(whole), CLUSTER_ID);
-        List<byte[]> damaged = new ArrayList<>();
-        for (int i = 0; i < whole.size(); i++) {
-            byte[] bytes = whole.toByteArray();
-            damaged.add(Arrays.copyOf(bytes, i));
-            bytes[i] = (byte) ~bytes[i];
-            damaged.add(bytes);
-        }
-        return damaged;
+    @Test
+    void a_member_with_the_directory_of_another_refuses_requests_and_frees_its_port() throws IOException {
+        start(1, 1, 2).close();
+        Files.move(directory.resolve("1"), directory.resolve("2"));
+        Member member = start(2, 1, 2);
+        assertThatThrownBy(member::close).hasMessageContainingAll("member 1", "member 2", "--founders");
+        assertThatThrownBy(() -> member.get(new byte[1])).hasMessageContaining("stopped");
+        Api.bind(address(2)).stop(0);
     }
 
-    private ServerSocketChannel bind(long id) throws IOException {
-        ServerSocketChannel port =
-                ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-        group.put(id, port.getLocalAddress());
-        return port;
+    private Member start(long id, long... founders) {
+        SortedMap<Long, String> addresses = new TreeMap<>();
+        Arrays.stream(founders).forEach(founder -> addresses.put(founder, address(founder)));
+        Flags flags = new Flags(id, directory.resolve(Long.toString(id)), address(id), addresses);
+        Member member = new Member(flags, server(id), log::add);
+        members.add(member);
+        return member;
     }
 
-    private Member start(long id, ServerSocketChannel port) {
-        return new Member(new WalIdentity(CLUSTER_ID, id), directory.resolve(Long.toString(id)), port, group);
+    private HttpServer server(long id) {
+        return servers.computeIfAbsent(id, unused -> Api.bind("127.0.0.1:0"));
     }
 
-    private static <T> Optional<T> answer(CompletableFuture<T> result) {
-        return result.thenApply(Optional::of)
-                .exceptionally(failure -> Optional.empty())
-                .join();
+    private String address(long id) {
+        return "127.0.0.1:" + server(id).getAddress().getPort();
+    }
+
+    /** Returns the status and the body of the first answer that is final. */
+    private String ask(long id, String request, String body) {
+        return Await.value(
+                request,
+                PAUSE,
+                () -> Optional.of(send(id, request, body).join())
+                        .filter(answer -> !answer.startsWith("503") && !answer.startsWith("504")));
+    }
+
+    private CompletableFuture<String> send(long id, String line, String body) {
+        String[] words = line.split(" ", 2);
+        HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + address(id) + words[1]))
+                .method(words[0], HttpRequest.BodyPublishers.ofString(body, ISO_8859_1))
+                .build();
+        return CLIENT.sendAsync(request, HttpResponse.BodyHandlers.ofString(ISO_8859_1))
+                .thenApply(response -> response.statusCode() + " " + response.body());
     }
 }

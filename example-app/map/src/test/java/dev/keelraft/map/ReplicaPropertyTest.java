@@ -2,7 +2,9 @@ package dev.keelraft.map;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.model.ConfState;
 import dev.keelraft.testsupport.Sampled;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -18,9 +20,10 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.statistics.Statistics;
 import net.jqwik.api.statistics.StatisticsReport;
 
-/** Drives the example's Ready loop through power losses and network faults, while clients write and read. */
+/** Drives the example's Ready loop through power losses, network faults and changes of members, under requests. */
 class ReplicaPropertyTest {
     private static final int ENTRIES_PER_SNAPSHOT = 5;
+    private static final List<Long> IDS = List.of(1L, 2L, 3L, 4L, 5L);
 
     enum Kind {
         RESTORE_ALL,
@@ -30,7 +33,9 @@ class ReplicaPropertyTest {
         CRASH_ALL,
         CRASH_WHILE_WRITING,
         ISOLATE,
-        ISOLATE_LEADER
+        ISOLATE_LEADER,
+        ADD,
+        REMOVE
     }
 
     /** What happens to a member, and how many ticks pass afterwards. */
@@ -38,8 +43,7 @@ class ReplicaPropertyTest {
 
     @Provide
     Arbitrary<List<Event>> events() {
-        return Combinators.combine(
-                        Arbitraries.of(Kind.class), Arbitraries.of(Cluster.VOTERS), Arbitraries.of(0, 2, 20, 40))
+        return Combinators.combine(Arbitraries.of(Kind.class), Arbitraries.of(IDS), Arbitraries.of(0, 2, 20, 40))
                 .as(Event::new)
                 .list()
                 .ofMaxSize(40)
@@ -53,13 +57,19 @@ class ReplicaPropertyTest {
             @ForAll("events") List<Event> events, @ForAll @IntRange(max = 20) int faultPercent, @ForAll long seed) {
         Cluster cluster = new Cluster(seed, ENTRIES_PER_SNAPSHOT);
         Clients clients = new Clients(cluster);
-        Cluster.VOTERS.forEach(cluster::start);
+        IDS.forEach(cluster::start);
         cluster.settle();
         cluster.faultPercent = faultPercent;
         for (Event event : events) {
             cause(event, cluster);
             for (int tick = 0; tick < event.ticks(); tick++) {
-                cluster.tick(() -> maybeRequest(clients, cluster.random));
+                // Requests cause packets, so a chance at each packet would let the load grow without bound.
+                var choices = cluster.random.ints(20, 0, 6).iterator();
+                cluster.tick(() -> {
+                    if (choices.hasNext()) {
+                        maybeRequest(choices.nextInt(), clients, cluster.random);
+                    }
+                });
             }
         }
         cover("a lagging member installs a snapshot", cluster.installedSnapshots);
@@ -70,22 +80,32 @@ class ReplicaPropertyTest {
         CompletableFuture<Long> last = clients.write(cluster.leader());
         cluster.settle();
         assertThat(last).isCompleted();
-        Cluster.VOTERS.forEach(clients::readAll);
+        List<Long> members = cluster.members(cluster.leader());
+        members.forEach(clients::readAll);
         clients.verify();
+        assertThat(cluster.status(cluster.leader()).confState()).isEqualTo(ConfState.of(members));
+        for (long id : IDS) {
+            if (cluster.replica(cluster.leader()).roster.isRemoved(id)) { // Only a member that it knows can tell it.
+                cluster.runUntil(
+                        () -> cluster.ended.contains(id) || Collections.disjoint(cluster.members(id), members));
+            }
+        }
+        cover("a member is added", Cluster.VOTERS.containsAll(members) ? 0 : 1);
+        cover("a removed member ends", cluster.ended.size());
     }
 
     private static void cause(Event event, Cluster cluster) {
         switch (event.kind()) {
             case RESTORE_ALL -> {
                 cluster.isolated = 0;
-                Cluster.VOTERS.forEach(cluster::start);
+                IDS.forEach(cluster::start);
             }
             case RECONNECT -> cluster.isolated = 0;
             case START -> cluster.start(event.member());
             case CRASH -> cluster.crash(event.member());
             case CRASH_ALL -> {
-                Cluster.VOTERS.forEach(cluster::crash);
-                Cluster.VOTERS.forEach(cluster::start);
+                IDS.forEach(cluster::crash);
+                IDS.forEach(cluster::start);
             }
             case CRASH_WHILE_WRITING -> {
                 cluster.start(event.member());
@@ -93,12 +113,18 @@ class ReplicaPropertyTest {
             }
             case ISOLATE -> cluster.isolated = event.member();
             case ISOLATE_LEADER -> cluster.isolated = cluster.leader();
+            case ADD -> {
+                long id = 4 + event.member() % 2;
+                var unused = cluster.add(cluster.leader(), id, cluster.address(id));
+            }
+            case REMOVE -> {
+                var unused = cluster.remove(cluster.leader(), event.member());
+            }
         }
     }
 
-    private static void maybeRequest(Clients clients, Random random) {
-        long member = 1L + random.nextInt(3);
-        int choice = random.nextInt(8);
+    private static void maybeRequest(int choice, Clients clients, Random random) {
+        long member = 1L + random.nextInt(IDS.size());
         if (choice == 0) {
             var unused = clients.write(member);
         } else if (choice == 1) {
@@ -110,13 +136,11 @@ class ReplicaPropertyTest {
     private static void heal(Cluster cluster) {
         cluster.faultPercent = 0;
         cluster.isolated = 0;
-        for (long id : Cluster.VOTERS) {
+        for (long id : IDS) {
             cluster.disk(id).powerOffIn(1_000_000);
             cluster.start(id);
         }
-        for (int tick = 0; tick < 40; tick++) { // A leader may still step down because of the faults.
-            cluster.tick(() -> {});
-        }
+        cluster.pass(80); // A leader may still step down, because of the faults or of its removal.
         cluster.settle();
     }
 

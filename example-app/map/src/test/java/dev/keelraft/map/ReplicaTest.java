@@ -1,9 +1,11 @@
 package dev.keelraft.map;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.Applied;
 import dev.keelraft.RawNode;
+import dev.keelraft.map.Peer.State;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.ConfChange.ChangeType;
@@ -60,9 +62,7 @@ class ReplicaTest {
             cluster.on(id, Replica::saveSnapshot);
             cluster.wal(id).release(cluster.status(id).applied());
         }
-        for (int tick = 0; tick < 3; tick++) { // Lets the last appends for member 3 get lost.
-            cluster.tick(() -> {});
-        }
+        cluster.pass(3); // Lets the last appends for member 3 get lost.
         cluster.start(3);
         cluster.settle();
         assertThat(cluster.installedSnapshots).isEqualTo(1);
@@ -95,9 +95,11 @@ class ReplicaTest {
         rescue(data, identity, List.of(2L, 3L));
         try (Wal wal = Wal.open(data, identity, options)) {
             cluster.start(1, wal);
+            cluster.pass(40); // Lets it confirm the removals.
             write("b", 20);
             assertThat(cluster.status(1).confState()).isEqualTo(ConfState.of(List.of(1L)));
-            change(ChangeType.ADD_VOTER, 4);
+            assertThat(cluster.add(1, 4, cluster.address(4))).isNotCompletedExceptionally();
+            cluster.settle();
             cluster.start(4);
             assertHas(4, "a", "b");
         }
@@ -108,7 +110,8 @@ class ReplicaTest {
     void a_member_that_joins_and_is_killed_before_its_first_entry_starts_again() {
         cluster.start(4);
         Message heartbeat = new Message(MessageType.HEARTBEAT, 1, 4, 3, new Body.Heartbeat(0, new byte[0]));
-        cluster.on(4, replica -> replica.receive(new Packet(heartbeat, new byte[0])));
+        Peer leader = new Peer(1, cluster.address(1), 1, State.VOTER);
+        cluster.on(4, replica -> replica.receive(new Packet(leader, 4, Optional.of(heartbeat), new byte[0])));
         cluster.on(4, Replica::handleReadys);
         assertThat(cluster.wal(4).storage().lastIndex()).isZero();
 
@@ -139,15 +142,20 @@ class ReplicaTest {
     @Test
     void a_full_map_refuses_new_keys_and_still_changes_old_ones() {
         long leader = startAll();
-        for (int batch = 0; batch < 10; batch++) {
-            write(batch + "-", Store.MAX_KEYS / 10);
-        }
-        CompletableFuture<Long> refused = cluster.put(leader, "new", "");
-        write("0-", 1);
-        assertThat(refused).isCompletedExceptionally();
-        assertThat(read(leader, "new")).isEmpty();
-        int largestCommand = Store.command("", "€".repeat(Store.MAX_COMMAND_CHARS)).length;
-        assertThat(largestCommand * Store.MAX_KEYS).isLessThan(Packet.MAX_BYTES);
+        String large = "v".repeat(Api.MAX_VALUE_BYTES);
+        var writes = IntStream.range(0, Store.MAX_BYTES / large.length())
+                .mapToObj(i -> {
+                    cluster.settle();
+                    return cluster.put(leader, "k" + i, large);
+                })
+                .toList();
+        cluster.settle();
+        int last = writes.size() - 1;
+        assertThatThrownBy(() -> writes.get(last).getNow(0L)).hasMessageContaining("the map is full");
+        assertThat(read(leader, "k" + last)).isEmpty();
+        write("k", 1);
+        assertThat(cluster.put(leader, "new", large)).isNotDone();
+        assertThat(read(leader, "new")).contains(large);
     }
 
     private long startAll() {

@@ -1,0 +1,73 @@
+package dev.keelraft.map;
+
+import static dev.keelraft.map.Refusal.require;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.keelraft.wal.WalIdentity;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/** The settings of a member. The founders are the first members, with their addresses; they identify the cluster. */
+record Flags(long id, Path data, String address, SortedMap<Long, String> founders) {
+    static final String USAGE = """
+            usage: java -jar map.jar --id ID --data DIRECTORY --founders ID=ADDRESS,... [--address ADDRESS]
+            --founders is the same for all members, and never changes. A member that is no founder needs --address.
+            An ADDRESS is HOST:PORT, or a PORT of 127.0.0.1. Without arguments, the jar runs a demonstration.""";
+
+    static Flags parse(String... args) {
+        Map<String, String> flags = new HashMap<>();
+        for (int i = 0; i < args.length; i += 2) {
+            String flag = args[i];
+            require(flag.matches("--(id|data|founders|address)"), "unknown flag: " + flag);
+            require(i + 1 < args.length && !args[i + 1].startsWith("--"), flag + " needs a value");
+            require(flags.put(flag, args[i + 1]) == null, flag + " is given twice");
+        }
+        long id = parseId(value(flags, "--id"));
+        SortedMap<Long, String> founders = new TreeMap<>();
+        for (String founder : value(flags, "--founders").split(",", -1)) {
+            String[] pair = founder.split("=", 2);
+            require(pair.length == 2, "invalid founder '" + founder + "': write ID=ADDRESS");
+            String address = parseAddress(pair[1]);
+            require(!founders.containsValue(address), "two founders have the address " + address);
+            require(founders.put(parseId(pair[0]), address) == null, "two founders have the id " + pair[0]);
+        }
+        flags.putIfAbsent("--address", founders.getOrDefault(id, ""));
+        return new Flags(id, Path.of(value(flags, "--data")), parseAddress(value(flags, "--address")), founders);
+    }
+
+    private static String value(Map<String, String> flags, String flag) {
+        String value = flags.getOrDefault(flag, "");
+        require(!value.isBlank(), flag + " is missing");
+        return value;
+    }
+
+    static long parseId(String text) {
+        require(text.strip().matches("[1-9]\\d{0,2}"), "invalid id '" + text + "': use a number from 1 to 999");
+        return Long.parseLong(text.strip());
+    }
+
+    /** Returns the address as HOST:PORT. */
+    static String parseAddress(String text) {
+        String address = text.strip().replaceAll("^http://|/$", "").replaceFirst("^:?(\\d+)$", "127.0.0.1:$1");
+        String problem = "invalid address '" + text + "': write PORT or HOST:PORT, as other members reach it";
+        require(address.matches("([\\w.-]{1,253}|\\[[\\p{XDigit}:]+]):\\d+"), problem);
+        int port = URI.create("http://" + address).getPort();
+        require(port > 0 && port <= 65535 && !address.startsWith("0.0.0.0:") && !address.startsWith("[::]"), problem);
+        return address;
+    }
+
+    /** Returns the founders as the flag has them. */
+    String cluster() {
+        return founders.entrySet().stream().map(Object::toString).collect(Collectors.joining(","));
+    }
+
+    WalIdentity identity() {
+        return new WalIdentity(UUID.nameUUIDFromBytes(cluster().getBytes(UTF_8)).getMostSignificantBits(), id);
+    }
+}

@@ -1,0 +1,41 @@
+package dev.keelraft.map;
+
+import static java.net.HttpURLConnection.HTTP_UNAVAILABLE;
+
+import java.util.Optional;
+
+/** Says why a request has had no effect, with a status of HTTP. */
+final class Refusal extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    final int status;
+
+    /** The address of the leader, if the request should go there. */
+    final transient Optional<String> leader;
+
+    Refusal(int status, String message) {
+        this(status, message, Optional.empty());
+    }
+
+    private Refusal(int status, String message, Optional<String> leader) {
+        super(message, null, false, false); // an answer needs no stack trace
+        this.status = status;
+        this.leader = leader;
+    }
+
+    /** Checks input. The exception becomes status 400 for a request, and exit code 2 for a flag. */
+    static void require(boolean condition, String problem) {
+        if (!condition) {
+            throw new IllegalArgumentException(problem);
+        }
+    }
+
+    static Refusal tryAgain(String reason) {
+        return new Refusal(HTTP_UNAVAILABLE, reason + "; try again");
+    }
+
+    static Refusal notLeader(Optional<String> leader) {
+        return new Refusal(
+                HTTP_UNAVAILABLE, "no leader is known: it needs a majority of the voters; try again", leader);
+    }
+}

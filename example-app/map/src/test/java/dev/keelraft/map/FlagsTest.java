@@ -1,0 +1,41 @@
+package dev.keelraft.map;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class FlagsTest {
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            --join                                         | unknown flag: --join
+            --id                                           | --id needs a value
+            --id --data d                                  | --id needs a value
+            --id 1 --id 2                                  | --id is given twice
+            --id 0                                         | invalid id '0'
+            --id one                                       | invalid id 'one'
+            --id 1 --data d                                | --founders is missing
+            --id 1 --founders 1=7001                       | --data is missing
+            --id 4 --data d --founders 1=7001              | --address is missing
+            --id 1 --data d --founders 7001,7002           | invalid founder '7001'
+            --id 1 --data d --founders 1=7001,1=7002       | two founders have the id 1
+            --id 1 --data d --founders 1=7001,2=7001       | two founders have the address 127.0.0.1:7001
+            --id 1 --data d --founders 1=70001             | invalid address '70001'
+            --id 1 --data d --founders 1=localhost         | invalid address 'localhost'
+            --id 1 --data d --founders 1=127.0..1:7001     | invalid address '127.0..1:7001'
+            --id 1 --data d --founders 1=0.0.0.0:7001      | invalid address '0.0.0.0:7001'
+            """)
+    void a_wrong_flag_is_named(String line, String message) {
+        assertThatThrownBy(() -> Flags.parse(line.split(" ")))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining(message);
+    }
+
+    @Test
+    void the_order_and_the_spelling_of_the_founders_do_not_change_the_cluster() {
+        Flags flags = Flags.parse("--id", "1", "--data", "d", "--founders", "3=[::1]:3, 2=http://host:2/,1=:1\r\n");
+        assertThat(flags.cluster()).isEqualTo("1=127.0.0.1:1,2=host:2,3=[::1]:3");
+    }
+}
