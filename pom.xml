@@ -1057,6 +1057,7 @@
                     <exclude>**/WalRepairTest.java</exclude>
                     <exclude>**/PowerLossesTest.java</exclude>
                     <exclude>**/HostDutyTest.java</exclude>
+                    <exclude>**/Search*Test.java</exclude>
                     <exclude>**/SimulationFindsTest.java</exclude>
                     <exclude>**/StepFuzzTest.java</exclude>
                     <exclude>**/RecordedAfreshTest.java</exclude>

@@ -1,5 +1,6 @@
 package dev.keelraft.mutants;
 
+import dev.keelraft.search.Starts;
 import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
@@ -13,8 +14,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Loads the classes of this class path with one mutant in a separate class loader, to run simulations with it in this
- * JVM.
+ * Loads the classes of this class path with one mutant in a separate class loader, to run simulations and searches
+ * with it in this JVM.
  */
 final class PlantedFault implements AutoCloseable {
     private final Path folder;
@@ -47,6 +48,13 @@ final class PlantedFault implements AutoCloseable {
     @SuppressWarnings("unchecked")
     Optional<String> run(long seed) throws IllegalAccessException, InvocationTargetException {
         return (Optional<String>) run.invoke(null, seed);
+    }
+
+    /** Searches a start as {@link Starts#violationOf} does, and returns the trace, if any. */
+    @SuppressWarnings("unchecked")
+    Optional<String> search(String start) throws ReflectiveOperationException {
+        Method search = classes.loadClass(Starts.class.getName()).getMethod("violationOf", String.class);
+        return (Optional<String>) search.invoke(null, start);
     }
 
     @Override

@@ -1,0 +1,245 @@
+package dev.keelraft.search;
+
+import static dev.keelraft.search.Budget.upTo;
+import static dev.keelraft.search.Input.Kind.BACKUP;
+import static dev.keelraft.search.Input.Kind.CHANGE;
+import static dev.keelraft.search.Input.Kind.FORWARDED_READ;
+import static dev.keelraft.search.Input.Kind.HEARTBEAT;
+import static dev.keelraft.search.Input.Kind.NEW_DISK;
+import static dev.keelraft.search.Input.Kind.POWER_LOSS;
+import static dev.keelraft.search.Input.Kind.PROPOSAL;
+import static dev.keelraft.search.Input.Kind.QUORUM_LOSS;
+import static dev.keelraft.search.Input.Kind.READ;
+import static dev.keelraft.search.Input.Kind.RESTART;
+import static dev.keelraft.search.Input.Kind.SLOW_READY;
+import static dev.keelraft.search.Input.Kind.SNAPSHOT;
+import static dev.keelraft.search.Input.Kind.TIMEOUT;
+import static dev.keelraft.search.Input.Kind.TRANSFER;
+
+import dev.keelraft.model.Body;
+import dev.keelraft.search.Violation.Rule;
+import java.util.List;
+import java.util.Optional;
+
+/** The cases that are searched. Bounds can hide faults silently, so each start names a fault that it must find. */
+public final class Starts {
+    private Starts() {}
+
+    /** Returns all starts, with the bounds for each change. */
+    public static List<Start> all() {
+        return List.of(
+                election(),
+                vote(),
+                write(),
+                read(),
+                transfer(),
+                snapshot(),
+                growth(),
+                removal(),
+                joint(),
+                removedCandidate(),
+                returningFounder(),
+                reusedId(),
+                restoredDisk());
+    }
+
+    /** Searches a start, and returns the trace of its first violation. */
+    public static Optional<String> violationOf(String name) {
+        Start start = all().stream()
+                .filter(one -> one.name().equals(name))
+                .findFirst()
+                .orElseThrow();
+        return new Search(start).run().violation();
+    }
+
+    private static Start election() {
+        return Start.named("election")
+                .founders(3)
+                .bounds(3, upTo(2, TIMEOUT))
+                .nightly(upTo(3, TIMEOUT).at("12"))
+                .finds(15, Rule.ELECTION_SAFETY);
+    }
+
+    private static Start vote() {
+        return Start.named("vote")
+                .founders(3)
+                .bounds(2, upTo(2, TIMEOUT).at("12"), upTo(1, POWER_LOSS))
+                .nightly(upTo(1, SLOW_READY))
+                .finds(81, Rule.ELECTION_SAFETY);
+    }
+
+    private static Start write() {
+        return Start.named("write")
+                .founders(3)
+                .opening(group -> group.elect(1, "123"))
+                .bounds(
+                        3,
+                        upTo(1, TIMEOUT).at("2"),
+                        upTo(1, PROPOSAL).at("1"),
+                        upTo(1, POWER_LOSS),
+                        upTo(1, SLOW_READY))
+                .nightly(upTo(1, PROPOSAL))
+                .finds(19, Rule.DURABLE_COMMITS);
+    }
+
+    private static Start read() {
+        return Start.named("read")
+                .founders(3)
+                .opening(group -> group.elect(1, "123"))
+                .bounds(3, upTo(1, TIMEOUT).at("2"), upTo(1, PROPOSAL).at("1"), upTo(1, READ), upTo(1, FORWARDED_READ))
+                .nightly(upTo(1, POWER_LOSS).at("3"))
+                .finds(47, Rule.FRESH_READS);
+    }
+
+    private static Start transfer() {
+        return Start.named("transfer")
+                .founders(3)
+                .opening(group -> group.elect(1, "123"))
+                .bounds(
+                        3,
+                        upTo(1, TRANSFER),
+                        upTo(1, PROPOSAL).at("1"),
+                        upTo(1, TIMEOUT).at("2"))
+                .nightly(upTo(1, QUORUM_LOSS))
+                .finds(11, Rule.LEADER_COMPLETENESS);
+    }
+
+    private static Start snapshot() {
+        return Start.named("snapshot")
+                .founders(3)
+                .opening(group -> group.elect(1, "12").loseMessages())
+                .bounds(
+                        3,
+                        upTo(1, SNAPSHOT).at("1"),
+                        upTo(2, HEARTBEAT),
+                        upTo(1, PROPOSAL),
+                        upTo(1, POWER_LOSS).at("3"))
+                .nightly(upTo(1, SLOW_READY).at("3"))
+                .finds(89, Rule.NO_FAILURE);
+    }
+
+    private static Start growth() {
+        return Start.named("growth")
+                .founders(1)
+                .joiners(1)
+                .opening(group -> group.elect(1, "1"))
+                .bounds(
+                        3,
+                        upTo(1, CHANGE, "+2", "~2"),
+                        upTo(1, TIMEOUT),
+                        upTo(1, HEARTBEAT),
+                        upTo(1, POWER_LOSS),
+                        upTo(1, READ).at("1"),
+                        upTo(2, SLOW_READY))
+                .nightly(upTo(2, TIMEOUT))
+                .finds(2143, Rule.FRESH_READS);
+    }
+
+    private static Start removal() {
+        return Start.named("removal")
+                .founders(3)
+                .opening(group -> group.elect(1, "123"))
+                .bounds(3, upTo(1, CHANGE, "-1", "-2").at("1"), upTo(1, TIMEOUT))
+                .nightly(upTo(1, CHANGE, "-1", "-2", "~1", "~2").at("1"))
+                .finds(2144, Rule.ONLY_VOTERS_WIN);
+    }
+
+    private static Start joint() {
+        return Start.named("joint")
+                .founders(2)
+                .joiners(1)
+                .opening(group -> group.elect(1, "12")
+                        .change(1, "~3")
+                        .deliver("123")
+                        .play(1, HEARTBEAT)
+                        .deliver("123"))
+                .bounds(3, upTo(1, CHANGE, "+3-1", "+3-2", "+3-1-2").at("1"), upTo(1, TIMEOUT))
+                .nightly(upTo(1, RESTART))
+                .finds(5, Rule.ELECTION_SAFETY);
+    }
+
+    /** The leader has removed member 2, has restarted, and campaigns. The message that tells member 2 is still on its way. */
+    private static Start removedCandidate() {
+        return Start.named("removed-candidate")
+                .founders(3)
+                .opening(group -> group.elect(1, "123")
+                        .change(1, "-2")
+                        .deliver(message -> !(message.to() == 2
+                                && message.body() instanceof Body.Append append
+                                && append.commit() > 4))
+                        .play(1, RESTART)
+                        .play(1, TIMEOUT))
+                .bounds(4, upTo(2, TIMEOUT).at("2"))
+                .nightly(upTo(1, SLOW_READY).at("2"))
+                .finds(2140, Rule.ONLY_VOTERS_WIN);
+    }
+
+    /** The sole founder returns with an empty disk. The leader's snapshot is from the time when the founder was alone. */
+    private static Start returningFounder() {
+        return Start.named("returning-founder")
+                .founders(1)
+                .joiners(1)
+                .withIncarnations()
+                .opening(group -> group.elect(1, "1")
+                        .play(1, SNAPSHOT)
+                        .change(1, "=1#1")
+                        .change(1, "+2#1")
+                        .play(1, HEARTBEAT)
+                        .deliver("12")
+                        .change(1, "~1#2")
+                        .deliver("12")
+                        .loseMessages()
+                        .play(1, NEW_DISK))
+                .bounds(
+                        5,
+                        upTo(1, HEARTBEAT),
+                        upTo(2, TIMEOUT),
+                        upTo(2, POWER_LOSS),
+                        upTo(1, SLOW_READY).at("1"))
+                .nightly(upTo(1, SNAPSHOT), upTo(1, READ))
+                .finds(2141, Rule.STATE_MACHINE_SAFETY);
+    }
+
+    /** As {@link #returningFounder}, but without incarnations: the founder was removed, and is added again. */
+    private static Start reusedId() {
+        return Start.named("reused-id")
+                .founders(1)
+                .joiners(1)
+                .opening(group -> group.elect(1, "1")
+                        .play(1, SNAPSHOT)
+                        .change(1, "+2")
+                        .play(1, HEARTBEAT)
+                        .deliver("12")
+                        .change(1, "-1")
+                        .deliver("12")
+                        .loseMessages()
+                        .play(1, NEW_DISK))
+                .bounds(
+                        5,
+                        upTo(1, CHANGE, "+1", "~1").at("2"),
+                        upTo(1, HEARTBEAT),
+                        upTo(2, TIMEOUT),
+                        upTo(1, POWER_LOSS))
+                .nightly(upTo(1, SLOW_READY).at("1"))
+                .finds(2190, Rule.STATE_MACHINE_SAFETY);
+    }
+
+    /** Member 2 has helped to replace the leader 1, which does not know this. Then it returns with an older disk. */
+    private static Start restoredDisk() {
+        return Start.named("restored-disk")
+                .founders(3)
+                .withIncarnations()
+                .opening(group -> group.elect(1, "123")
+                        .change(1, "=2#1")
+                        .deliver("123")
+                        .play(2, BACKUP)
+                        .elect(3, "23")
+                        .change(3, "~2#2")
+                        .deliver("23")
+                        .loseMessages()
+                        .play(2, NEW_DISK))
+                .bounds(3, upTo(1, HEARTBEAT).at("1"), upTo(1, READ), upTo(1, FORWARDED_READ))
+                .nightly(upTo(1, POWER_LOSS))
+                .finds(2142, Rule.FRESH_READS);
+    }
+}
