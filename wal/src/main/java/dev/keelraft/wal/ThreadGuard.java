@@ -2,7 +2,6 @@ package dev.keelraft.wal;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Refuses a call while a call of another thread runs. Threads may take turns, so no thread is the owner.
@@ -15,7 +14,7 @@ final class ThreadGuard {
 
     static {
         try {
-            USER = MethodHandles.lookup().findVarHandle(ThreadGuard.class, "user", Thread.class);
+            USER = MethodHandles.lookup().findVarHandle(ThreadGuard.class, "user", long.class);
         } catch (ReflectiveOperationException e) {
             throw new LinkageError("no field user", e);
         }
@@ -23,8 +22,11 @@ final class ThreadGuard {
 
     private final String rule;
 
-    /** The thread whose call runs. Opaque writes keep the compiler from dropping a value that it soon resets. */
-    private @Nullable Thread user;
+    /**
+     * The id of the thread whose call runs, or 0; a reference would cost a barrier of the garbage collector.
+     * Opaque writes keep the compiler from dropping a value that it soon resets.
+     */
+    private long user;
 
     ThreadGuard(String rule) {
         this.rule = rule;
@@ -32,25 +34,25 @@ final class ThreadGuard {
 
     /** Begins a call, and returns the argument for {@link #exit}: false within another call of this thread. */
     boolean enter() {
-        if (user != null) {
+        if (user != 0) {
             check();
             return false;
         }
-        USER.setOpaque(this, Thread.currentThread());
+        USER.setOpaque(this, Thread.currentThread().getId());
         return true;
     }
 
     void exit(boolean entered) {
         if (entered) {
-            USER.setOpaque(this, (Thread) null);
+            USER.setOpaque(this, 0L);
         }
     }
 
     /** Throws if a call of another thread runs. */
     void check() {
-        Thread other = user;
-        if (other != null && !other.equals(Thread.currentThread())) {
-            throw new IllegalStateException("concurrent calls of the threads \"" + other.getName() + "\" and \""
+        long other = user;
+        if (other != 0 && other != Thread.currentThread().getId()) {
+            throw new IllegalStateException("concurrent calls of thread #" + other + " and thread \""
                     + Thread.currentThread().getName() + "\": " + rule);
         }
     }
