@@ -43,6 +43,7 @@
     <module>kernel/playground</module>
     <module>proto</module>
     <module>wal</module>
+    <module>wal/testkit</module>
     <module>example-app/map</module>
     <module>example-app/host</module>
     <module>example-app/simulator</module>
@@ -428,7 +429,7 @@
             <quiet>true</quiet>
             <notimestamp>true</notimestamp>
             <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
-            <excludePackageNames>dev.keelraft.confchange:dev.keelraft.quorum:dev.keelraft.tracker:dev.keelraft.wal.files:dev.keelraft.host.internal.*:dev.keelraft.simulator.internal</excludePackageNames>
+            <excludePackageNames>dev.keelraft.confchange:dev.keelraft.quorum:dev.keelraft.tracker:dev.keelraft.wal.files:dev.keelraft.host.internal.*:dev.keelraft.simulator.internal:dev.keelraft.testkit.internal</excludePackageNames>
             <!-- Tags that only repeat the sentence before them are left out. -->
             <doclint>all,-missing</doclint>
           </configuration>
@@ -480,6 +481,7 @@
                 <!-- Not exported. -->
                 <exclude>dev.keelraft.host.internal</exclude>
                 <exclude>dev.keelraft.simulator.internal</exclude>
+                <exclude>dev.keelraft.testkit.internal</exclude>
                 <!-- The records in an interface are public, even if the interface is not. -->
                 <exclude>dev.keelraft.host.tcp.Frame*</exclude>
               </excludes>
@@ -844,6 +846,7 @@
                     <resource><directory>kernel/src/main/java/dev</directory></resource>
                     <resource><directory>kernel/src/testkit/java/dev</directory></resource>
                     <resource><directory>wal/src/main/java/dev</directory></resource>
+                    <resource><directory>wal/testkit/src/main/java/dev</directory></resource>
                     <resource><directory>proto/src/main/java/dev</directory></resource>
                     <resource><directory>example-app/host/src/main/java/dev</directory></resource>
                     <resource><directory>example-app/sqlite/src/main/java/dev</directory></resource>
@@ -876,6 +879,7 @@
                     <group><title>keel-kernel</title><packages>dev.keelraft:dev.keelraft.model</packages></group>
                     <group><title>keel-kernel (testkit)</title><packages>dev.keelraft.testkit</packages></group>
                     <group><title>keel-wal</title><packages>dev.keelraft.wal</packages></group>
+                    <group><title>keel-wal-testkit</title><packages>dev.keelraft.wal.testkit</packages></group>
                     <group><title>keel-proto</title><packages>dev.keelraft.proto</packages></group>
                   </groups>
                   <outputDirectory>${project.build.directory}</outputDirectory>

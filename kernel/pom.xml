@@ -202,6 +202,30 @@
 
   <profiles>
     <profile>
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>testkit-javadoc</id>
+                <goals>
+                  <goal>test-jar</goal>
+                </goals>
+                <configuration>
+                  <testClassifier>testkit-javadoc</testClassifier>
+                  <testDoctitle>Keel testkit ${project.version}</testDoctitle>
+                  <sourcepath>src/testkit/java</sourcepath>
+                  <legacyMode>true</legacyMode>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!--
         The benchmarks of src/bench/java, in a build directory of their own, so that no jar of another build has them:
         mvn -B -ntp -q -Pbench -pl kernel test-compile exec:exec -Dbench.args="-prof gc TickBenchmark"

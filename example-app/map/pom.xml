@@ -40,8 +40,8 @@
     </dependency>
     <dependency>
       <groupId>dev.keelraft</groupId>
-      <artifactId>keel-wal</artifactId>
-      <type>test-jar</type>
+      <artifactId>keel-wal-testkit</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -35,6 +35,11 @@
       </dependency>
       <dependency>
         <groupId>dev.keelraft</groupId>
+        <artifactId>keel-wal-testkit</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.keelraft</groupId>
         <artifactId>keel-proto</artifactId>
         <version>${project.version}</version>
       </dependency>

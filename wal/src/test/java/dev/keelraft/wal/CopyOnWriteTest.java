@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.model.HardState;
+import dev.keelraft.testkit.internal.Damage;
 import dev.keelraft.testsupport.LongRun;
-import dev.keelraft.wal.MemoryFiles.Damage;
 import dev.keelraft.wal.files.NoSpaceException;
 import java.io.UncheckedIOException;
 import java.util.List;

@@ -5,9 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
+import dev.keelraft.testkit.internal.Damage;
+import dev.keelraft.testkit.internal.PowerLoss;
 import dev.keelraft.testsupport.Sampled;
 import dev.keelraft.testsupport.Seeds;
-import dev.keelraft.wal.MemoryFiles.Damage;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;

@@ -3,8 +3,9 @@ package dev.keelraft.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.keelraft.testkit.internal.Damage;
+import dev.keelraft.testkit.internal.PowerLoss;
 import dev.keelraft.testsupport.LongRun;
-import dev.keelraft.wal.MemoryFiles.Damage;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;

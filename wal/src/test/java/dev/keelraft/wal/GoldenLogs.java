@@ -5,6 +5,7 @@ import dev.keelraft.model.Entry;
 import dev.keelraft.model.EntryType;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
+import dev.keelraft.testkit.internal.PowerLoss;
 import dev.keelraft.wal.files.FileLayer;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -9,7 +9,7 @@ import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
-import dev.keelraft.wal.MemoryFiles.Damage;
+import dev.keelraft.testkit.internal.Damage;
 import dev.keelraft.wal.files.OpenFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -339,7 +339,7 @@ class GroupsTest {
         assertThat(wal.storage(5).entries(1, 3, 1000)).isEqualTo(entries);
         assertThat(wal.storage().isNew()).isTrue();
         assertThatThrownBy(() -> wal.forceConfiguration(5, forced)).isInstanceOf(WalAppendRefused.class);
-        files.crash(new Random(1), MemoryFiles.Damage.NONE);
+        files.crash(new Random(1), Damage.NONE);
         assertThat(Driver.open(files, options).recovered(5).hardState()).isEqualTo(forced.hardState());
     }
 }

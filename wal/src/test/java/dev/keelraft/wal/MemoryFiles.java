@@ -1,5 +1,13 @@
 package dev.keelraft.wal;
 
+import static dev.keelraft.testkit.internal.Directory.name;
+
+import dev.keelraft.testkit.internal.Change;
+import dev.keelraft.testkit.internal.Damage;
+import dev.keelraft.testkit.internal.Directory;
+import dev.keelraft.testkit.internal.Inode;
+import dev.keelraft.testkit.internal.Node;
+import dev.keelraft.testkit.internal.PowerLoss;
 import dev.keelraft.wal.files.FileLayer;
 import dev.keelraft.wal.files.FileStamp;
 import dev.keelraft.wal.files.HeldLock;
@@ -12,19 +20,15 @@ import java.nio.ByteBuffer;
 import java.nio.channels.NonWritableChannelException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -45,23 +49,7 @@ import org.jspecify.annotations.Nullable;
  * {@link #runJobsAtAnyMoment}, between any two operations. Jobs end with their process.
  */
 public final class MemoryFiles implements FileLayer, Executor {
-    static final int SECTOR = 512;
-
-    /** The possible damage to an unsynced sector that has neither its old bytes nor all of its new bytes. */
-    enum Damage {
-        /** No damage: sectors are atomic. */
-        NONE,
-        /** Each byte of the sector is either old or new. */
-        TORN,
-        /** The sector has one half of the written bytes. */
-        HALVES,
-        /** The sector has random bytes in place of the written ones. */
-        GARBAGE,
-        /** Files have their new names and lengths, but no written sector. */
-        LENGTHS_ALONE,
-        /** Files have all written sectors, but no new name or length. */
-        BYTES_ALONE
-    }
+    static final int SECTOR = Inode.SECTOR;
 
     /** The failure of an operation that a test has planned, or that comes after the power was lost. */
     static final class PlannedException extends IOException {
@@ -215,7 +203,7 @@ public final class MemoryFiles implements FileLayer, Executor {
     long deletedBytes() {
         return handles.stream()
                 .filter(handle -> handle.isDeleted && handle.openedIn == boot)
-                .mapToLong(handle -> handle.inode.size)
+                .mapToLong(handle -> handle.inode.bytes())
                 .sum();
     }
 
@@ -308,8 +296,7 @@ public final class MemoryFiles implements FileLayer, Executor {
     /** Returns the bytes of a file as programs see them. */
     public byte[] content(Path file) {
         try {
-            Inode inode = inode(file);
-            return Arrays.copyOf(inode.cache, inode.size);
+            return inode(file).content();
         } catch (IOException e) {
             throw new AssertionError(e);
         }
@@ -318,12 +305,11 @@ public final class MemoryFiles implements FileLayer, Executor {
     /** Replaces the bytes of a file, on the disk and in the cache, or creates the file. */
     public void put(Path file, byte[] content) {
         try {
-            Directory parent = parent(file);
+            Directory parent = root.parent(file);
             Inode inode = new Inode();
             inode.write(ByteBuffer.wrap(content), 0);
             inode.persist();
-            parent.cache.put(name(file), inode);
-            parent.disk.put(name(file), inode);
+            parent.put(name(file), inode);
         } catch (IOException e) {
             throw new AssertionError(e);
         }
@@ -332,10 +318,7 @@ public final class MemoryFiles implements FileLayer, Executor {
     /** Inverts one bit of a file, on the disk and in the cache. */
     void flip(Path file, long bit) {
         try {
-            Inode inode = inode(file);
-            inode.cache[(int) (bit / 8)] ^= (byte) (1 << (bit % 8));
-            inode.disk = Arrays.copyOf(inode.cache, inode.size);
-            inode.diskSize = inode.size;
+            inode(file).flip(bit);
         } catch (IOException e) {
             throw new AssertionError(e);
         }
@@ -344,8 +327,7 @@ public final class MemoryFiles implements FileLayer, Executor {
     /** Removes a name, on the disk and in the cache. */
     void remove(Path path) {
         try {
-            parent(path).cache.remove(name(path));
-            parent(path).disk.remove(name(path));
+            root.parent(path).remove(name(path));
         } catch (IOException e) {
             throw new AssertionError(e);
         }
@@ -356,7 +338,7 @@ public final class MemoryFiles implements FileLayer, Executor {
     @Override
     public boolean exists(Path path) {
         try {
-            return path.getNameCount() == 0 || parent(path).cache.containsKey(name(path));
+            return path.getNameCount() == 0 || root.parent(path).find(name(path)) != null;
         } catch (IOException e) {
             return false;
         }
@@ -365,7 +347,7 @@ public final class MemoryFiles implements FileLayer, Executor {
     @Override
     public List<String> list(Path directory) throws IOException {
         read();
-        return new ArrayList<>(directory(directory).cache.keySet());
+        return root.directory(directory).names();
     }
 
     @Override
@@ -388,8 +370,8 @@ public final class MemoryFiles implements FileLayer, Executor {
     }
 
     private void add(Path path, Node node) throws IOException {
-        Directory parent = parent(path);
-        if (parent.cache.containsKey(name(path))) {
+        Directory parent = root.parent(path);
+        if (parent.find(name(path)) != null) {
             throw new FileAlreadyExistsException(path.toString());
         }
         checkSpaceAt();
@@ -414,17 +396,17 @@ public final class MemoryFiles implements FileLayer, Executor {
     public FileStamp stamp(Path file) throws IOException {
         read();
         Inode inode = inode(file);
-        return new FileStamp(inode, inode.size, inode.writes);
+        return new FileStamp(inode, inode.bytes(), inode.writes());
     }
 
     @Override
     public void rename(Path from, Path to) throws IOException {
-        Directory parent = parent(from);
+        Directory parent = root.parent(from);
         Node node = parent.get(from);
-        if (parent != parent(to)) {
+        if (parent != root.parent(to)) {
             throw new IOException("across directories: " + from + " to " + to);
         }
-        if (parent.cache.get(name(to)) instanceof Directory) {
+        if (parent.find(name(to)) instanceof Directory) {
             throw new FileAlreadyExistsException(to.toString());
         }
         change("rename", name(from), () -> parent.change(new Change(name(from), name(to), node)));
@@ -432,9 +414,9 @@ public final class MemoryFiles implements FileLayer, Executor {
 
     @Override
     public void delete(Path path) throws IOException {
-        Directory parent = parent(path);
+        Directory parent = root.parent(path);
         Node node = parent.get(path);
-        if (node instanceof Directory directory && !directory.cache.isEmpty()) {
+        if (node instanceof Directory directory && !directory.names().isEmpty()) {
             throw new DirectoryNotEmptyException(path.toString());
         }
         change("delete", name(path), () -> parent.change(new Change(name(path), null, node)));
@@ -451,7 +433,7 @@ public final class MemoryFiles implements FileLayer, Executor {
     @Override
     public OpenFile openDirectory(Path path) throws IOException {
         checkDescriptors();
-        Directory directory = directory(path);
+        Directory directory = root.directory(path);
         int openedIn = boot;
         return new OpenFile() {
             @Override
@@ -485,7 +467,7 @@ public final class MemoryFiles implements FileLayer, Executor {
     @Override
     public void syncDirectory(Path path) throws IOException {
         checkDescriptors();
-        sync(path, directory(path));
+        sync(path, root.directory(path));
     }
 
     private void sync(Path path, Directory directory) throws IOException {
@@ -550,11 +532,11 @@ public final class MemoryFiles implements FileLayer, Executor {
         public void read(ByteBuffer into, long position) throws IOException {
             check();
             MemoryFiles.this.read();
-            if (position + into.remaining() > inode.size) {
-                throw new EOFException("the file has " + inode.size + " bytes");
+            if (position + into.remaining() > inode.bytes()) {
+                throw new EOFException("the file has " + inode.bytes() + " bytes");
             }
             int start = into.position();
-            into.put(inode.cache, (int) position, into.remaining());
+            inode.read(into, position);
             if (reads == wrongReadAt && into.position() > start) {
                 int at = start + faults.nextInt(into.position() - start);
                 into.put(at, (byte) (into.get(at) ^ 1 << faults.nextInt(8)));
@@ -568,10 +550,10 @@ public final class MemoryFiles implements FileLayer, Executor {
                 throw new NonWritableChannelException();
             }
             reach(operations + 1);
-            if (!starved.isEmpty() && inode.name.equals(starved)) {
+            if (!starved.isEmpty() && inode.name().equals(starved)) {
                 throw new NoSpaceException("no space for " + starved);
             }
-            long growth = Math.max(0, position + from.remaining() - inode.size);
+            long growth = Math.max(0, position + from.remaining() - inode.bytes());
             long needed = copiesOnWrite ? growth + inode.bytesToCopy(position, from.remaining()) : growth;
             long free = capacity - used() - (copiesOnWrite ? (long) unsyncedSectors() * SECTOR : 0);
             if (needed > 0 && needed > free) {
@@ -581,11 +563,11 @@ public final class MemoryFiles implements FileLayer, Executor {
             }
             if (operations + 1 == noSpaceAt) {
                 operations++;
-                failed = "write " + inode.name;
+                failed = "write " + inode.name();
                 writePart(from, position, faults.nextInt(from.remaining() + 1));
                 throw new NoSpaceException("the disk in memory finds no space at operation " + operations);
             }
-            change("write", inode.name, () -> inode.write(from, position), () -> {
+            change("write", inode.name(), () -> inode.write(from, position), () -> {
                 writePart(from, position, faults.nextInt(from.remaining() + 1));
             });
         }
@@ -610,13 +592,13 @@ public final class MemoryFiles implements FileLayer, Executor {
                     liesTold += inode.persistSome(liar) ? 1 : 0;
                 }
             };
-            change("force", inode.name, persist, () -> inode.persistSomeAndForgetTheRest(faults));
+            change("force", inode.name(), persist, () -> inode.persistSomeAndForgetTheRest(faults));
         }
 
         @Override
         public long size() throws IOException {
             check();
-            return inode.size;
+            return inode.bytes();
         }
 
         private void check() throws IOException {
@@ -630,7 +612,7 @@ public final class MemoryFiles implements FileLayer, Executor {
             closed = true;
             handles.remove(this);
             if (closesFail && openedIn == boot) {
-                throw new IOException("closing " + inode.name + " fails");
+                throw new IOException("closing " + inode.name() + " fails");
             }
         }
     }
@@ -715,272 +697,17 @@ public final class MemoryFiles implements FileLayer, Executor {
 
     boolean isDirectory(Path path) {
         try {
-            directory(path);
+            root.directory(path);
             return true;
         } catch (IOException e) {
             return false;
         }
     }
 
-    private Directory directory(Path path) throws IOException {
-        Directory directory = root;
-        for (Path name : path) {
-            if (!(directory.cache.get(name.toString()) instanceof Directory child)) {
-                throw new NoSuchFileException(path.toString());
-            }
-            directory = child;
-        }
-        return directory;
-    }
-
-    private Directory parent(Path path) throws IOException {
-        Path parent = path.getParent();
-        return parent == null ? root : directory(parent);
-    }
-
     private Inode inode(Path path) throws IOException {
-        if (parent(path).get(path) instanceof Inode inode) {
+        if (root.parent(path).get(path) instanceof Inode inode) {
             return inode;
         }
         throw new IOException("a directory: " + path);
-    }
-
-    private static String name(Path path) {
-        Path name = path.getFileName();
-        return name == null ? "" : name.toString();
-    }
-
-    private sealed interface Node permits Directory, Inode {
-        /** Tells the file its newest name. */
-        default void called(String name) {}
-    }
-
-    /** A change of a directory; it happens completely or not at all, also if an earlier change is lost. */
-    private record Change(
-            @Nullable String removed, @Nullable String added, Node node) {
-        void applyTo(Map<String, Node> names) {
-            if (removed != null && names.get(removed) == node) {
-                names.remove(removed);
-            }
-            if (added != null) {
-                names.put(added, node);
-                node.called(added);
-            }
-        }
-    }
-
-    private static final class Directory implements Node {
-        private final TreeMap<String, Node> cache = new TreeMap<>();
-        private final TreeMap<String, Node> disk = new TreeMap<>();
-        private final List<Change> unsynced = new ArrayList<>();
-
-        Node get(Path path) throws IOException {
-            Node node = cache.get(name(path));
-            if (node == null) {
-                throw new NoSuchFileException(path.toString());
-            }
-            return node;
-        }
-
-        void change(Change change) {
-            change.applyTo(cache);
-            unsynced.add(change);
-        }
-
-        void sync() {
-            disk.clear();
-            disk.putAll(cache);
-            unsynced.clear();
-        }
-
-        /* Syncs a random part of the changes. Returns whether any change was left out. */
-        boolean syncSome(Random random) {
-            unsynced.removeIf(change -> {
-                boolean done = random.nextBoolean();
-                if (done) {
-                    change.applyTo(disk);
-                }
-                return done;
-            });
-            return !unsynced.isEmpty();
-        }
-
-        int unsyncedSectors() {
-            int sum = 0;
-            for (Node node : cache.values()) {
-                sum += node instanceof Directory directory
-                        ? directory.unsyncedSectors()
-                        : ((Inode) node).unsynced.size();
-            }
-            return sum;
-        }
-
-        void crash(PowerLoss loss) {
-            for (Change change : unsynced) {
-                if (loss.keepsChange()) {
-                    change.applyTo(disk);
-                }
-            }
-            unsynced.clear();
-            cache.clear();
-            cache.putAll(disk);
-            for (Node node : disk.values()) {
-                if (node instanceof Directory directory) {
-                    directory.crash(loss);
-                } else {
-                    ((Inode) node).crash(loss);
-                }
-            }
-        }
-
-        long bytes() {
-            long sum = 0;
-            for (Node node : cache.values()) {
-                sum += node instanceof Directory directory ? directory.bytes() : ((Inode) node).size;
-            }
-            return sum;
-        }
-
-        void copyInto(Directory copy, IdentityHashMap<Node, Node> copies) {
-            cache.forEach((name, node) -> copy.cache.put(name, copyOf(node, copies)));
-            disk.forEach((name, node) -> copy.disk.put(name, copyOf(node, copies)));
-            for (Change change : unsynced) {
-                copy.unsynced.add(new Change(change.removed, change.added, copyOf(change.node, copies)));
-            }
-        }
-
-        private static Node copyOf(Node node, IdentityHashMap<Node, Node> copies) {
-            Node known = copies.get(node);
-            if (known != null) {
-                return known;
-            }
-            if (node instanceof Directory directory) {
-                Directory copy = new Directory();
-                copies.put(node, copy);
-                directory.copyInto(copy, copies);
-                return copy;
-            }
-            Inode copy = ((Inode) node).copy();
-            copies.put(node, copy);
-            return copy;
-        }
-    }
-
-    private static final class Inode implements Node {
-        private String name = "";
-        private byte[] cache = {};
-        private int size;
-        private byte[] disk = {};
-        private int diskSize;
-        private long writes;
-
-        /**
-         * The sectors written since the last force, each with its first written byte and the end of its written bytes.
-         */
-        private final TreeMap<Integer, int[]> unsynced = new TreeMap<>();
-
-        @Override
-        public void called(String newName) {
-            name = newName;
-        }
-
-        void write(ByteBuffer from, long position) {
-            int start = (int) position;
-            int end = start + from.remaining();
-            if (end > cache.length) {
-                cache = Arrays.copyOf(cache, Math.max(end, 2 * cache.length));
-            }
-            from.get(cache, start, end - start);
-            writes++;
-            size = Math.max(size, end);
-            for (int sector = start / SECTOR; sector * SECTOR < end; sector++) {
-                int low = Math.max(start, sector * SECTOR);
-                int high = Math.min(end, (sector + 1) * SECTOR);
-                unsynced.merge(sector, new int[] {low, high}, (a, b) ->
-                        new int[] {Math.min(a[0], b[0]), Math.max(a[1], b[1])});
-            }
-        }
-
-        void persist() {
-            growDisk();
-            unsynced.values().forEach(range -> copyToDisk(range[0], range[1]));
-            unsynced.clear();
-            diskSize = size;
-        }
-
-        /**
-         * Returns the size of the sectors that a write would change on the disk, without those that an earlier write
-         * has changed already.
-         */
-        long bytesToCopy(long position, int bytes) {
-            int first = (int) (position / SECTOR);
-            int behind = (int) ((position + bytes + SECTOR - 1) / SECTOR);
-            return (long) SECTOR
-                    * (behind - first - unsynced.subMap(first, behind).size());
-        }
-
-        /*
-         * Simulates a failed fsync: ext4, XFS and Btrfs then mark the pages clean, so the next fsync succeeds without
-         * writing anything.
-         */
-        void persistSomeAndForgetTheRest(Random random) {
-            growDisk();
-            diskSize = random.nextBoolean() ? size : diskSize;
-            for (int[] range : unsynced.values()) {
-                if (random.nextBoolean()) {
-                    copyToDisk(range[0], range[1]);
-                }
-            }
-            unsynced.clear();
-        }
-
-        /*
-         * Forces a random part of the sectors, as a device that reports false forces does. Returns whether any sector
-         * was left out.
-         */
-        boolean persistSome(Random random) {
-            growDisk();
-            diskSize = random.nextBoolean() ? size : diskSize;
-            unsynced.values().removeIf(range -> {
-                boolean done = random.nextBoolean();
-                if (done) {
-                    copyToDisk(range[0], range[1]);
-                }
-                return done;
-            });
-            return !unsynced.isEmpty() || diskSize != size;
-        }
-
-        void crash(PowerLoss loss) {
-            growDisk();
-            diskSize = loss.keepsLength() ? size : diskSize;
-            unsynced.values().forEach(range -> loss.sector(disk, cache, range[0], range[1]));
-            unsynced.clear();
-            // The bytes after the end never existed: they read as zeros when the file grows again.
-            Arrays.fill(disk, diskSize, disk.length, (byte) 0);
-            cache = disk.clone();
-            size = diskSize;
-        }
-
-        private void growDisk() {
-            if (disk.length < cache.length) {
-                disk = Arrays.copyOf(disk, cache.length);
-            }
-        }
-
-        private void copyToDisk(int from, int to) {
-            System.arraycopy(cache, from, disk, from, to - from);
-        }
-
-        Inode copy() {
-            Inode copy = new Inode();
-            copy.name = name;
-            copy.cache = Arrays.copyOf(cache, size);
-            copy.size = size;
-            copy.disk = Arrays.copyOf(disk, Math.max(diskSize, Math.min(disk.length, size)));
-            copy.diskSize = diskSize;
-            unsynced.forEach((sector, range) -> copy.unsynced.put(sector, range.clone()));
-            return copy;
-        }
     }
 }

@@ -3,7 +3,7 @@ package dev.keelraft.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.keelraft.wal.MemoryFiles.Damage;
+import dev.keelraft.testkit.internal.Damage;
 import dev.keelraft.wal.files.NoSpaceException;
 import dev.keelraft.wal.files.OpenFile;
 import java.io.IOException;

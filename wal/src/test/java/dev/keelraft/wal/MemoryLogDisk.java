@@ -3,6 +3,7 @@ package dev.keelraft.wal;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
+import dev.keelraft.testkit.internal.Damage;
 import dev.keelraft.wal.files.FileStamp;
 import java.nio.file.Path;
 import java.util.List;
@@ -77,7 +78,7 @@ public final class MemoryLogDisk {
      * planned fault remains.
      */
     public synchronized void crash(Random random) {
-        files.crash(random, MemoryFiles.Damage.TORN);
+        files.crash(random, Damage.TORN);
         files.powerOffAt(0, random);
         files.failAt(0, random);
     }

@@ -2,11 +2,11 @@ package dev.keelraft.wal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.testkit.internal.Damage;
 import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.testsupport.Runs;
 import dev.keelraft.testsupport.Sampled;
 import dev.keelraft.testsupport.Seeds;
-import dev.keelraft.wal.MemoryFiles.Damage;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;

@@ -7,6 +7,7 @@ import dev.keelraft.Readys;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
+import dev.keelraft.testkit.internal.Damage;
 import dev.keelraft.testsupport.Needs;
 import dev.keelraft.wal.files.OpenFile;
 import java.io.IOException;
@@ -89,7 +90,7 @@ class PreparedSnapshotTest {
         PreparedSnapshot prepared = wal.prepare(write("a"));
         wal.saveSnapshot(SNAPSHOT, prepared);
         wal.release(2);
-        files.crash(new Random(1), MemoryFiles.Damage.GARBAGE);
+        files.crash(new Random(1), Damage.GARBAGE);
         Recovered recovered = Driver.open(files, Driver.smallOptions(2)).recovered();
         assertThat(recovered.snapshotFile()).isEqualTo(prepared.file());
         assertThat(recovered.damagedSnapshots()).isEmpty();

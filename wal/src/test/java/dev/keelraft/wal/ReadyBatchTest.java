@@ -8,7 +8,7 @@ import dev.keelraft.Readys;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
-import dev.keelraft.wal.MemoryFiles.Damage;
+import dev.keelraft.testkit.internal.Damage;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
-import dev.keelraft.wal.MemoryFiles.Damage;
+import dev.keelraft.testkit.internal.Damage;
 import dev.keelraft.wal.files.FileLayer;
 import dev.keelraft.wal.files.OpenFile;
 import java.io.IOException;

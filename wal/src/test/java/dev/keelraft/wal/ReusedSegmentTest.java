@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.model.HardState;
-import dev.keelraft.wal.MemoryFiles.Damage;
+import dev.keelraft.testkit.internal.Damage;
 import dev.keelraft.wal.SpareStatus.State;
 import dev.keelraft.wal.WalVerdict.Kind;
 import java.io.IOException;

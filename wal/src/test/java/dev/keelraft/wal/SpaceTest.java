@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
-import dev.keelraft.wal.MemoryFiles.Damage;
+import dev.keelraft.testkit.internal.Damage;
 import dev.keelraft.wal.files.FileLayer;
 import dev.keelraft.wal.files.NoSpaceException;
 import java.nio.file.Path;

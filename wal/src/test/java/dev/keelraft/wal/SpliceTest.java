@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
+import dev.keelraft.testkit.internal.PowerLoss;
 import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.wal.files.OpenFile;
 import java.io.IOException;

@@ -3,8 +3,9 @@ package dev.keelraft.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.model.HardState;
+import dev.keelraft.testkit.internal.PowerLoss;
+import dev.keelraft.testkit.internal.PowerLoss.Lost;
 import dev.keelraft.testsupport.LongRun;
-import dev.keelraft.wal.PowerLoss.Lost;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;

@@ -3,6 +3,7 @@ package dev.keelraft.wal;
 import dev.keelraft.testkit.Dice;
 import dev.keelraft.testkit.HostLog;
 import dev.keelraft.testkit.SimulatedDisk;
+import dev.keelraft.testkit.internal.Damage;
 import java.io.IOException;
 import java.util.Random;
 
@@ -55,7 +56,7 @@ final class WalDisk implements SimulatedDisk {
 
     @Override
     public void losePower(Dice ignored) {
-        MemoryFiles.Damage[] damages = MemoryFiles.Damage.values();
+        Damage[] damages = Damage.values();
         files.crash(new Random(dice.nextLong()), damages[dice.nextInt(damages.length)]);
     }
 

@@ -2,6 +2,7 @@ package dev.keelraft.wal;
 
 import dev.keelraft.testkit.HostLog;
 import dev.keelraft.testkit.LogContract;
+import dev.keelraft.testkit.internal.Damage;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Random;
@@ -30,7 +31,7 @@ class WalLogContractTest {
             if (random.nextInt(4) == 0) {
                 files.kill();
             } else {
-                MemoryFiles.Damage[] damages = MemoryFiles.Damage.values();
+                Damage[] damages = Damage.values();
                 files.crash(random, damages[random.nextInt(damages.length)]);
             }
         }

@@ -9,6 +9,7 @@ import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
+import dev.keelraft.testkit.internal.Damage;
 import java.util.List;
 import java.util.Random;
 import net.jqwik.api.Example;
@@ -26,7 +27,7 @@ class WalTest {
         List<Entry> entries = List.of(Entry.empty(3, 1), Entry.normal(3, 2, new byte[] {1, 2}));
         wal.append(Readys.of(hardState, Snapshot.NONE, entries));
         wal.sync();
-        files.crash(new Random(1), MemoryFiles.Damage.NONE);
+        files.crash(new Random(1), Damage.NONE);
 
         Wal opened = Driver.open(files, Driver.smallOptions(2));
         Recovered recovered = opened.recovered();
@@ -117,7 +118,7 @@ class WalTest {
         int before = large.files().operations();
         large.sync();
         assertThat(large.files().operations()).as("one force, and MARK").isEqualTo(before + 2);
-        large.files().crash(new Random(1), MemoryFiles.Damage.NONE);
+        large.files().crash(new Random(1), Damage.NONE);
         large.open();
         assertThat(large.wal().recovered().lastIndex()).isEqualTo(3);
     }
@@ -179,13 +180,13 @@ class WalTest {
         Layout layout = Layout.in(Driver.DATA);
         assertThat(files.exists(layout.segment(1))).isTrue();
         MemoryFiles unsynced = files.copy();
-        unsynced.crash(new Random(3), MemoryFiles.Damage.NONE);
+        unsynced.crash(new Random(3), Damage.NONE);
         assertThat(Driver.open(unsynced, Driver.smallOptions(2)).recovered().lastIndex())
                 .isNotZero();
         host.wal().release(50);
         assertThat(files.exists(layout.segment(1))).isFalse();
         assertThat(files.exists(layout.segment(2))).isFalse();
-        files.crash(new Random(1), MemoryFiles.Damage.NONE);
+        files.crash(new Random(1), Damage.NONE);
         assertThat(LogState.of(Driver.open(files, Driver.smallOptions(2)))).isEqualTo(host.now());
     }
 
@@ -247,7 +248,7 @@ class WalTest {
             closed.create();
             closed.entries(1, 1, 1, 3000);
             closed.close();
-            closed.files().crash(new Random(seed), MemoryFiles.Damage.GARBAGE);
+            closed.files().crash(new Random(seed), Damage.GARBAGE);
             closed.open();
             assertThat(closed.wal().recovered().cleanClose()).isTrue();
         }
@@ -358,7 +359,7 @@ class WalTest {
         files.withoutDescriptors(false);
         host.entries(1, 3, 1, 3000);
         host.sync();
-        host.files().crash(new Random(1), MemoryFiles.Damage.GARBAGE);
+        host.files().crash(new Random(1), Damage.GARBAGE);
         host.open();
         assertThat(host.now().lastIndex()).isEqualTo(3);
     }

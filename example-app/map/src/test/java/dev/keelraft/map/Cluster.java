@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.keelraft.RawNode;
 import dev.keelraft.Status;
 import dev.keelraft.model.RaftRole;
-import dev.keelraft.wal.VolatileDisk;
 import dev.keelraft.wal.Wal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -65,7 +64,7 @@ final class Cluster {
 
     void start(long id) {
         if (!running.containsKey(id) && !ended.contains(id)) {
-            start(id, disk(id).open(id));
+            start(id, disk(id).open());
         }
     }
 
@@ -123,7 +122,7 @@ final class Cluster {
     }
 
     VolatileDisk disk(long id) {
-        return disks.computeIfAbsent(id, unused -> new VolatileDisk(random));
+        return disks.computeIfAbsent(id, unused -> new VolatileDisk(id, random));
     }
 
     Wal wal(long id) {

@@ -1,6 +1,5 @@
-package dev.keelraft.wal;
+package dev.keelraft.testkit.internal;
 
-import dev.keelraft.wal.MemoryFiles.Damage;
 import java.util.Random;
 
 /**
@@ -9,7 +8,7 @@ import java.util.Random;
  * with its length first and then its sectors from the first to the last. So the answers can be the bits of a number,
  * and all numbers give all outcomes.
  */
-interface PowerLoss {
+public interface PowerLoss {
     /** Returns whether a change of a directory has happened. */
     boolean keepsChange();
 
