@@ -5,6 +5,8 @@ import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.EntryType;
 import dev.keelraft.model.Message;
+import dev.keelraft.model.Snapshot;
+import java.util.List;
 
 /**
  * Compares what a leader calls committed with what a follower has committed ({@link
@@ -26,11 +28,23 @@ final class CommittedPrefix {
             return false;
         }
         if (message.body() instanceof Body.Append append) {
+            if (message.term() == raft.term() && leadsNewGroupAlone(raft)) {
+                throw wrongBootstrap(
+                        raft, "node " + Long.toUnsignedString(message.from()) + " leads term " + raft.term() + " too");
+            }
             return contradicts(raft, append);
         }
-        return message.body() instanceof Body.InstallSnapshot install
-                && contradicts(
-                        raft, install.snapshot().index(), install.snapshot().term());
+        return message.body() instanceof Body.InstallSnapshot install && contradicts(raft, install.snapshot());
+    }
+
+    private static boolean contradicts(Raft raft, Snapshot snapshot) {
+        List<Long> voters = snapshot.confState().voters();
+        if (isOnlyBootstrap(raft)
+                && snapshot.index() == raft.log().lastIndex()
+                && !voters.containsAll(raft.membership().confState().voters())) {
+            throw wrongBootstrap(raft, "the leader's snapshot has the first voters " + voters);
+        }
+        return contradicts(raft, snapshot.index(), snapshot.term());
     }
 
     private static boolean contradicts(Raft raft, Body.Append append) {
@@ -59,8 +73,8 @@ final class CommittedPrefix {
         if (own == term || own == RaftLog.UNKNOWN_TERM) {
             return false;
         }
-        if (isOnlyBootstrap(raft)) {
-            throw wrongBootstrap(raft, "entry " + index + " has term " + term + ", not " + own);
+        if (isOnlyBootstrap(raft) || leadsNewGroupAlone(raft)) {
+            throw wrongBootstrap(raft, "the leader's committed entry " + index + " has term " + term + ", not " + own);
         }
         // Nothing shows which of the two logs is the wrong one, so this node continues.
         return true;
@@ -76,6 +90,17 @@ final class CommittedPrefix {
                 && raft.config().deviates(Deviation.HEARTBEAT_NAMES_COMMIT_TERM);
     }
 
+    /** Returns whether this node has bootstrapped alone, has elected itself, and has accepted no proposal. */
+    private static boolean leadsNewGroupAlone(Raft raft) {
+        return raft.role() instanceof Leader
+                && raft.membership().size() == 1
+                && raft.log().lastIndex() == 2
+                && raft.log().firstIndex() == 1
+                && raft.log().matches(1, 1)
+                && raft.log().lastTerm() > 1
+                && raft.config().deviates(Deviation.HEARTBEAT_NAMES_COMMIT_TERM);
+    }
+
     /* The first entries of all groups have the same indexes and terms. Only their contents differ. */
     private static void checkFounder(Raft raft, Entry entry) {
         if (entry.term() == 1 && entry.type() == EntryType.CONF_CHANGE) {
@@ -84,7 +109,9 @@ final class CommittedPrefix {
                     .orElse(raft.id());
             if (!raft.membership().contains(founder)) {
                 throw wrongBootstrap(
-                        raft, "entry " + entry.index() + " adds the first voter " + Long.toUnsignedString(founder));
+                        raft,
+                        "the leader's entry " + entry.index() + " adds the first voter "
+                                + Long.toUnsignedString(founder));
             }
         }
     }
@@ -94,9 +121,9 @@ final class CommittedPrefix {
                 FailureCause.LOG_CONFLICT,
                 "this member was bootstrapped with the voters "
                         + raft.membership().confState().voters()
-                        + ", but the leader's committed " + difference
+                        + ", but " + difference
                         + ". Start a member that is added to a group with an empty storage and RawNode.join;"
-                        + " give all first members the same voters",
+                        + " give all first members the same voters, and check the leader's too",
                 null);
     }
 }

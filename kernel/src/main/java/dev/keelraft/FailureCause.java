@@ -17,8 +17,8 @@ public enum FailureCause {
      * diverged: the disk or the host of a member has broken a promise. Stop writing to the group, keep all directories,
      * and compare the logs.
      *
-     * <p>If the message says that this member was bootstrapped with other voters, the group is intact. Start this member
-     * again with an empty storage and {@link RawNode#join}.
+     * <p>If the message says that this member was bootstrapped with other voters, it has no data to lose. If the leader's
+     * voters are the right ones, start this member again with an empty storage and {@link RawNode#join}.
      */
     LOG_CONFLICT,
     /**

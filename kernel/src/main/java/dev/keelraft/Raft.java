@@ -4,6 +4,7 @@ import dev.keelraft.confchange.Changer;
 import dev.keelraft.confchange.Membership;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.ConfChange;
+import dev.keelraft.model.ConfChange.ChangeType;
 import dev.keelraft.model.ConfChangeRefusal;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
@@ -58,6 +59,9 @@ final class Raft {
 
     /** The index of the snapshot from which the node last took its members, or 0. */
     private long restoredIndex;
+
+    /** The index of the last configuration change that took effect, or 0. */
+    private long switchedIndex;
 
     /** True if this node was a member, and no longer is. */
     private boolean removed;
@@ -178,9 +182,21 @@ final class Raft {
         return catchUp;
     }
 
-    /** Returns whether this node was removed from its group, and has applied that. */
+    /**
+     * Returns whether this node was removed from its group, and has applied that. A node that returns under its id also
+     * replays the removal of the earlier member.
+     */
     boolean isRemoved() {
-        return removed;
+        return removed && !catchUp.isBehind() && !isAdditionAhead();
+    }
+
+    /** Returns whether a committed change that is not applied adds this node. */
+    boolean isAdditionAhead() {
+        return log.hasChangeAhead(
+                switchedIndex,
+                log.committed(),
+                change -> change.nodeId() == id
+                        && (change.type() == ChangeType.ADD_VOTER || change.type() == ChangeType.ADD_LEARNER));
     }
 
     HardState hardState() {
@@ -202,15 +218,11 @@ final class Raft {
      * last term only if a faulty peer has sent it.
      */
     boolean isPromotable() {
-        return isPromotable(Campaign.ELECTION);
-    }
-
-    private boolean isPromotable(Campaign campaign) {
         return membership.contains(id)
                 && !membership.isLearner(id)
                 && !membership.isOtherIncarnation(id, config.incarnation())
                 && !log.hasPendingSnapshot()
-                && !catchUp.forbids(campaign)
+                && !catchUp.isBehind()
                 && term != Long.MAX_VALUE;
     }
 
@@ -294,7 +306,7 @@ final class Raft {
         if (role.kind() == RaftRole.LEADER) {
             return CampaignResult.ALREADY_LEADS;
         }
-        if (!isPromotable(campaign)) {
+        if (!isPromotable()) {
             return CampaignResult.NOT_PROMOTABLE;
         }
         if (log.hasUnappliedConfChange() && !leavingVoters.isOwnLeaveHeldBack()) {
@@ -306,7 +318,6 @@ final class Raft {
         if (promisedTicks > 0 && campaign != Campaign.TRANSFER) {
             return CampaignResult.LEASE_PROMISED;
         }
-        catchUp.end();
         startCampaign(campaign);
         return CampaignResult.STARTED;
     }
@@ -352,7 +363,7 @@ final class Raft {
      * removal.
      */
     boolean mustInquire() {
-        return (catchUp.isBehind() || leavingVoters.isLeavingLearner())
+        return ((catchUp.isBehind() && membership.voters().contains(id)) || leavingVoters.isLeavingLearner())
                 && !log.hasPendingSnapshot()
                 && !log.hasUnappliedConfChange()
                 && term != Long.MAX_VALUE;
@@ -576,6 +587,7 @@ final class Raft {
             // The answer carries the term that the candidate asked for. For a pre-vote this is not our term.
             outbox.sendAt(message.term(), answer, candidate, Body.VoteResponse.GRANTED);
             if (!pre) {
+                catchUp.voting(request.commit());
                 timer.restart();
                 vote = candidate;
             }
@@ -651,7 +663,7 @@ final class Raft {
             return false;
         }
         Membership restored = Membership.of(snapshot.confState());
-        catchUp.restoring(snapshot.index(), restored);
+        catchUp.restoring(snapshot, restored);
         log.restore(snapshot);
         membership = restored;
         // A node that is sent a snapshot is a member, also if the snapshot was made before the node was added.
@@ -695,6 +707,7 @@ final class Raft {
     }
 
     private void switchTo(Membership next, List<Long> created, long index) {
+        switchedIndex = index;
         removed = !next.contains(id) && (removed || membership.contains(id));
         if (!(role instanceof Leader leader)) {
             membership = next;

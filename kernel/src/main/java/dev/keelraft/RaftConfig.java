@@ -408,7 +408,8 @@ public final class RaftConfig {
          *
          * <p>Each member has its own number, and keeps it for as long as it keeps its directory. To introduce
          * incarnations, set them by a rolling restart, and then propose an {@code UPDATE} for each member. Use an id
-         * again only if all members that can still run have applied its old number, or its removal. A node that joins
+         * again only if all members that can still run,
+         * even removed ones, have applied its old number, or its removal. A node that joins
          * does not campaign in the configurations from before that, which it replays. A copy of a disk from before that
          * has no such protection: do not start it.
          */

@@ -155,7 +155,7 @@ public final class RawNode {
      *     index may be higher than the stored commit index, which need not be synced: an applied entry was committed
      *     (etcd issue 10217)
      * @throws IllegalArgumentException if the storage is empty, if the log begins after the entry that the state
-     *     machine needs next, or if the members are invalid or contradict the stored snapshot. Never restart a member
+     *     machine needs next, or if the members are invalid or contradict the storage. Never restart a member
      *     whose disk was wiped: the votes and entries that it has promised are gone
      * @throws RaftFailedException if the storage contradicts itself or cannot be read, or if the log ends before an
      *     entry that was committed or applied ({@link FailureCause#LOG_LOSS})
@@ -367,7 +367,10 @@ public final class RawNode {
         if (message.type().isResponse() && !raft.membership().contains(from)) {
             return StepResult.UNKNOWN_PEER;
         }
-        if (asksToCount(message.type()) && raft.membership().isOtherIncarnation(from, message.incarnation())) {
+        // A node that catches up knows only former incarnations. Like an empty one, it answers any candidate.
+        if (asksToCount(message.type())
+                && !raft.catchUp().isBehind()
+                && raft.membership().isOtherIncarnation(from, message.incarnation())) {
             return StepResult.WRONG_INCARNATION;
         }
         return StepResult.HANDLED;
@@ -914,7 +917,7 @@ public final class RawNode {
      * restarted node does not remember the removal. A host that must not start a removed member again stores the
      * removal together with the applied index. A member that was removed while it was cut off learns about the removal
      * after an election timeout, if its log has the change, and the leader has not compacted the whole term of its last
-     * entry. This holds for voters and learners.
+     * entry. This holds for voters and learners. The removal of an earlier member with this id does not count.
      */
     public boolean isRemoved() {
         return guarded(raft::isRemoved);

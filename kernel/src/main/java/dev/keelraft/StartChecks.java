@@ -1,17 +1,24 @@
 package dev.keelraft;
 
 import dev.keelraft.model.ConfChange;
+import dev.keelraft.model.ConfChange.Change;
+import dev.keelraft.model.ConfChange.ChangeType;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
+import dev.keelraft.model.EntryType;
 import dev.keelraft.model.HardState;
+import dev.keelraft.model.NodeId;
 import dev.keelraft.model.Snapshot;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
 /** Compares what a host says about a member with the member's storage, before a node is created. */
 final class StartChecks {
     private static final long PAGE_BYTES = 1 << 20;
+
+    private static final long JOINT = NodeId.NONE;
 
     private StartChecks() {}
 
@@ -52,24 +59,27 @@ final class StartChecks {
     }
 
     /**
-     * Compares the members with those of the snapshot. The host may have rejected any change since then, so a difference
-     * is wrong only if no change explains it. A log without a snapshot need not name the first members at all.
+     * Compares the members with those of the snapshot, or with the first voters. The host may have rejected any change in
+     * between, so a difference is wrong only if no change explains it.
      */
     private static void checkMembers(CheckedStorage storage, Applied applied) {
-        Snapshot snapshot = storage.snapshot();
-        ConfState stored = snapshot.confState();
-        if (stored.voters().isEmpty()
-                || snapshot.index() > applied.index()
-                || snapshot.index() < storage.firstIndex() - 1) {
+        if (applied.index() == 0) {
             return;
         }
-        Set<Long> unexplained = differingMembers(stored, applied.confState());
-        long index = snapshot.index() + 1;
+        Snapshot snapshot = storage.snapshot();
+        Applied stored = snapshot.isNone() ? firstVoters(storage) : Applied.of(snapshot);
+        if (stored.confState().voters().isEmpty() || stored.index() < storage.firstIndex() - 1) {
+            return;
+        }
+        Set<Long> unexplained = differences(stored.confState(), applied.confState());
         // A node that bootstraps knows all first voters before it has applied their entries.
         int founders = snapshot.term() == 1
-                ? Math.max(stored.voters().size(), applied.confState().voters().size())
+                ? Math.max(
+                        stored.confState().voters().size(),
+                        applied.confState().voters().size())
                 : 0;
-        long last = Math.min(storage.lastIndex(), Math.max(applied.index(), founders));
+        long last = Math.min(storage.lastIndex(), Math.max(Math.max(applied.index(), stored.index()), founders));
+        long index = Math.min(stored.index(), applied.index()) + 1;
         while (!unexplained.isEmpty() && index <= last) {
             for (Entry entry : storage.page(index, last + 1, PAGE_BYTES)) {
                 if (entry.type().isConfChange()) {
@@ -80,36 +90,61 @@ final class StartChecks {
         }
         if (!unexplained.isEmpty()) {
             throw new IllegalArgumentException("the members at the applied index " + applied.index() + " are given as "
-                    + applied.confState() + ", but the stored snapshot at index " + snapshot.index() + " has " + stored
+                    + applied.confState() + ", but at index " + stored.index() + " the storage has "
+                    + stored.confState()
                     + ", and no change in between explains that. Pass the members that were stored with the state:"
                     + " those of the snapshot, or of the last applyConfChange");
         }
     }
 
-    private static Set<Long> differingMembers(ConfState one, ConfState other) {
+    /** Returns the voters of the bootstrap; none if the log does not begin with one. */
+    private static Applied firstVoters(CheckedStorage storage) {
+        Set<Long> voters = new TreeSet<>();
+        for (long index = 1;
+                index >= storage.firstIndex() && index <= storage.lastIndex() && storage.term(index) == 1;
+                index++) {
+            Entry entry = storage.page(index, index + 1, 0).get(0);
+            Optional<Change> addition = entry.type() == EntryType.CONF_CHANGE
+                    ? ConfChange.decode(entry)
+                            .map(change -> change.changes().get(0))
+                            .filter(change -> change.type() == ChangeType.ADD_VOTER)
+                    : Optional.empty();
+            if (addition.isEmpty() || !NodeId.isValid(addition.get().nodeId())) {
+                return Applied.NOTHING;
+            }
+            voters.add(addition.get().nodeId());
+        }
+        return new Applied(voters.size(), ConfState.of(List.copyOf(voters)));
+    }
+
+    /** Returns the members that differ, and {@link #JOINT} if the outgoing halves do. */
+    private static Set<Long> differences(ConfState one, ConfState other) {
         Set<Long> ids = new TreeSet<>();
         for (ConfState members : List.of(one, other)) {
             ids.addAll(members.voters());
-            ids.addAll(members.votersOutgoing());
             ids.addAll(members.learners());
+            ids.addAll(members.learnersNext());
         }
-        ids.removeIf(id -> partOf(id, one).equals(partOf(id, other)));
+        ids.removeIf(id -> Part.of(id, one).equals(Part.of(id, other)));
+        if (!one.votersOutgoing().equals(other.votersOutgoing()) || one.autoLeave() != other.autoLeave()) {
+            ids.add(JOINT);
+        }
         return ids;
     }
 
-    private static List<Object> partOf(long id, ConfState members) {
-        return List.of(
-                members.voters().contains(id),
-                members.votersOutgoing().contains(id),
-                members.learners().contains(id),
-                members.learnersNext().contains(id),
-                members.incarnation(id),
-                members.autoLeave());
+    /** What only a change that names a member can alter. */
+    private record Part(boolean votes, boolean learns, long incarnation) {
+        static Part of(long id, ConfState members) {
+            return new Part(
+                    members.voters().contains(id),
+                    members.learners().contains(id) || members.learnersNext().contains(id),
+                    members.incarnation(id));
+        }
     }
 
     private static void explain(ConfChange change, Set<Long> unexplained) {
         if (change.entersJoint() || change.isLeave()) {
-            unexplained.clear();
+            unexplained.remove(JOINT);
         }
         change.changes().forEach(each -> unexplained.remove(each.nodeId()));
     }

@@ -73,7 +73,7 @@ public interface Storage {
      * Returns the newest snapshot for a follower that needs entries which are gone. Returns {@link Snapshot#NONE} if no
      * snapshot is available now; the kernel asks again later. The index of the snapshot must be at least
      * {@code firstIndex() - 1}: otherwise the follower would also need entries after the snapshot that are gone. The
-     * follower may have been added after the snapshot was made.
+     * follower may have been added after the snapshot was made. The kernel also asks once when the node starts.
      */
     Snapshot snapshot();
 }

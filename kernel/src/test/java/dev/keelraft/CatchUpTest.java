@@ -39,7 +39,11 @@ class CatchUpTest {
     }
 
     private static Entry addVoter(long term, long index, long voter) {
-        ConfChange change = ConfChange.of(new Change(ChangeType.ADD_VOTER, voter));
+        return entry(term, index, new Change(ChangeType.ADD_VOTER, voter));
+    }
+
+    private static Entry entry(long term, long index, Change single) {
+        ConfChange change = ConfChange.of(single);
         return new Entry(term, index, change.entryType(), change.encode());
     }
 
@@ -85,7 +89,7 @@ class CatchUpTest {
 
     private static boolean grants(TestNode node, long candidate, long term) {
         node.sent();
-        node.step(MessageType.VOTE, candidate, term, new Body.Vote(COMMIT, TERM, true, 0, 0, 0));
+        node.step(MessageType.VOTE, candidate, term, new Body.Vote(COMMIT, TERM, true, COMMIT, TERM, 0));
         return !((Body.VoteResponse) node.sent(MessageType.VOTE_RESPONSE).get(0).body()).rejected();
     }
 
@@ -127,7 +131,7 @@ class CatchUpTest {
 
     @Test
     void a_member_that_catches_up_with_one_ready_stores_no_mark() {
-        TestNode node = probed(defaults(1));
+        TestNode node = TestNode.fresh(defaults(1));
         append(node, 0, COMMIT);
         assertThat(node.storage.hardState()).isEqualTo(new HardState(TERM, 0, COMMIT));
         assertCampaigns(node);
@@ -151,15 +155,84 @@ class CatchUpTest {
         append(node, 2, 4);
         assertWaits(node);
         append(node, 4, COMMIT);
+        assertThat(node.term()).isEqualTo(TERM);
         assertCampaigns(node);
     }
 
     @Test
-    void it_takes_over_an_idle_group_of_which_it_has_only_a_snapshot() {
+    void it_waits_in_a_group_with_very_high_indexes() {
+        long index = 1L << 50;
+        TestNode node = TestNode.fresh(defaults(1));
+        node.step(MessageType.APPEND, LEADER, TERM, new Body.Append(index, TERM, index, List.of()));
+        node = restart(node);
+        node.step(
+                MessageType.INSTALL_SNAPSHOT,
+                LEADER,
+                TERM,
+                new Body.InstallSnapshot(new Snapshot(index - 5, 2, TestNode.confState(1), bytes("s"))));
+        assertThat(node.term()).isEqualTo(TERM);
+        assertWaits(node);
+    }
+
+    @Test
+    void it_waits_after_a_late_snapshot_for_an_earlier_incarnation() {
+        TestNode node = TestNode.fresh(defaults(1).incarnation(11));
+        install(node, 2);
+        assertWaits(node);
+        node = restart(node);
+        append(node, 2, 4);
+        assertWaits(node);
+        append(node, 4, COMMIT);
+        assertCampaigns(node);
+    }
+
+    @Test
+    void it_does_not_take_the_removal_of_the_earlier_member_for_its_own() {
+        TestNode node = probed(defaults(1).maxCommittedBytes(1));
+        append(node, 0, 7);
+        node.step(
+                MessageType.APPEND,
+                LEADER,
+                TERM,
+                new Body.Append(7, TERM, COMMIT, List.of(entry(TERM, 8, new Change(ChangeType.REMOVE, 1)))));
+        assertThat(node.members().voters()).containsExactly(LEADER);
+        assertThat(node.raw.isRemoved() || restart(node).raw.isRemoved()).isFalse();
+        node.raw.step(new Message(
+                MessageType.APPEND, LEADER, 1, TERM, new Body.Append(8, TERM, COMMIT, List.of(addVoter(TERM, 9, 1)))));
+        assertThat(node.raw.ready().committedEntries()).hasSize(1);
+        assertThat(node.raw.isRemoved()).isFalse();
+    }
+
+    @Test
+    void it_votes_for_a_member_of_which_it_knows_only_an_earlier_incarnation() {
+        TestNode node = probed(defaults(1));
+        append(node, 0, 6);
+        node.step(
+                MessageType.APPEND,
+                LEADER,
+                TERM,
+                new Body.Append(6, TERM, COMMIT, List.of(entry(TERM, 7, new Change(ChangeType.UPDATE, LEADER, 2)))));
+        Body.Vote request = new Body.Vote(COMMIT, TERM, true, COMMIT, TERM, 0);
+        node.raw.step(new Message(MessageType.VOTE, LEADER, 1, TERM + 1, request, 22));
+        assertThat(node.sent(MessageType.VOTE_RESPONSE))
+                .extracting(Message::body)
+                .containsExactly(Body.VoteResponse.GRANTED);
+    }
+
+    @Test
+    void it_does_not_depose_the_leader_that_it_has_elected() {
+        TestNode node = TestNode.fresh(defaults(1));
+        assertThat(grants(node, LEADER, TERM)).isTrue();
+        append(node, 0, 3);
+        assertThat(node.term()).isEqualTo(TERM);
+        assertWaits(node);
+    }
+
+    @Test
+    void it_campaigns_in_an_idle_group_of_which_it_has_only_a_snapshot() {
         TestNode node = TestNode.fresh(defaults(1).incarnation(11));
         install(node, COMMIT);
-        node.step(MessageType.TIMEOUT_NOW, LEADER, TERM, new Body.TimeoutNow());
-        assertThat(node.role()).isEqualTo(RaftRole.CANDIDATE);
+        assertCampaigns(node);
     }
 
     @Test
@@ -175,9 +248,9 @@ class CatchUpTest {
     }
 
     @Test
-    void it_moves_to_the_next_term_if_it_has_stored_a_vote() {
+    void it_moves_to_the_next_term_if_it_has_voted_for_a_candidate_that_told_no_commit_index() {
         TestNode node = TestNode.fresh(defaults(1));
-        assertThat(grants(node, LEADER, TERM)).isTrue();
+        node.step(MessageType.VOTE, LEADER, TERM, new Body.Vote(COMMIT, TERM, false, 0, 0, 0));
         append(node, 0, 3);
         assertThat(node.term()).isEqualTo(TERM + 1);
         assertWaits(node);

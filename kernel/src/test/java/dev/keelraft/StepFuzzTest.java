@@ -92,14 +92,15 @@ class StepFuzzTest {
                 .as(Settings::new);
     }
 
-    /** Returns false if a leader has shown that the node's bootstrap was wrong. Such a log has no entry of a leader. */
+    /** Returns false if a leader has shown that the node's bootstrap was wrong. Such a log has no proposal. */
     private static boolean survives(FuzzedNode node, List<Event> events) {
         for (Event event : events) {
-            long lastTerm = node.raw.raft().log().lastTerm();
+            RaftLog log = node.raw.raft().log();
+            boolean hasData = log.lastTerm() > 1 && log.lastIndex() > 2;
             try {
                 run(node, event);
             } catch (RaftFailedException e) {
-                if (lastTerm != 1
+                if (hasData
                         || e.failure() != FailureCause.LOG_CONFLICT
                         || !e.toString().contains("bootstrapped")) {
                     throw e;

@@ -88,6 +88,42 @@ class WrongStartTest {
     }
 
     @Test
+    void members_that_contradict_the_first_voters_are_refused_also_after_a_joint_change_of_others() {
+        TestNode leader = TestNode.fresh(TestNode.plain(1), 1L, 2L, 3L).win();
+        leader.acknowledge(
+                leader.propose(ConfChange.of(
+                                ConfChange.Transition.JOINT_EXPLICIT,
+                                List.of(new Change(ChangeType.ADD_LEARNER, 4)),
+                                new byte[0]))
+                        .index(),
+                2);
+        assertThat(RawNode.restart(CONFIG, leader.storage, new Applied(5, leader.members()))
+                        .status()
+                        .confState()
+                        .isJoint())
+                .isTrue();
+        assertThatThrownBy(() -> RawNode.restart(CONFIG, leader.storage, new Applied(5, TestNode.confState(1))))
+                .hasMessageContaining("at index 3 the storage has " + THREE);
+    }
+
+    @Test
+    void a_new_member_that_has_bootstrapped_and_elected_itself_fails() {
+        TestCluster group = new TestCluster(List.of(
+                TestNode.fresh(defaults(1), 1L).win(),
+                TestNode.fresh(defaults(2), 2L).win()));
+        group.node(1).propose(ConfChange.of(new Change(ChangeType.ADD_VOTER, 2)));
+        assertThatThrownBy(group::settle).hasMessageContainingAll("voters [2]", "node 1 leads term 2 too");
+    }
+
+    @Test
+    void a_snapshot_with_other_first_voters_shows_a_wrong_bootstrap() {
+        TestNode node = TestNode.fresh(defaults(4), 1L, 2L, 4L);
+        Body snapshot = new Body.InstallSnapshot(new Snapshot(3, 1, THREE, bytes("s")));
+        assertThatThrownBy(() -> node.step(MessageType.INSTALL_SNAPSHOT, 1, 2, snapshot))
+                .hasMessageContainingAll("[1, 2, 4]", "[1, 2, 3]");
+    }
+
+    @Test
     void a_log_with_a_falling_term_is_refused() {
         Storage untruncated = new DelegatingStorage(leader().storage) {
             @Override
