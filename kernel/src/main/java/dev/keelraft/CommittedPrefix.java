@@ -28,7 +28,7 @@ final class CommittedPrefix {
             return false;
         }
         if (message.body() instanceof Body.Append append) {
-            if (message.term() == raft.term() && leadsNewGroupAlone(raft)) {
+            if (message.term() == raft.term() && hasElectedItselfAlone(raft)) {
                 throw wrongBootstrap(
                         raft, "node " + Long.toUnsignedString(message.from()) + " leads term " + raft.term() + " too");
             }
@@ -73,7 +73,7 @@ final class CommittedPrefix {
         if (own == term || own == RaftLog.UNKNOWN_TERM) {
             return false;
         }
-        if (isOnlyBootstrap(raft) || leadsNewGroupAlone(raft)) {
+        if (isOnlyBootstrap(raft) || hasElectedItselfAlone(raft)) {
             throw wrongBootstrap(raft, "the leader's committed entry " + index + " has term " + term + ", not " + own);
         }
         // Nothing shows which of the two logs is the wrong one, so this node continues.
@@ -91,8 +91,8 @@ final class CommittedPrefix {
     }
 
     /** Returns whether this node has bootstrapped alone, has elected itself, and has accepted no proposal. */
-    private static boolean leadsNewGroupAlone(Raft raft) {
-        return raft.role() instanceof Leader
+    private static boolean hasElectedItselfAlone(Raft raft) {
+        return raft.voteToStore() == raft.id()
                 && raft.membership().size() == 1
                 && raft.log().lastIndex() == 2
                 && raft.log().firstIndex() == 1

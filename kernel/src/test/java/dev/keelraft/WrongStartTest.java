@@ -106,11 +106,15 @@ class WrongStartTest {
                 .hasMessageContaining("at index 3 the storage has " + THREE);
     }
 
-    @Test
-    void a_new_member_that_has_bootstrapped_and_elected_itself_fails() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_new_member_that_has_bootstrapped_and_elected_itself_fails(boolean restarts) {
         TestCluster group = new TestCluster(List.of(
                 TestNode.fresh(defaults(1), 1L).win(),
                 TestNode.fresh(defaults(2), 2L).win()));
+        if (restarts) {
+            group.restart(2);
+        }
         group.node(1).propose(ConfChange.of(new Change(ChangeType.ADD_VOTER, 2)));
         assertThatThrownBy(group::settle).hasMessageContainingAll("voters [2]", "node 1 leads term 2 too");
     }
