@@ -101,6 +101,6 @@ class SimulationFindsTest {
                         Kind.PAUSE,
                         Kind.LOSS,
                         Kind.CUT_LINK));
-        find("stuck-read", options, Rule.LIVENESS, 325);
+        find("stuck-read", options, Rule.LIVENESS, 355);
     }
 }

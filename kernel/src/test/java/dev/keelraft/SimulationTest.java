@@ -7,6 +7,7 @@ import dev.keelraft.testkit.Coverage;
 import dev.keelraft.testkit.Fault;
 import dev.keelraft.testkit.Host;
 import dev.keelraft.testkit.Lives;
+import dev.keelraft.testkit.PipelinedHost;
 import dev.keelraft.testkit.Report;
 import dev.keelraft.testkit.Schedule;
 import dev.keelraft.testkit.SerialHost;
@@ -19,6 +20,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
@@ -62,6 +64,94 @@ class SimulationTest {
             coverage.add(report.coverage());
         }
         assertThat(coverage.gaps()).isEmpty();
+    }
+
+    /** The table also has the situations that try the assumptions of the kernel's deviations. */
+    @Test
+    @LongRun
+    void every_assumption_of_the_kernel_is_tried() {
+        Coverage coverage = new Coverage();
+        for (long seed = 1; seed <= 5_000 && !untried(coverage).isEmpty(); seed++) {
+            Report report = Simulation.run(SimulationOptions.defaults(), seed);
+            report.check();
+            coverage.add(report.coverage());
+        }
+        assertThat(untried(new Coverage())).isNotEmpty();
+        assertThat(untried(coverage)).isEmpty();
+    }
+
+    private static List<String> untried(Coverage coverage) {
+        return coverage.toString()
+                .lines()
+                .filter(line -> line.startsWith("kernel") && line.endsWith("never"))
+                .toList();
+    }
+
+    @Test
+    @Sampled
+    void passing_ticks_gives_the_same_run_as_single_ticks() {
+        SimulationOptions options = SimulationOptions.defaults()
+                .withMillis(15_000)
+                .withFaultsPerMinute(150)
+                .withClients(2)
+                .withKinds(EnumSet.of(
+                        Fault.Kind.STALLED_DISK,
+                        Fault.Kind.PAUSE,
+                        Fault.Kind.ISOLATION,
+                        Fault.Kind.TRANSFER,
+                        Fault.Kind.DEMOTE))
+                .withConfig(config -> config.asyncStorageWrites(true));
+        Seeds seeds = Seeds.of(20, 100);
+        for (long seed = seeds.first(); seed < seeds.first() + seeds.count(); seed++) {
+            Report single =
+                    Simulation.run(options.withHosts(site -> new TickingHost(new PipelinedHost(site), false)), seed);
+            Report passed =
+                    Simulation.run(options.withHosts(site -> new TickingHost(new PipelinedHost(site), true)), seed);
+            single.check();
+            assertThat(passed.traceHash()).as("seed %d", seed).isEqualTo(single.traceHash());
+        }
+    }
+
+    /** Gives its node all ticks by {@link RawNode#passTicks}, or all by {@link RawNode#tick}. */
+    private record TickingHost(Host host, boolean passes) implements Host {
+        @Override
+        public void tick() {
+            passTicks(1);
+        }
+
+        @Override
+        public int passTicks(int count) {
+            host.tell(node -> {
+                if (passes) {
+                    node.passTicks(count);
+                } else {
+                    for (int i = 0; i < count; i++) {
+                        node.tick();
+                    }
+                }
+            });
+            return 0;
+        }
+
+        @Override
+        public void step(Message message) {
+            host.step(message);
+        }
+
+        @Override
+        public void submit(byte[] command, Reply reply) {
+            host.submit(command, reply);
+        }
+
+        @Override
+        public void query(byte[] question, boolean lease, Reply reply) {
+            host.query(question, lease, reply);
+        }
+
+        @Override
+        public void tell(Consumer<RawNode> call) {
+            host.tell(call);
+        }
     }
 
     @Test

@@ -57,7 +57,7 @@ final class AvailabilityChecker {
     /** Runs the check in a group whose faults have just ended. Afterwards all links work; killed members are down. */
     void check() {
         List<RaftConfig> configs = new ArrayList<>();
-        cluster.memberList().forEach(member -> configs.add(cluster.config(member, dice.fork())));
+        cluster.memberList().forEach(member -> configs.add(member.settings(dice.fork())));
         boolean preVote = configs.stream().allMatch(RaftConfig::preVote);
         boolean mayBeHeard = preVote && configs.stream().allMatch(RaftConfig::checkQuorum);
         boolean priorities = configs.stream().anyMatch(config -> config.priority() != 0);
@@ -133,7 +133,8 @@ final class AvailabilityChecker {
                 }
                 start = queue.now();
             }
-            if (queue.now() - start >= (long) timeouts * timeout) {
+            if (queue.now() - start
+                    >= (long) timeouts * timeout + cluster.setup().snapshotWaitMillis()) {
                 throw violation(timeouts);
             }
             if (queue.now() - start >= (long) WAITING_TIMEOUTS * timeout) {

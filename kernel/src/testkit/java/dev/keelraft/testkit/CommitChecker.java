@@ -78,7 +78,7 @@ final class CommitChecker {
      * An append says something only about the entries that it carries and those before them: later entries may be
      * wrong.
      */
-    private static long committed(Body body) {
+    static long committed(Body body) {
         if (body instanceof Body.Append append) {
             return Math.min(
                     append.commit(), append.prevIndex() + append.entries().size());

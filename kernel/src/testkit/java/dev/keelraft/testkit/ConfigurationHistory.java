@@ -6,6 +6,7 @@ import dev.keelraft.model.Snapshot;
 import dev.keelraft.testkit.Violation.Rule;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
@@ -49,7 +50,21 @@ final class ConfigurationHistory {
 
     /** Returns whether a process was a member and no longer is. */
     boolean wasMember(long id) {
-        return !isMember(id) && configurations.values().stream().anyMatch(members -> Members.names(members, id));
+        return !isMember(id) && hasJoined(id);
+    }
+
+    /** Returns the index of the first change that names an incarnation of a member; 0 if there is none. */
+    long firstNaming(long id) {
+        return configurations.entrySet().stream()
+                .filter(change -> change.getValue().incarnation(id) != 0)
+                .map(Map.Entry::getKey)
+                .findFirst()
+                .orElse(0L);
+    }
+
+    /** Returns whether a process is a member, or was one. */
+    boolean hasJoined(long id) {
+        return configurations.values().stream().anyMatch(members -> Members.names(members, id));
     }
 
     /**

@@ -48,7 +48,7 @@ final class Core {
         long known = -1;
         for (SimulatedMember member : cluster.members().values()) {
             long commit = member.expectedLog().written().hardState().commit();
-            if (some.contains(member.id()) && votesIn(history.at(commit), member)) {
+            if (some.contains(member.id()) && Members.votesIn(history.at(commit), member)) {
                 known = Math.max(known, commit);
             }
         }
@@ -58,17 +58,21 @@ final class Core {
     private boolean isQuorum(ConfState members, Set<Long> some) {
         Set<Long> voters = new TreeSet<>();
         for (SimulatedMember member : cluster.members().values()) {
-            if (some.contains(member.id()) && votesIn(members, member)) {
+            if (some.contains(member.id()) && Members.votesIn(members, member) && isUnobstructed(member, some)) {
                 voters.add(member.id());
             }
         }
         return Members.isQuorum(members, voters);
     }
 
-    /* A member with a new disk does not have the vote of its earlier incarnation. */
-    private static boolean votesIn(ConfState members, SimulatedMember member) {
-        long incarnation = members.incarnation(member.id());
-        return Members.isVoter(members, member.id())
-                && (incarnation == 0 ? !member.hasHadOtherDisk() : incarnation == member.incarnation());
+    private boolean isUnobstructed(SimulatedMember voter, Set<Long> some) {
+        for (SimulatedMember other : cluster.members().values()) {
+            long commit = other.expectedLog().written().hardState().commit();
+            ConfState known = cluster.safetyChecker().configurations().at(commit);
+            if (some.contains(other.id()) && Members.obstructs(other, known, voter)) {
+                return false;
+            }
+        }
+        return true;
     }
 }

@@ -96,6 +96,11 @@ public final class Coverage {
 
     private final long[] faults = new long[Fault.Kind.values().length];
     private final long[] seen = new long[Seen.values().length];
+    private final long[] situations = new long[Situation.values().length];
+
+    void count(Situation situation) {
+        situations[situation.ordinal()]++;
+    }
 
     void count(Fault.Kind kind) {
         faults[kind.ordinal()]++;
@@ -136,6 +141,9 @@ public final class Coverage {
         for (int i = 0; i < seen.length; i++) {
             seen[i] += other.seen[i];
         }
+        for (int i = 0; i < situations.length; i++) {
+            situations[i] += other.situations[i];
+        }
     }
 
     /** Returns the names of all faults and states that never occurred. */
@@ -154,7 +162,7 @@ public final class Coverage {
         return gaps;
     }
 
-    /** Returns a table with one line for each fault and each state. */
+    /** Returns a table with one line for each fault, each state, and each situation that tries the kernel. */
     @Override
     public String toString() {
         StringBuilder table = new StringBuilder();
@@ -163,6 +171,9 @@ public final class Coverage {
         }
         for (Seen state : Seen.values()) {
             line(table, "state", state.name(), of(state));
+        }
+        for (Situation situation : Situation.values()) {
+            line(table, "kernel", situation.name(), situations[situation.ordinal()]);
         }
         return table.toString();
     }

@@ -61,4 +61,9 @@ public final class Dice implements RandomGenerator {
     Dice fork() {
         return new Dice(nextLong());
     }
+
+    /** Returns an independent generator, without an effect on the numbers of this one. */
+    Dice aside() {
+        return new Dice(mix(~state));
+    }
 }

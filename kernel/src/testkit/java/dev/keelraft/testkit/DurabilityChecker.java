@@ -7,6 +7,7 @@ import dev.keelraft.model.HardState;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.NodeId;
 import dev.keelraft.testkit.Violation.Rule;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks one member through all its restarts: its term, vote and commit index never go back, and a vote or an
@@ -15,6 +16,7 @@ import dev.keelraft.testkit.Violation.Rule;
 final class DurabilityChecker {
     private final SimulatedCluster cluster;
     private final SimulatedMember member;
+    private @Nullable Message lastVote;
 
     DurabilityChecker(SimulatedCluster cluster, SimulatedMember member) {
         this.cluster = cluster;
@@ -62,13 +64,11 @@ final class DurabilityChecker {
             }
             case VOTE_RESPONSE -> {
                 if (!((Body.VoteResponse) message.body()).rejected()) {
-                    // A member that catches up stores an id that no node has, and then votes no more after a restart.
-                    boolean isMark =
-                            stored.vote() != NodeId.NONE && !cluster.members().containsKey(stored.vote());
-                    check(
-                            message,
-                            stored.term() == message.term() && (stored.vote() == message.to() || isMark),
-                            stored);
+                    // A vote for an id that no node has also keeps a member from a second vote after a restart.
+                    boolean isBound = stored.vote() == message.to()
+                            || (stored.vote() != NodeId.NONE && !cluster.hasUsed(stored.vote()));
+                    check(message, stored.term() == message.term() && isBound, stored);
+                    checkOnlyVote(message);
                 }
             }
             case APPEND_RESPONSE -> {
@@ -84,6 +84,17 @@ final class DurabilityChecker {
                 // Other messages guarantee nothing.
             }
         }
+    }
+
+    private void checkOnlyVote(Message vote) {
+        Message last = lastVote;
+        if (last != null
+                && last.term() == vote.term()
+                && last.incarnation() == vote.incarnation()
+                && last.to() != vote.to()) {
+            throw new Violation(Rule.ELECTION_SAFETY, "node " + member.id() + " votes twice: " + last + " and " + vote);
+        }
+        lastVote = vote;
     }
 
     private void check(Message message, boolean holds, Object onDisk) {

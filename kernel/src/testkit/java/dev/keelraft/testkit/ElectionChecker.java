@@ -4,10 +4,11 @@ import dev.keelraft.Storage;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.ConfChange.ChangeType;
-import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Message;
+import dev.keelraft.model.MessageType;
+import dev.keelraft.model.RaftRole;
 import dev.keelraft.testkit.Violation.Rule;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -30,7 +31,7 @@ final class ElectionChecker {
      */
     private final Map<Long, HeartbeatResponse> heartbeatResponses = new HashMap<>();
 
-    private record HeartbeatResponse(long term, long tick) {}
+    private record HeartbeatResponse(long term, long tick, long at, long startedAt, int promiseTicks) {}
 
     /** The campaign of one candidate for one term. */
     private static final class Bid {
@@ -44,6 +45,9 @@ final class ElectionChecker {
         private Body.@Nullable Vote request;
 
         private final Set<Long> grants = new HashSet<>();
+
+        /** The votes that have reached the candidate while it was a voter itself. */
+        private final Set<Long> counted = new HashSet<>();
     }
 
     ElectionChecker(SimulatedCluster cluster) {
@@ -57,12 +61,11 @@ final class ElectionChecker {
     void leaves(SimulatedMember member, Message message, SafetyChecker.Progress of) {
         switch (message.type()) {
             case PRE_VOTE -> {
-                // A learner asks in this way whether its removal is committed.
-                if (of.known().stream().noneMatch(members -> members.learners().contains(member.id()))) {
+                if (!mayInquire(member, of)) {
                     checkIsVoter(member, message, of);
-                }
-                if (cluster.setup().choices().sendsAtOnce()) {
-                    checkIsReady(member, message, of);
+                    if (cluster.setup().choices().sendsAtOnce()) {
+                        checkIsReady(member, message, of);
+                    }
                 }
                 Bid bid = bid(message.term(), member.id());
                 Body.Vote request = (Body.Vote) message.body();
@@ -84,11 +87,63 @@ final class ElectionChecker {
                 }
             }
             case HEARTBEAT_RESPONSE ->
-                heartbeatResponses.put(member.id(), new HeartbeatResponse(message.term(), member.ticks()));
+                heartbeatResponses.put(
+                        member.id(),
+                        new HeartbeatResponse(
+                                message.term(),
+                                member.ticks(),
+                                cluster.queue().now(),
+                                member.startedAt(),
+                                member.promiseTicks()));
             default -> {
                 // Other messages do not matter for elections.
             }
         }
+    }
+
+    /** Handles a start. A member without a durable term cannot keep a promise, so no leader may rely on one. */
+    void started(SimulatedMember member) {
+        if (!member.hasSynced()) {
+            heartbeatResponses.remove(member.id());
+        }
+    }
+
+    /** Checks a hard state that a member is about to store. The campaign of a sole voter shows nowhere else. */
+    void stores(SimulatedMember member, HardState state, SafetyChecker.Progress of) {
+        boolean campaigns = state.vote() == member.id()
+                && state.term() > member.expectedLog().written().hardState().term();
+        if (campaigns
+                && member.hasHadOtherDisk()
+                && cluster.replacements().followsRulesOfReturn()
+                && cluster.options().checkGuarantees()
+                && of.known().stream().noneMatch(members -> Members.votesIn(members, member))) {
+            throw new Violation(
+                    Rule.ELECTION_SAFETY,
+                    "node " + member.id() + " campaigns for term " + state.term()
+                            + " with the vote of its earlier incarnation in "
+                            + of.known().get(0));
+        }
+    }
+
+    /** Records a message that a node is about to receive. */
+    void hears(SimulatedMember member, Message message, SafetyChecker.Progress of) {
+        if (message.type() == MessageType.VOTE_RESPONSE
+                && !((Body.VoteResponse) message.body()).rejected()
+                && Members.isVoter(of.known().get(0), member.id())) {
+            bid(message.term(), member.id()).counted.add(message.from());
+        }
+    }
+
+    /*
+     * A learner, or a follower that has joined and still catches up, may ask for pre-votes only to exchange commit
+     * indexes. If it counted them, its vote request would show that.
+     */
+    private boolean mayInquire(SimulatedMember member, SafetyChecker.Progress of) {
+        return of.known().stream().anyMatch(members -> members.learners().contains(member.id()))
+                || (member.foundersToStartWith().isEmpty()
+                        && member.statusWithoutEffect()
+                                .filter(status -> status.softState().role() != RaftRole.FOLLOWER)
+                                .isEmpty());
     }
 
     private void checkIsVoter(SimulatedMember member, Message message, SafetyChecker.Progress of) {
@@ -142,7 +197,8 @@ final class ElectionChecker {
         // A late answer to the pre-votes of the previous term looks like an answer to the current ones.
         long before = bid(message.term() - 1, member.id()).committedBefore;
         long known = before < 0 ? bid.committedBefore : Math.min(before, bid.committedBefore);
-        if (known <= 0 || request.transfer() || cluster.disksWereExchanged()) {
+
+        if (known <= 0 || !member.hasPreVote() || request.transfer() || cluster.disksWereExchanged()) {
             return;
         }
         if (hasClaimedMore(bid, request) || hasClaimedMore(bid(message.term() - 1, member.id()), request)) {
@@ -181,14 +237,18 @@ final class ElectionChecker {
         if (last == null
                 || last.term() >= message.term()
                 || (request != null && request.transfer())
-                || !cluster.setup().leases()
                 || !cluster.options().checkGuarantees()
                 || !voter.sendsAtOnce()
                 || cluster.disksWereExchanged()) {
             return;
         }
         long ticks = voter.ticks() - last.tick();
-        if (ticks < cluster.setup().electionTicks()) {
+        if (voter.startedAt() != last.startedAt() && cluster.setup().variety() == Variety.UNEQUAL) {
+            // A member gets no ticks while it is down.
+            ticks = Math.max(
+                    ticks, (cluster.queue().now() - last.at()) / cluster.setup().tickMillis());
+        }
+        if (ticks < last.promiseTicks()) {
             throw new Violation(
                     Rule.ELECTION_SAFETY,
                     "node " + voter.id() + " has answered a heartbeat of term " + last.term() + " only " + ticks
@@ -219,21 +279,28 @@ final class ElectionChecker {
     void leads(SimulatedMember member, long term, SafetyChecker.Progress of) {
         // The member campaigned after a transfer request, or after the lease had ended.
         heartbeatResponses.remove(member.id());
-        Set<Long> grants = new HashSet<>(bid(term, member.id()).grants);
-        grants.add(member.id());
         checkOwnVote(member, term);
-        for (ConfState members : of.known()) {
-            if (Members.isQuorum(members, grants)) {
-                return;
-            }
-        }
-        // The leader may have applied several configuration changes since its election.
-        if (!cluster.safetyChecker().configurations().holdsOfRecent(members -> Members.isQuorum(members, grants))) {
+        Bid bid = bid(term, member.id());
+        if (!elects(bid.grants, member, of)) {
             throw new Violation(
                     Rule.ELECTION_SAFETY,
-                    "node " + member.id() + " leads term " + term + " with the votes of " + grants
+                    "node " + member.id() + " leads term " + term + " with its own vote and those of " + bid.grants
                             + ", which are no majority of " + of.known());
         }
+        if (!elects(bid.counted, member, of)) {
+            throw new Violation(
+                    Rule.ELECTION_SAFETY,
+                    "node " + member.id() + " has won term " + term + " when it was no longer a voter of "
+                            + of.known().get(0));
+        }
+    }
+
+    private boolean elects(Set<Long> others, SimulatedMember member, SafetyChecker.Progress of) {
+        Set<Long> votes = new HashSet<>(others);
+        votes.add(member.id());
+        // The leader may have applied several configuration changes since its election.
+        return of.known().stream().anyMatch(members -> Members.isQuorum(members, votes))
+                || cluster.safetyChecker().configurations().holdsOfRecent(members -> Members.isQuorum(members, votes));
     }
 
     /* The candidate's own vote counts only when it is durable, like any other vote. */

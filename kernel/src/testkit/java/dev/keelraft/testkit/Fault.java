@@ -75,7 +75,12 @@ public record Fault(long at, Kind kind, int member, int other, int amount, long 
         /** A disk operation fails, and with it the log: the process fails and restarts. */
         DISK_ERROR,
         /** A disk is full for a while. */
-        DISK_FULL;
+        DISK_FULL,
+        /**
+         * For a while, faults of the other kinds wait for the moments at which they do the most harm: a first start, an
+         * election, a change of the voters, the return of a member. Only the kinds that the options allow occur.
+         */
+        AIMED;
 
         /** Returns whether the fault hits one member, not the network or the group. */
         boolean isOfOne() {

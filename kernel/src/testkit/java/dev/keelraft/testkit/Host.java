@@ -18,6 +18,20 @@ public interface Host {
     /** Handles a tick of this member's clock. */
     void tick();
 
+    /**
+     * Handles ticks of this member's clock, as that many calls of {@link #tick} do. Some processes get all their ticks
+     * in this way.
+     *
+     * @return how many of the next ticks the simulator may leave out, see {@link RawNode#quietTicks}. It makes up for
+     *     them with this method, before any other call or callback
+     */
+    default int passTicks(int count) {
+        for (int i = 0; i < count; i++) {
+            tick();
+        }
+        return 0;
+    }
+
     /** Handles a message of another member. If it is a snapshot, its file has arrived too. */
     void step(Message message);
 

@@ -136,6 +136,17 @@ abstract class HostLoop implements Host {
     @Override
     public void tick() {
         node.tick();
+        ticked();
+    }
+
+    @Override
+    public int passTicks(int count) {
+        node.passTicks(count);
+        ticked();
+        return node.quietTicks();
+    }
+
+    private void ticked() {
         if (choices.compactsBetweenSnapshots()) {
             compact();
         }

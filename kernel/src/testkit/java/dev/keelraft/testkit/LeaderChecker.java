@@ -80,7 +80,7 @@ final class LeaderChecker {
             case APPEND_RESPONSE, HEARTBEAT_RESPONSE -> {
                 Map<Long, Long> answers = of.heard.computeIfAbsent(message.term(), term -> new HashMap<>());
                 long silence = member.ticks() - of.lastOf(message.from(), answers);
-                if (silence > cluster.setup().electionTicks()) {
+                if (silence > member.electionTicks()) {
                     cluster.snapshotChecker().answersAfterSilence(member, message.from());
                 }
                 answers.put(message.from(), member.ticks());
@@ -159,7 +159,9 @@ final class LeaderChecker {
     void configured(SimulatedMember member, ConfState before, ConfState members) {
         Seen of = seen(member);
         for (long id : Members.all(members)) {
-            if (!Members.names(before, id) || before.incarnation(id) != members.incarnation(id)) {
+            // A member with a new disk is a learner. A voter only gets its first incarnation recorded.
+            boolean hasNewDisk = before.incarnation(id) != members.incarnation(id) && !Members.isVoter(members, id);
+            if (!Members.names(before, id) || hasNewDisk) {
                 of.joined.put(id, member.ticks());
             }
         }

@@ -1,14 +1,17 @@
 package dev.keelraft.testkit;
 
 import dev.keelraft.Status;
+import dev.keelraft.Storage;
 import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.ConfChange.Change;
 import dev.keelraft.model.ConfChange.ChangeType;
 import dev.keelraft.model.ConfChange.Transition;
 import dev.keelraft.model.ConfState;
+import dev.keelraft.model.NodeId;
 import dev.keelraft.testkit.Violation.Rule;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -37,7 +40,7 @@ final class LivenessChecker {
         SimulatedMember leader = leader();
         List<Long> others = new ArrayList<>(members().voters());
         others.remove(leader.id());
-        if (others.isEmpty() || cluster.setup().priorities()) {
+        if (others.isEmpty() || cluster.setup().mayHavePriorities()) {
             return;
         }
         long target = dice.of(others);
@@ -46,6 +49,44 @@ final class LivenessChecker {
         if (cluster.leaderId() != target) {
             throw violation("node " + leader.id() + " was told to transfer leadership to " + target + " and did not");
         }
+    }
+
+    /**
+     * Removes a learner that gets the entry of its removal, and misses the messages that announce the commit. It must
+     * learn of its removal nevertheless, because its host stops it only then.
+     *
+     * @param settle waits until the group is idle again
+     */
+    void removeLearner(Runnable settle) {
+        SimulatedMember leader = leader();
+        List<Long> learners = new ArrayList<>(members().learners());
+        learners.remove(leader.id());
+        // Other hosts may ask their peers, and stop the node before the kernel knows.
+        cluster.memberList().stream()
+                .filter(member -> !member.hasPlainLoop())
+                .forEach(member -> learners.remove(member.id()));
+        if (learners.isEmpty() || cluster.setup().variety() == Variety.FIXED) {
+            return;
+        }
+        SimulatedMember learner = Objects.requireNonNull(cluster.members().get(dice.of(learners)));
+        long index = leader.status().orElseThrow().lastIndex() + 1;
+        Storage log = learner.expectedLog().written();
+        cluster.network()
+                .lose(
+                        message -> message.to() == learner.id() && CommitChecker.committed(message.body()) >= index,
+                        timeout);
+        cluster.removals().spare(learner.id());
+        propose(leader, ConfChange.of(new Change(ChangeType.REMOVE, learner.id())));
+        BooleanSupplier knows = () -> cluster.safetyChecker().progress(learner).applied() >= index;
+        waitFor(10 * timeout, knows);
+        if (log.lastIndex() >= index) {
+            cluster.coverage().count(Situation.LEARNER_MISSED_ITS_REMOVAL);
+            if (!knows.getAsBoolean()) {
+                throw violation("the learner " + learner.id() + " does not learn of its removal at index " + index);
+            }
+        }
+        cluster.removals().spare(NodeId.NONE);
+        settle.run();
     }
 
     /**
@@ -67,7 +108,10 @@ final class LivenessChecker {
             changes.add(new Change(ChangeType.ADD_VOTER, member.id(), member.incarnation()));
         }
         propose(leader, ConfChange.of(Transition.JOINT_IMPLICIT, changes, new byte[0]));
-        cluster.queue().in(timeout / 2, () -> added.forEach(SimulatedMember::start));
+        cluster.queue()
+                .in(
+                        (long) leader.electionTicks() * cluster.setup().tickMillis() / 2,
+                        () -> added.forEach(SimulatedMember::start));
         waitFor(
                 10 * timeout,
                 () -> !members().isJoint()

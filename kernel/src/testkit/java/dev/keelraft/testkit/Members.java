@@ -21,6 +21,37 @@ final class Members {
         return members.voters().contains(id) || members.votersOutgoing().contains(id);
     }
 
+    /** Returns whether a member has a vote. A member with a new disk does not have the vote of its earlier incarnation. */
+    static boolean votesIn(ConfState members, SimulatedMember member) {
+        return isVoter(members, member.id()) && namesDisk(members, member);
+    }
+
+    /** Returns whether a configuration contains a member with its present disk. */
+    static boolean namesDisk(ConfState members, SimulatedMember member) {
+        long incarnation = members.incarnation(member.id());
+        return names(members, member.id())
+                && (incarnation == 0 ? !member.hasHadOtherDisk() : incarnation == member.incarnation());
+    }
+
+    /** Returns whether a configuration has another incarnation for a member than its present one. */
+    static boolean namesOtherDisk(ConfState members, SimulatedMember member) {
+        long incarnation = members.incarnation(member.id());
+        return incarnation != 0 && incarnation != member.incarnation();
+    }
+
+    /**
+     * Returns whether a member with an outdated configuration can keep a voter from ever being elected. It drops the
+     * requests of another incarnation. Or it has no pre-vote, does not ask the voter, and starts terms faster than the voter
+     * can follow.
+     */
+    static boolean obstructs(SimulatedMember member, ConfState known, SimulatedMember voter) {
+        boolean outruns = !member.hasPreVote()
+                && member.electionTicks() < voter.electionTicks()
+                && isVoter(known, member.id())
+                && !isVoter(known, voter.id());
+        return member != voter && (outruns || namesOtherDisk(known, voter));
+    }
+
     /** Returns all members of a configuration, each once. */
     static Set<Long> all(ConfState members) {
         Set<Long> all = new TreeSet<>(members.voters());

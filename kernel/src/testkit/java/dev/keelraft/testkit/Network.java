@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /**
  * The links between members. A message on its way arrives even if its sender has stopped, and even if its receiver has
@@ -39,6 +40,7 @@ final class Network {
     /** The active cuts, by number. */
     private final Map<Integer, Cut> cuts = new HashMap<>();
 
+    private final List<Predicate<Message>> selectiveLosses = new ArrayList<>();
     private int lastCut;
     private Pace pace = (message, random) -> random.between(1, 5);
     private boolean healed;
@@ -72,6 +74,12 @@ final class Network {
         cluster.queue().in(millis, () -> lossPermille = 0);
     }
 
+    /** Loses the messages that a condition selects, for a while. */
+    void lose(Predicate<Message> selected, long millis) {
+        selectiveLosses.add(selected);
+        cluster.queue().in(millis, () -> selectiveLosses.remove(selected));
+    }
+
     void duplicate(int permille, long millis) {
         duplicationPermille = permille;
         cluster.queue().in(millis, () -> duplicationPermille = 0);
@@ -98,6 +106,7 @@ final class Network {
         healed = true;
         links.clear();
         cuts.clear();
+        selectiveLosses.clear();
         lossPermille = 0;
         duplicationPermille = 0;
         delayMillis = 0;
@@ -114,6 +123,16 @@ final class Network {
             Message message = dice.of(confirms ? confirmations : remembered);
             cluster.coverage().count(Coverage.Seen.REPLAYED);
             arriveIn(dice.between(0, 2_000), message);
+        }
+    }
+
+    /** Repeats the last messages to a member at once, also those that were lost. */
+    void replayTo(long member, int count) {
+        List<Message> its =
+                old.stream().filter(message -> message.to() == member).toList();
+        for (Message message : its.subList(Math.max(0, its.size() - count), its.size())) {
+            cluster.coverage().count(Coverage.Seen.REPLAYED);
+            arriveIn(dice.between(0, 4), message);
         }
     }
 
@@ -169,7 +188,9 @@ final class Network {
     }
 
     private boolean isLost(Message message) {
-        return dice.chance(lossPermille) || isCut(message.from(), message.to());
+        return dice.chance(lossPermille)
+                || selectiveLosses.stream().anyMatch(loss -> loss.test(message))
+                || isCut(message.from(), message.to());
     }
 
     /** Returns whether any member may be cut off from another one now. */
@@ -192,7 +213,7 @@ final class Network {
         int number = cluster.trace().leaves(message, millis);
         cluster.queue().in(millis, () -> {
             SimulatedMember receiver = cluster.members().get(message.to());
-            if (receiver == null || !receiver.isUp()) {
+            if (receiver == null || !receiver.isUp() || cluster.replacements().isTooOld(message, receiver)) {
                 cluster.trace().lost(message, number);
                 cluster.snapshotChecker().ends(message, true);
                 unreachable(message);
@@ -200,7 +221,7 @@ final class Network {
             } else if (message.type() == MessageType.INSTALL_SNAPSHOT) {
                 unpack(sent, number, message, receiver);
             } else {
-                step(sent, message, receiver);
+                step(sent, cluster.aimedFaults().arriving(message, receiver), receiver);
             }
         });
     }
@@ -214,6 +235,8 @@ final class Network {
         receiver.call(host -> {
             cluster.leaderChecker().hears(receiver, message);
             cluster.commitChecker().hears(receiver, message);
+            cluster.safetyChecker().hears(receiver, message);
+            cluster.situations().hears(receiver, message);
             host.step(message);
             cluster.leaderChecker().heard(receiver, message);
         });

@@ -3,7 +3,6 @@ package dev.keelraft.testkit;
 import dev.keelraft.ProposalResult;
 import dev.keelraft.RawNode;
 import dev.keelraft.Status;
-import dev.keelraft.Storage;
 import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.ConfChange.Change;
 import dev.keelraft.model.ConfChange.ChangeType;
@@ -12,49 +11,26 @@ import dev.keelraft.model.NodeId;
 import dev.keelraft.testkit.Violation.Rule;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Changes the members and replaces disks as the documentation describes: one step after the other, each repeated until
- * it has taken effect.
- */
+/** Changes the members and the leader as the documentation describes. */
 final class Operator {
     private static final int MAX_MEMBERS = 7;
-    private static final long RETRY_MILLIS = 300;
-
-    /**
-     * The interval at which the operator checks whether a change has taken effect. It is short because the first member
-     * applies a change only a moment before the others.
-     */
-    private static final long LOOK_MILLIS = 10;
-
     private final SimulatedCluster cluster;
     private final Dice dice;
-
-    /** The member whose disk is being replaced; no other change starts meanwhile. */
-    private @Nullable SimulatedMember replacing;
-
-    /** The number of the current replacement; steps of earlier ones are ignored. */
-    private int procedure;
 
     private long lastProposal = -1_000_000;
     private long proposals;
 
+    /** The member that {@link #buildUp} adds, or has added last. */
+    private @Nullable SimulatedMember recruit;
+
+    /** The index of the highest change that a leader has accepted. */
+    private long acceptedIndex;
+
     Operator(SimulatedCluster cluster, Dice dice) {
         this.cluster = cluster;
         this.dice = dice;
-    }
-
-    boolean isBusy() {
-        return replacing != null;
-    }
-
-    /** Returns whether the disk of a member is being replaced. */
-    boolean isReplacing(SimulatedMember member) {
-        return replacing == member;
     }
 
     // ---------------------------------------------------------------- single changes
@@ -163,11 +139,11 @@ final class Operator {
             finish();
             return false;
         }
-        return replacing == null;
+        return !cluster.replacements().isBusy();
     }
 
     /* Some operators do not wait for the result, and repeat the request at once. */
-    private void propose(ConfChange change) {
+    void propose(ConfChange change) {
         ConfState known = cluster.safetyChecker().newestConfiguration();
         ask(change, known);
         long asked = ++proposals;
@@ -188,7 +164,9 @@ final class Operator {
                         return;
                     }
                     ProposalResult result = node.proposeConfChange(change);
-                    if (!result.isAccepted()) {
+                    if (result.isAccepted()) {
+                        acceptedIndex = Math.max(acceptedIndex, result.index());
+                    } else {
                         cluster.coverage().count(Coverage.Seen.CHANGE_REFUSED);
                     }
                 })));
@@ -203,6 +181,42 @@ final class Operator {
                 .anyMatch(each -> each.type() != ChangeType.REMOVE
                         && Members.names(known, each.nodeId())
                         && !Members.names(now, each.nodeId()));
+    }
+
+    long millisSinceProposal() {
+        return cluster.queue().now() - lastProposal;
+    }
+
+    /** Returns whether each proposed change is committed or replaced by a committed entry, and none will be repeated. */
+    boolean hasSettled() {
+        return millisSinceProposal() > 100 && cluster.safetyChecker().decidedIndex() >= acceptedIndex;
+    }
+
+    /** Takes one step towards a group of at least three voters whose incarnations the configuration names. */
+    void buildUp() {
+        ConfState members = cluster.safetyChecker().newestConfiguration();
+        if (members.voters().size() >= 3) {
+            recordIncarnation(members);
+        } else if (!members.learners().isEmpty() && cluster.allows(Fault.Kind.PROMOTE)) {
+            promote(dice.nextInt(64));
+        } else if (cluster.allows(Fault.Kind.ADD_MEMBER) && mayChange()) {
+            if (recruit == null || cluster.safetyChecker().configurations().hasJoined(recruit.id())) {
+                recruit = cluster.newMember();
+                recruit.start();
+            }
+            propose(ConfChange.of(new Change(ChangeType.ADD_LEARNER, recruit.id(), recruit.incarnation())));
+        }
+    }
+
+    private void recordIncarnation(ConfState members) {
+        if (mayChange()) {
+            cluster.memberList().stream()
+                    .filter(member -> Members.names(members, member.id())
+                            && members.incarnation(member.id()) != member.incarnation())
+                    .findFirst()
+                    .ifPresent(member ->
+                            propose(ConfChange.of(new Change(ChangeType.UPDATE, member.id(), member.incarnation()))));
+        }
     }
 
     private static int size(ConfState members) {
@@ -294,7 +308,7 @@ final class Operator {
                     return;
                 }
                 long ticks = leader.ticks() - begun;
-                if (ticks > cluster.setup().electionTicks()) {
+                if (ticks > leader.electionTicks()) {
                     throw new Violation(
                             Rule.LIVENESS,
                             "node " + leader.id() + " still transfers leadership to " + target + " after " + ticks
@@ -334,147 +348,8 @@ final class Operator {
 
     private void askForRead(SimulatedMember member) {
         if (!member.isPaused() && member.isLeader()) {
-            member.call(
-                    host -> host.query(Registers.question(1), cluster.setup().leases(), Host.Reply.IGNORED));
+            member.call(host -> host.query(Registers.question(1), member.promiseTicks() > 0, Host.Reply.IGNORED));
         }
-    }
-
-    // ---------------------------------------------------------------- lost disks
-
-    /**
-     * Replaces a disk by an empty one or by an old copy. With incarnations the member returns under its own id, as a
-     * learner first; without them another member takes its place.
-     */
-    boolean loseDisk(int place, boolean backup) {
-        ConfState members = cluster.safetyChecker().newestConfiguration();
-        SimulatedMember lost =
-                cluster.memberList().get(place % cluster.memberList().size());
-        if (!canSpare(members, lost)) {
-            return false;
-        }
-        boolean keepsName = cluster.setup().incarnations();
-        SimulatedDisk disk = backup && keepsName ? lost.backup() : null;
-        replace(lost, disk != null ? disk : cluster.emptyDisk(lost.id()), keepsName);
-        return true;
-    }
-
-    private void replace(SimulatedMember lost, SimulatedDisk disk, boolean keepsName) {
-        replacing = lost;
-        procedure++;
-        cluster.diskExchanged();
-        lost.exchangeDisk(disk);
-        if (keepsName) {
-            until(() -> isNamed(lost), () -> Optional.of(learner(lost)), () -> {
-                lost.taken();
-                lost.start();
-                cluster.coverage().count(Coverage.Seen.NEW_INCARNATION);
-                promoteUntilDone(lost);
-            });
-        } else {
-            until(
-                    () -> !cluster.safetyChecker().configurations().isMember(lost.id()),
-                    () -> Optional.of(ConfChange.of(new Change(ChangeType.REMOVE, lost.id()))),
-                    () -> {
-                        lost.retire();
-                        SimulatedMember next = cluster.newMember();
-                        next.start();
-                        until(
-                                () -> cluster.safetyChecker().configurations().isMember(next.id()),
-                                () -> Optional.of(learner(next)),
-                                () -> promoteUntilDone(next));
-                    });
-        }
-    }
-
-    /**
-     * Handles a node with a replaced disk that has stopped because it lacks entries that it acknowledged: a leader or a
-     * late message referred to the old disk. The member gets an empty disk, as an operator would decide who cannot tell
-     * the cause; unless the group needs the member, or has removed it.
-     */
-    void lossNoticed(SimulatedMember member) {
-        List<Long> voters = cluster.safetyChecker().newestConfiguration().voters();
-        boolean isNeeded = voters.contains(member.id()) && voters.size() < 3;
-        if (replacing != null && replacing != member) {
-            cluster.queue().in(RETRY_MILLIS, () -> lossNoticed(member));
-        } else if (isNeeded || (replacing == null && cluster.removals().runsOn(member))) {
-            cluster.restartLater(member);
-        } else if (!member.isRemoved()) {
-            replace(member, cluster.emptyDisk(member.id()), true);
-        }
-    }
-
-    private void promoteUntilDone(SimulatedMember member) {
-        until(
-                () -> cluster.safetyChecker().newestConfiguration().voters().contains(member.id()),
-                () -> Optional.of(ConfChange.of(new Change(ChangeType.ADD_VOTER, member.id(), member.incarnation()))),
-                () -> replacing = null);
-    }
-
-    private static ConfChange learner(SimulatedMember member) {
-        return ConfChange.of(new Change(ChangeType.ADD_LEARNER, member.id(), member.incarnation()));
-    }
-
-    private boolean isNamed(SimulatedMember member) {
-        return cluster.safetyChecker().newestConfiguration().incarnation(member.id()) == member.incarnation();
-    }
-
-    private void until(BooleanSupplier done, Supplier<Optional<ConfChange>> change, Runnable then) {
-        until(procedure, 0, done, change, then);
-    }
-
-    private void until(
-            int of, long proposeAt, BooleanSupplier done, Supplier<Optional<ConfChange>> change, Runnable then) {
-        if (of != procedure) {
-            return;
-        }
-        if (done.getAsBoolean()) {
-            then.run();
-            return;
-        }
-        long now = cluster.queue().now();
-        if (now >= proposeAt) {
-            if (cluster.safetyChecker().newestConfiguration().isJoint()) {
-                finish();
-            } else {
-                change.get().ifPresent(this::propose);
-            }
-        }
-        long next = now >= proposeAt ? now + RETRY_MILLIS : proposeAt;
-        cluster.queue().in(LOOK_MILLIS, () -> until(of, next, done, change, then));
-    }
-
-    /* Returns whether the group keeps a majority without this voter, whatever is decided or on its way. */
-    private boolean canSpare(ConfState members, SimulatedMember lost) {
-        if (replacing != null
-                || members.isJoint()
-                || members.voters().size() < 3
-                || !members.voters().contains(lost.id())
-                || cluster.queue().now() - lastProposal < 10_000) {
-            return false;
-        }
-        for (SimulatedMember member : cluster.memberList()) {
-            if (!member.isTrustworthy() || !member.isUp() || hasOpenChange(member)) {
-                return false;
-            }
-        }
-        return true;
-    }
-
-    private boolean hasOpenChange(SimulatedMember member) {
-        Storage log = member.expectedLog().written();
-        if (member.status().map(Status::lastIndex).orElse(0L) > log.lastIndex()) {
-            return true;
-        }
-        for (long i = Math.max(
-                        log.firstIndex(),
-                        cluster.safetyChecker().configurations().newestIndex() + 1);
-                i <= log.lastIndex();
-                i++) {
-            if (MemoryLogs.entry(log, i).type().isConfChange()) {
-                return true;
-            }
-        }
-        return false;
     }
 
     // ---------------------------------------------------------------- what hosts may say at any time

@@ -10,6 +10,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /**
  * Checks that reads are linearizable (thesis 6.4): a read sees everything that was committed when it was requested, and
@@ -25,6 +27,9 @@ final class ReadChecker {
     /** When each member last confirmed the leader of a term. */
     private final Map<Long, Map<Long, Long>> answered = new HashMap<>();
 
+    /** Until when each member has promised the leader of a term not to vote, by the slowest clock. */
+    private final Map<Long, Map<Long, Long>> promised = new HashMap<>();
+
     private record Asked(long at, long committed, long ledTerm, boolean isDeposed, ReadPolicy policy) {}
 
     ReadChecker(SimulatedCluster cluster) {
@@ -35,10 +40,16 @@ final class ReadChecker {
         asked.remove(member.id());
     }
 
-    void leaves(Message message) {
+    void leaves(SimulatedMember member, Message message) {
         if (message.type() == MessageType.HEARTBEAT_RESPONSE) {
             answered.computeIfAbsent(message.term(), any -> new HashMap<>())
                     .put(message.from(), cluster.queue().now());
+            // A crash before the first sync ends a promise at any time.
+            long millis = member.hasSynced()
+                    ? member.promiseTicks() * 105L * cluster.setup().tickMillis() / 100
+                    : 0;
+            promised.computeIfAbsent(message.term(), any -> new HashMap<>())
+                    .merge(message.from(), cluster.queue().now() + millis, Math::max);
         }
     }
 
@@ -78,6 +89,25 @@ final class ReadChecker {
         }
         if (read.policy() == ReadPolicy.LINEARIZABLE) {
             checkConfirmed(member, read, members);
+        } else if (cluster.setup().mayHaveLeases()) {
+            checkPromised(member, read, members);
+        }
+    }
+
+    private void checkPromised(SimulatedMember member, Asked read, List<ConfState> members) {
+        Set<Long> bound = new TreeSet<>(List.of(member.id()));
+        promised.getOrDefault(read.ledTerm(), Map.of()).forEach((id, until) -> {
+            if (until > read.at()) {
+                bound.add(id);
+            }
+        });
+        Predicate<ConfState> isEnough = some -> Members.isQuorum(some, bound);
+        if (members.stream().noneMatch(isEnough)
+                && !cluster.safetyChecker().configurations().holdsOfRecent(isEnough)) {
+            throw new Violation(
+                    Rule.LINEARIZABILITY,
+                    "node " + member.id() + " answers a read by its lease of term " + read.ledTerm() + ", but only "
+                            + bound + " of " + members.get(0) + " are bound by a promise");
         }
     }
 

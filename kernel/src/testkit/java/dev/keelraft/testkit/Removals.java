@@ -2,6 +2,7 @@ package dev.keelraft.testkit;
 
 import dev.keelraft.Storage;
 import dev.keelraft.model.ConfState;
+import dev.keelraft.model.NodeId;
 
 /**
  * Stops members that were removed. Some continue to run for a while, and must not disturb the group; others stop as
@@ -10,6 +11,7 @@ import dev.keelraft.model.ConfState;
 final class Removals {
     private final SimulatedCluster cluster;
     private final Dice dice;
+    private long spared = NodeId.NONE;
 
     Removals(SimulatedCluster cluster, Dice dice) {
         this.cluster = cluster;
@@ -37,12 +39,21 @@ final class Removals {
      */
     private void retire() {
         for (SimulatedMember member : cluster.memberList()) {
-            if (runsOn(member) && !cluster.operator().isReplacing(member) && dice.chance(300) && allHaveNoted()) {
+            if (runsOn(member)
+                    && member.id() != spared
+                    && !cluster.replacements().isReplacing(member)
+                    && dice.chance(300)
+                    && allHaveNoted()) {
                 member.retire();
             }
         }
         cluster.forgetRetired();
         cluster.queue().in(1_000, this::retire);
+    }
+
+    /** Lets one member run until it learns of its removal; none for {@link NodeId#NONE}. */
+    void spare(long id) {
+        spared = id;
     }
 
     /** Returns whether a removed member still runs. */

@@ -147,6 +147,11 @@ final class SafetyChecker {
 
     // ---------------------------------------------------------------- messages
 
+    /** Records a message that a node is about to receive. */
+    void hears(SimulatedMember member, Message message) {
+        electionChecker.hears(member, message, progress(member));
+    }
+
     void leaves(SimulatedMember member, Message message) {
         MessageType type = message.type();
         if (type == MessageType.APPEND || type == MessageType.HEARTBEAT || type == MessageType.INSTALL_SNAPSHOT) {
@@ -172,7 +177,7 @@ final class SafetyChecker {
         }
         electionChecker.leaves(member, message, progress(member));
         cluster.commitChecker().leaves(member, message);
-        readChecker.leaves(message);
+        readChecker.leaves(member, message);
         cluster.trace().sent(message);
     }
 
@@ -272,6 +277,7 @@ final class SafetyChecker {
         }
         newestTerm = Math.max(newestTerm, term);
         cluster.queue().in(0, () -> cluster.operator().doubt(member.id()));
+        cluster.aimedFaults().elected(member);
         Storage log = member.expectedLog().written();
         for (int i = decided.size() - 1; i >= 0 && i + 1 >= log.firstIndex(); i--) {
             if (decidedIn.get(i) < term && !MemoryLogs.holds(log, decided.get(i))) {
@@ -287,6 +293,7 @@ final class SafetyChecker {
 
     /** Checks a Ready that a member is about to append. */
     void appends(SimulatedMember member, Ready ready) {
+        electionChecker.stores(member, ready.hardState(), progress(member));
         Snapshot snapshot = ready.snapshot();
         Storage log = member.expectedLog().written();
         if (snapshot.index() > log.snapshot().index()
@@ -492,6 +499,7 @@ final class SafetyChecker {
         of.newestChange = 0;
         of.closedTerm = 0;
         readChecker.restarted(member);
+        electionChecker.started(member);
         cluster.commitChecker().started(member, founding.voters().contains(member.id()) ? founders : 0);
     }
 

@@ -26,19 +26,22 @@ public record Schedule(List<Fault> faults) {
      * Draws a schedule. It uses only some kinds of faults, so that runs differ in what happens often and what never
      * happens.
      */
-    static Schedule draw(SimulationOptions options, Dice dice) {
-        if (options.faultsPerMinute() == 0) {
+    static Schedule draw(SimulationOptions options, long seed) {
+        List<Fault.Kind> allowed = new ArrayList<>(options.kinds());
+        boolean aims = allowed.remove(Fault.Kind.AIMED) && Variety.of(seed) != Variety.FIXED;
+        if (options.faultsPerMinute() == 0 || allowed.isEmpty()) {
             return NONE;
         }
+        Dice dice = new Dice(~seed);
         List<Fault.Kind> kinds = new ArrayList<>();
         int share = dice.of(List.of(150, 350, 700, 1000));
-        for (Fault.Kind kind : options.kinds()) {
+        for (Fault.Kind kind : allowed) {
             if (dice.chance(share)) {
                 kinds.add(kind);
             }
         }
         if (kinds.isEmpty()) {
-            kinds.addAll(options.kinds());
+            kinds.addAll(allowed);
         }
         long pause = 2L * 60_000 / options.faultsPerMinute();
         List<Fault> faults = new ArrayList<>();
@@ -54,6 +57,11 @@ public record Schedule(List<Fault> faults) {
                     dice.nextInt(64),
                     dice.nextInt(1000),
                     dice.of(List.of(50, 400, 1_500, 4_000)) + dice.nextInt(400)));
+        }
+        for (int left = aims ? dice.nextInt(4) : 0; left > 0; left--) {
+            long at = dice.chance(700) ? 0 : options.millis() / dice.between(2, 6);
+            faults.add(new Fault(
+                    at, Fault.Kind.AIMED, 0, dice.nextInt(64), dice.between(400, 999), options.millis() - at));
         }
         return new Schedule(faults);
     }

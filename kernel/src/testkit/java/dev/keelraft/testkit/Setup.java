@@ -26,6 +26,8 @@ import java.util.List;
  * @param thinkMillis the longest pause of a client between two commands
  * @param clients the number of clients
  * @param choices the hosts' choices where the documentation leaves one
+ * @param variety how the settings of the members relate to each other
+ * @param memberSettings what each start of a member draws instead of the settings above
  */
 record Setup(
         int members,
@@ -46,51 +48,60 @@ record Setup(
         int applyMillis,
         int thinkMillis,
         int clients,
-        HostChoices choices) {
+        HostChoices choices,
+        Variety variety,
+        MemberSettings memberSettings) {
 
     /** The bits for all members. */
     static final int ALL = -1;
 
     static Setup draw(SimulationOptions options, long seed, Dice dice) {
-        boolean checkQuorum = dice.chance(800);
+        Variety variety = Variety.of(seed);
+        boolean plain = variety == Variety.DEFAULTS;
+        boolean checkQuorum = dice.chance(800) || plain;
         return new Setup(
                 options.members() > 0 ? options.members() : dice.of(List.of(1, 2, 3, 3, 3, 3, 4, 5, 5)),
                 dice.nextInt(1 << 10) & (dice.chance(500) ? -1 : 0),
                 options.tickMillis(),
                 10,
-                dice.chance(700) ? 1 : dice.between(2, 4),
-                dice.chance(700) ? ALL : dice.nextInt(1 << 10) & (dice.chance(500) ? -1 : 0),
+                plain || dice.chance(700) ? 1 : dice.between(2, 4),
+                plain || dice.chance(700) ? ALL : dice.nextInt(1 << 10) & (dice.chance(500) ? -1 : 0),
                 checkQuorum,
-                checkQuorum && dice.chance(400),
-                dice.chance(850),
+                !plain && checkQuorum && dice.chance(400),
+                plain || dice.chance(850),
                 // Not by the dice, so that the other seeds that were written down replay the same runs.
-                Math.floorMod(seed, 5) != 4,
-                dice.chance(400),
-                dice.chance(150),
-                dice.chance(500),
+                plain || Math.floorMod(seed, 5) != 4,
+                dice.chance(variety == Variety.FIXED ? 400 : 700),
+                !plain && dice.chance(150),
+                !plain && dice.chance(500),
                 dice.of(List.of(70, 400)),
                 dice.of(List.of(5, 20, 100, 400)),
                 dice.of(List.of(1, 5, 100)),
                 options.thinkMillis() > 0 ? options.thinkMillis() : dice.of(List.of(20, 200, 1_000)),
                 options.clients() >= 0 ? options.clients() : dice.between(2, 6),
-                options.choices().apply(dice));
+                options.choices().apply(dice),
+                variety,
+                variety == Variety.UNEQUAL ? MemberSettings.draw(dice) : MemberSettings.NONE);
     }
 
     /** Returns the settings of a member's node. */
     RaftConfig.Builder config(SimulatedMember member, Dice random) {
         RaftConfig.Builder builder = RaftConfig.builder(member.id(), random)
-                .electionTicks(electionTicks)
+                .incarnation(member.incarnation())
+                .asyncStorageWrites(isPipelined(member.id()));
+        if (variety == Variety.DEFAULTS) {
+            return builder;
+        }
+        builder.electionTicks(electionTicks)
                 .heartbeatTicks(heartbeatTicks)
                 .preVote(isSet(preVotes, member.id()))
                 .checkQuorum(checkQuorum)
                 .leaseReads(leases)
                 .stepDownOnRemoval(stepDownOnRemoval)
                 .announceCommits(announceCommits)
-                .incarnation(member.incarnation())
                 // Sometimes a host forgets to report whether a snapshot arrived.
                 .snapshotTimeoutTicks(4 * electionTicks)
-                .priority(priorities ? (int) (member.id() % 3) : 0)
-                .asyncStorageWrites(isPipelined(member.id()));
+                .priority(priorities ? (int) (member.id() % 3) : 0);
         if (small) {
             builder.maxMessageBytes(100)
                     .maxReadyBytes(150)
@@ -103,7 +114,35 @@ record Setup(
         return builder;
     }
 
-    boolean isPipelined(long id) {
+    int longestElectionTicks() {
+        return memberSettings.differ(MemberSettings.Setting.ELECTION_TICKS)
+                ? MemberSettings.LONGEST_ELECTION_TICKS
+                : electionTicks;
+    }
+
+    /** Returns the longest election timeout that a member may have. Limits on waiting are multiples of it. */
+    int timeoutMillis() {
+        return longestElectionTicks() * tickMillis;
+    }
+
+    /** Returns by how much the default timeout for a lost snapshot extends the limits on waiting. */
+    long snapshotWaitMillis() {
+        return variety == Variety.DEFAULTS ? 60L * timeoutMillis() : 0;
+    }
+
+    boolean mayHaveLeases() {
+        return leases || memberSettings.differ(MemberSettings.Setting.LEASES);
+    }
+
+    boolean mayHavePriorities() {
+        return priorities || memberSettings.differ(MemberSettings.Setting.PRIORITY);
+    }
+
+    boolean mayLackPreVote() {
+        return preVotes != ALL || memberSettings.differ(MemberSettings.Setting.PRE_VOTE);
+    }
+
+    private boolean isPipelined(long id) {
         return isSet(pipelined, id);
     }
 

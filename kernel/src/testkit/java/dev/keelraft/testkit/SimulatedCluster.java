@@ -38,6 +38,10 @@ final class SimulatedCluster {
     private final TreeMap<Long, SimulatedMember> members = new TreeMap<>();
     private final Operator operator;
     private final Removals removals;
+    private final Replacements replacements = new Replacements(this);
+    private final Situations situations = new Situations(this);
+    private final AimedFaults aimedFaults;
+    private final Rescues rescues;
     private final Clients clients;
     private long lastId;
     private boolean disksWereExchanged;
@@ -67,6 +71,9 @@ final class SimulatedCluster {
         this.operator = new Operator(this, dice.fork());
         this.removals = new Removals(this, dice.fork());
         this.clients = new Clients(this, dice.fork(), setup.clients());
+        Dice aside = dice.aside();
+        this.aimedFaults = new AimedFaults(this, aside.fork());
+        this.rescues = new Rescues(this, aside.fork());
     }
 
     Host.Factory hosts() {
@@ -117,6 +124,22 @@ final class SimulatedCluster {
         return operator;
     }
 
+    Replacements replacements() {
+        return replacements;
+    }
+
+    Situations situations() {
+        return situations;
+    }
+
+    AimedFaults aimedFaults() {
+        return aimedFaults;
+    }
+
+    Rescues rescues() {
+        return rescues;
+    }
+
     Removals removals() {
         return removals;
     }
@@ -135,12 +158,13 @@ final class SimulatedCluster {
     }
 
     int snapshotEntries() {
-        return snapshotEntries;
+        return aimedFaults.snapshotEntries(snapshotEntries);
     }
 
-    RaftConfig config(SimulatedMember member, Dice random) {
+    RaftConfig config(SimulatedMember member, Dice random, long settingsSeed) {
         RaftConfig.Builder builder =
                 setup.config(member, setup.choices().equalSeeds() ? new Dice(queue.now()) : random);
+        setup.memberSettings().drawInto(builder, setup, new Dice(settingsSeed));
         options.configure().accept(builder);
         return builder.build();
     }
@@ -150,6 +174,11 @@ final class SimulatedCluster {
         SimulatedMember member = new SimulatedMember(this, id, dice.fork(), List.of());
         members.put(id, member);
         return member;
+    }
+
+    /** Returns whether a process of this run has or had an id. */
+    boolean hasUsed(long id) {
+        return id >= 1 && id <= lastId;
     }
 
     SimulatedDisk emptyDisk(long member) {
@@ -163,6 +192,11 @@ final class SimulatedCluster {
     /** Returns whether a disk was ever replaced. Then the content of the disks does not show what was acknowledged. */
     boolean disksWereExchanged() {
         return disksWereExchanged;
+    }
+
+    /** Returns whether a fault of a kind may occur now. */
+    boolean allows(Fault.Kind kind) {
+        return !healed && options.kinds().contains(kind);
     }
 
     /** Returns whether the time of faults is over. */
@@ -200,10 +234,11 @@ final class SimulatedCluster {
     /** Runs the simulation; throws the first violated rule. */
     void run() {
         start();
+        rescues.plan();
         queue.runUntil(options.millis());
         endFaults();
         if (setup.clients() > 0) {
-            new AvailabilityChecker(this, dice.fork(), setup.electionTicks() * setup.tickMillis()).check();
+            new AvailabilityChecker(this, dice.fork(), setup.timeoutMillis()).check();
         }
         recover();
         clients.check();
@@ -232,16 +267,16 @@ final class SimulatedCluster {
         memberList().forEach(this::restart);
         long before = clients.completed();
         long decided = safetyChecker.decidedIndex();
-        long timeout = (long) setup.electionTicks() * setup.tickMillis();
+        long timeout = setup.timeoutMillis();
         long start = queue.now();
         // Without pre-votes, a member that cannot win may campaign first, again and again. So may removed members.
         // If only one of three members can win, it fails 25 times in a row in about one of 4,000 such cases.
-        boolean disturbed = setup.preVotes() != Setup.ALL
-                || setup.priorities()
+        boolean disturbed = setup.mayLackPreVote()
+                || setup.mayHavePriorities()
                 || members.size() > safetyChecker.newestConfiguration().voters().size();
         long patience = disturbed ? 6 : 1;
         queue.runFor(
-                patience * RECOVERY_TIMEOUTS * timeout + options.thinkMillis(),
+                patience * RECOVERY_TIMEOUTS * timeout + options.thinkMillis() + setup.snapshotWaitMillis(),
                 setup.tickMillis(),
                 () -> leader().isPresent()
                         && (setup.clients() == 0 || clients.completed() > before)
@@ -263,6 +298,7 @@ final class SimulatedCluster {
         LivenessChecker livenessChecker = new LivenessChecker(this, dice.fork(), timeout);
         livenessChecker.handOver();
         settle(timeout);
+        livenessChecker.removeLearner(() -> settle(timeout));
         livenessChecker.grow();
         settle(timeout);
         livenessChecker.shrink();
@@ -271,7 +307,7 @@ final class SimulatedCluster {
 
     private void settle(long timeout) {
         String left = "";
-        for (long end = queue.now() + SETTLING_TIMEOUTS * timeout; queue.now() < end; ) {
+        for (long end = queue.now() + SETTLING_TIMEOUTS * timeout + setup.snapshotWaitMillis(); queue.now() < end; ) {
             queue.runUntil(queue.now() + timeout);
             operator.finish();
             left = unsettled();
@@ -298,7 +334,7 @@ final class SimulatedCluster {
         if (clients.areForgotten()) {
             return "a host has not answered a read";
         }
-        if (operator.isBusy()) {
+        if (replacements.isBusy()) {
             return "the replacement of a disk is not finished";
         }
         ConfState newest = safetyChecker.newestConfiguration();
@@ -400,7 +436,7 @@ final class SimulatedCluster {
                 continue;
             }
             member.status().ifPresent(status -> {
-                commitChecker.look(member, setup.electionTicks());
+                commitChecker.look(member, member.electionTicks());
                 member.config().ifPresent(config -> leaderChecker.look(member, config, status));
                 for (Status.Peer peer : status.peers()) {
                     if (peer.match() >= peer.next()
@@ -463,8 +499,8 @@ final class SimulatedCluster {
             case SLOW_DISK -> member.slowDisk(20 + fault.amount() / 4, fault.millis());
             case STALLED_DISK -> member.stallDisk(fault.millis());
             case CLOCK -> clock(member, fault);
-            case WIPE -> done = operator.loseDisk(fault.member(), false);
-            case BACKUP -> done = operator.loseDisk(fault.member(), true);
+            case WIPE -> done = replacements.loseDisk(fault.member(), false);
+            case BACKUP -> done = replacements.loseDisk(fault.member(), true);
             case TRANSFER -> operator.transfer(fault.other());
             case CAMPAIGN -> operator.campaign(member);
             case FORGET_LEADER -> operator.forgetLeader(member);
@@ -480,6 +516,7 @@ final class SimulatedCluster {
             }
             case DISK_ERROR -> done = member.failDisk(1 + fault.amount() % 20, fault.amount() % 5 == 0);
             case DISK_FULL -> done = member.fillDisk(fault.millis());
+            case AIMED -> aimedFaults.begin(fault);
         }
         if (done) {
             coverage.count(fault.kind());
@@ -514,17 +551,18 @@ final class SimulatedCluster {
                 yield fault.kind() + " " + halves.values();
             }
             case ONE_WAY -> fault.kind() + (fault.other() % 2 == 0 ? ", mute" : ", deaf");
+            case AIMED -> fault.kind() + " at " + AimedFaults.Aim.of(fault);
             default -> fault.kind().name();
         };
     }
 
     /* Leases rely on clocks of nearly equal speed; without leases clocks may run at any speed. */
     private void clock(SimulatedMember member, Fault fault) {
-        member.clock(setup.leases() ? 96 + fault.amount() % 9 : 40 + fault.amount() % 200);
+        member.clock(setup.mayHaveLeases() ? 96 + fault.amount() % 9 : 40 + fault.amount() % 200);
         queue.in(4 * fault.millis(), () -> member.clock(100));
     }
 
-    private void crash(SimulatedMember member, boolean power, long millis) {
+    void crash(SimulatedMember member, boolean power, long millis) {
         if (!member.isUp()) {
             return;
         }

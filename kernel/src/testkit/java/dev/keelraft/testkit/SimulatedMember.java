@@ -31,6 +31,7 @@ final class SimulatedMember {
     private final DurabilityChecker durabilityChecker;
     private SimulatedDisk disk;
     private @Nullable SimulatedDisk backup;
+    private long backupCommit;
     private long incarnation;
 
     /** True if the disk was replaced and the group has not added the new one yet. */
@@ -57,6 +58,20 @@ final class SimulatedMember {
     private int clockPercent = 100;
     private int ticker;
     private long ticks;
+
+    /** True if the process gets its ticks by {@link Host#passTicks}. */
+    private boolean passesTicks;
+
+    /** How many ticks the host has allowed to leave out, and how many of these have passed. */
+    private int quietTicks;
+
+    private int skippedTicks;
+
+    /** The settings of the running process, or of the last one. */
+    private @Nullable RaftConfig settings;
+
+    private long settingsSeed;
+    private long stoppedAt;
 
     private long diskMillis = 2;
     private long stalledUntil;
@@ -111,6 +126,29 @@ final class SimulatedMember {
         return process == null ? Optional.empty() : Optional.of(process.config());
     }
 
+    /** Returns the election timeout of the running process, or of the last one. */
+    int electionTicks() {
+        return settings == null ? cluster.setup().electionTicks() : settings.electionTicks();
+    }
+
+    boolean hasPreVote() {
+        return settings == null || settings.preVote();
+    }
+
+    /** Returns for how many ticks the running process, or the last one, promises a leader not to vote. */
+    int promiseTicks() {
+        return settings == null ? 0 : promiseTicks(settings);
+    }
+
+    private static int promiseTicks(RaftConfig config) {
+        return config.leaseReads() ? config.electionTicks() : 0;
+    }
+
+    /** Returns whether the member has synced anything to its disk. */
+    boolean hasSynced() {
+        return !expectedLog.durable().hardState().isEmpty();
+    }
+
     /** Returns whether the process is storing a leader's snapshot. */
     boolean isInstalling() {
         return process != null && process.isInstalling();
@@ -121,6 +159,11 @@ final class SimulatedMember {
         return process != null
                 && process.host() instanceof PipelinedHost
                 && cluster.setup().choices().sendsAtOnce();
+    }
+
+    /** Returns whether the process runs a loop of this package, which adds no protocol to that of the kernel. */
+    boolean hasPlainLoop() {
+        return host() instanceof HostLoop;
     }
 
     /** Returns the number of ticks of all processes together. */
@@ -185,12 +228,38 @@ final class SimulatedMember {
         cluster.coverage().count(Coverage.Seen.UNSYNCED_LOST, lost);
         cluster.coverage().count(Coverage.Seen.UNSYNCED_SURVIVED, unsynced - lost);
         cluster.safetyChecker().started(this);
-        SimulatedProcess starting = new SimulatedProcess(cluster, this, dice, log);
+        RaftConfig config = drawSettings();
+        settings = config;
+        passesTicks = cluster.setup().variety() != Variety.FIXED && dice.nextBoolean();
+        SimulatedProcess starting = new SimulatedProcess(cluster, this, dice, log, config);
         process = starting;
+        cluster.situations().starts(this);
+        cluster.aimedFaults().starts(this);
         guarded(starting::run);
         ticker++;
         int tick = cluster.setup().tickMillis();
         tickAfter(ticker, cluster.setup().choices().ticksInStep() ? tick - startedAt % tick : dice.nextInt(tick) + 1L);
+    }
+
+    /*
+     * A start cannot know the promise of the process before. So a member may start with a shorter promise only if it was
+     * down for the longer one. After the faults a member keeps its settings, because the limits on waiting depend on them.
+     */
+    private RaftConfig drawSettings() {
+        Dice random = dice.fork();
+        if (cluster.setup().variety() == Variety.UNEQUAL && (settings == null || !cluster.isHealed())) {
+            long drawn = dice.nextLong();
+            long downTicks = (startedAt - stoppedAt) / cluster.setup().tickMillis();
+            if (downTicks >= promiseTicks() || promiseTicks(cluster.config(this, random, drawn)) >= promiseTicks()) {
+                settingsSeed = drawn;
+            }
+        }
+        return settings(random);
+    }
+
+    /** Returns the settings that the member has drawn last, with another source of random numbers. */
+    RaftConfig settings(Dice random) {
+        return cluster.config(this, random, settingsSeed);
     }
 
     void kill() {
@@ -246,6 +315,9 @@ final class SimulatedMember {
     private void stop() {
         process = null;
         paused = false;
+        stoppedAt = cluster.queue().now();
+        quietTicks = 0;
+        skippedTicks = 0;
         missedTicks = 0;
         deferred.clear();
         powerLossIn = 0;
@@ -291,7 +363,13 @@ final class SimulatedMember {
     void keepBackup(boolean copy) {
         if (copy) {
             backup = disk.copy();
+            backupCommit = expectedLog.durable().hardState().commit();
         }
+    }
+
+    /** Returns the commit index that was durable when the disk was last copied. */
+    long backupCommit() {
+        return backupCommit;
     }
 
     /** Returns an old copy of the disk, if there is one. */
@@ -320,7 +398,8 @@ final class SimulatedMember {
     }
 
     /** Records that the group has added the member with its new disk. */
-    void taken() {
+    void taken(long named) {
+        incarnation = named;
         diskExchanged = false;
     }
 
@@ -349,11 +428,9 @@ final class SimulatedMember {
         }
         paused = false;
         // With leases the host must first deliver all missed ticks. Without them hosts differ.
-        int ticks = cluster.setup().leases() ? missedTicks : Math.min(missedTicks, dice.of(List.of(0, 1, 1000)));
+        int ticks = promiseTicks() > 0 ? missedTicks : Math.min(missedTicks, dice.of(List.of(0, 1, 1000)));
         missedTicks = 0;
-        for (int i = 0; i < ticks; i++) {
-            tick();
-        }
+        tick(ticks);
         while (!paused && !deferred.isEmpty()) {
             deferred.remove().run();
         }
@@ -374,14 +451,45 @@ final class SimulatedMember {
             if (paused) {
                 missedTicks++;
             } else {
-                tick();
+                tick(1);
             }
         });
     }
 
-    private void tick() {
-        ticks++;
-        call(Host::tick);
+    private void tick(int count) {
+        if (!passesTicks) {
+            for (int i = 0; i < count; i++) {
+                ticks++;
+                call(Host::tick);
+            }
+            return;
+        }
+        ticks += count;
+        skippedTicks += count;
+        if (skippedTicks > quietTicks) {
+            int due = skippedTicks;
+            skippedTicks = 0;
+            call(host -> passTicks(host, due));
+        }
+    }
+
+    private void passTicks(Host host, int count) {
+        if (count > 1) {
+            cluster.coverage().count(Situation.TICKS_PASSED_AT_ONCE);
+        }
+        long before = changes;
+        int quiet = host.passTicks(count);
+        quietTicks = changes == before ? quiet : 0;
+    }
+
+    private void makeUpForTicks() {
+        Host host = host();
+        int due = skippedTicks;
+        skippedTicks = 0;
+        if (host != null && due > 0) {
+            passTicks(host, due);
+        }
+        quietTicks = 0;
     }
 
     /** Returns the highest number of messages sent between two ticks since the last call. */
@@ -449,7 +557,10 @@ final class SimulatedMember {
         changes++;
         SimulatedProcess acting = process;
         try {
-            action.run();
+            makeUpForTicks();
+            if (process == acting) {
+                action.run();
+            }
         } catch (Violation violation) {
             throw violation;
         } catch (RuntimeException | Error thrown) {
@@ -474,7 +585,7 @@ final class SimulatedMember {
             }
             cluster.coverage().count(Coverage.Seen.LOSS_NOTICED);
             end(false);
-            cluster.operator().lossNoticed(this);
+            cluster.replacements().lossNoticed(this);
         } else {
             throw new Violation(
                     Rule.NO_FAILURE, "the host of node " + id + " threw an unexpected exception: " + thrown, thrown);

@@ -29,12 +29,12 @@ final class SimulatedProcess implements Site {
 
     private int installing;
 
-    SimulatedProcess(SimulatedCluster cluster, SimulatedMember member, Dice dice, HostLog log) {
+    SimulatedProcess(SimulatedCluster cluster, SimulatedMember member, Dice dice, HostLog log, RaftConfig config) {
         this.cluster = cluster;
         this.member = member;
         this.dice = dice;
         this.log = log;
-        this.config = cluster.config(member, dice.fork());
+        this.config = config;
     }
 
     /** Starts the host, which may throw. */
@@ -89,7 +89,8 @@ final class SimulatedProcess implements Site {
 
     @Override
     public long applyMillis() {
-        return dice.nextInt(cluster.setup().applyMillis() + 1);
+        return dice.nextInt(cluster.setup().applyMillis() + 1)
+                + cluster.aimedFaults().applyDelayMillis(member);
     }
 
     @Override
@@ -99,6 +100,8 @@ final class SimulatedProcess implements Site {
         }
         member.sends(message);
         cluster.safetyChecker().leaves(member, message);
+        cluster.situations().leaves(member, message);
+        cluster.aimedFaults().leaves(member, message);
         cluster.network().send(message);
     }
 
@@ -185,6 +188,10 @@ final class SimulatedProcess implements Site {
         cluster.safetyChecker().appends(member, ready);
         member.expectedLog().append(ready);
         cluster.safetyChecker().stored(member, ready);
+        if (!ready.hardState().isEmpty()) {
+            cluster.aimedFaults().stored(member);
+            cluster.rescues().stored(member);
+        }
     }
 
     private void noteSave(Snapshot snapshot, long compactTo) {
@@ -329,6 +336,7 @@ final class SimulatedProcess implements Site {
     @Override
     public void configured(long index, ConfState members) {
         if (!isOver()) {
+            cluster.situations().configured(member, members);
             cluster.safetyChecker().configured(member, index, members);
         }
     }
@@ -336,6 +344,7 @@ final class SimulatedProcess implements Site {
     @Override
     public void asks(long number, ReadPolicy policy, long ledTerm) {
         if (!isOver()) {
+            cluster.situations().asks(member, ledTerm);
             cluster.safetyChecker().readChecker().asks(member, number, ledTerm, policy);
         }
     }

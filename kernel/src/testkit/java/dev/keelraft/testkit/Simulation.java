@@ -19,12 +19,12 @@ public final class Simulation {
 
     /** Runs the simulation of a seed. */
     public static Report run(SimulationOptions options, long seed) {
-        return run(options, seed, Schedule.draw(options, new Dice(~seed)));
+        return run(options, seed, Schedule.draw(options, seed));
     }
 
     /** Returns the faults that {@link #run(SimulationOptions, long)} uses for a seed. */
     public static Schedule schedule(SimulationOptions options, long seed) {
-        return Schedule.draw(options, new Dice(~seed));
+        return Schedule.draw(options, seed);
     }
 
     /** Runs the simulation of a seed with a given schedule of faults. */

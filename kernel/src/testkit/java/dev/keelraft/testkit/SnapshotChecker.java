@@ -80,7 +80,7 @@ final class SnapshotChecker {
                                 + " although the one at index " + sent.index + ", sent " + (now - sent.tick)
                                 + " ticks ago, is not installed yet");
             }
-            boolean isRecent = now - sent.tick < cluster.setup().electionTicks();
+            boolean isRecent = now - sent.tick < leader.electionTicks();
             same += isRecent && !sent.isLost && sent.index == index ? 1 : 0;
         }
         if (same >= SAME_SNAPSHOT) {
@@ -109,7 +109,7 @@ final class SnapshotChecker {
 
     /** Handles the end of a long silence. The leader cannot tell it from a restart, and waits only for an election timeout. */
     void answersAfterSilence(SimulatedMember leader, long receiver) {
-        long tick = leader.ticks() + cluster.setup().electionTicks();
+        long tick = leader.ticks() + leader.electionTicks();
         earlier(leader.id(), receiver).forEach(sent -> sent.retryTick = Math.min(sent.retryTick, tick));
     }
 

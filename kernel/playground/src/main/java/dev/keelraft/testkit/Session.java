@@ -96,7 +96,9 @@ final class Session {
                 1,
                 0,
                 0,
-                choices);
+                choices,
+                Variety.FIXED,
+                MemberSettings.NONE);
     }
 
     SimulatedCluster cluster() {
