@@ -91,7 +91,8 @@ final class Clients {
             throw new Violation(
                     Rule.LINEARIZABILITY,
                     "the operations on one register are not linearizable; the last one listed cannot be explained: "
-                            + operations.subList(from, operations.size()));
+                            + operations.subList(from, operations.size()),
+                    Duty.WAIT_FOR_INDEX);
         });
     }
 

@@ -77,14 +77,24 @@ final class ConfigurationHistory {
 
     /** Checks the members that a member takes from a snapshot. */
     void check(SimulatedMember member, Snapshot snapshot) {
+        check(member, "restores", snapshot);
+    }
+
+    /** Checks the members that a member gives its own snapshot. */
+    void checkSaved(SimulatedMember member, Snapshot snapshot) {
+        check(member, "saves", snapshot);
+    }
+
+    private void check(SimulatedMember member, String verb, Snapshot snapshot) {
         ConfState there = at(snapshot.index());
         // The first entries add the founders one by one.
         int founders = configurations.firstEntry().getValue().voters().size();
         if (snapshot.index() >= founders && !sameMembers(there, snapshot.confState())) {
             throw new Violation(
                     Rule.MEMBERSHIP,
-                    "node " + member.id() + " takes the members " + snapshot.confState() + " from " + snapshot
-                            + ", but at this index the members were " + there);
+                    "node " + member.id() + " " + verb + " " + snapshot + ", but at this index the members were "
+                            + there,
+                    Duty.SNAPSHOT_MEMBERS);
         }
     }
 

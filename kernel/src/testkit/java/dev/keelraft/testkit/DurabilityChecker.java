@@ -6,6 +6,7 @@ import dev.keelraft.model.Body;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.NodeId;
+import dev.keelraft.model.Snapshot;
 import dev.keelraft.testkit.Violation.Rule;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +36,44 @@ final class DurabilityChecker {
                 && (next.term() > last.term() || last.vote() == NodeId.NONE || next.vote() == last.vote());
         if (!ok) {
             throw new Violation(Rule.MONOTONY, "node " + member.id() + " goes back from " + last + " to " + next);
+        }
+    }
+
+    /** Checks the log under test directly after it has appended a Ready. */
+    void appended(Ready ready, Storage log) {
+        long end = member.expectedLog().written().lastIndex();
+        if (!ready.entries().isEmpty() && log.lastIndex() > end) {
+            throw suffixRemains(log, end);
+        }
+    }
+
+    /**
+     * Checks a log that the host writes itself. It may show an earlier state, but terms do not fall in any state.
+     */
+    void checkSuffix(Storage log) {
+        long end = member.expectedLog().written().lastIndex();
+        if (log.lastIndex() > end && end >= log.firstIndex() && log.term(end + 1) < log.term(end)) {
+            throw suffixRemains(log, end);
+        }
+    }
+
+    private Violation suffixRemains(Storage log, long end) {
+        return new Violation(
+                Rule.LOG_MATCHING,
+                "node " + member.id() + " has appended entries up to index " + end + ", but its log still ends at "
+                        + log.lastIndex(),
+                Duty.TRUNCATE_SUFFIX);
+    }
+
+    /** Checks a compaction before the expected log gets it. */
+    void compacts(Snapshot saved, long compactTo) {
+        long newest = Math.max(
+                saved.index(), member.expectedLog().written().snapshot().index());
+        if (compactTo > newest) {
+            throw new Violation(
+                    Rule.LOG_RECOVERY,
+                    "node " + member.id() + " compacts up to index " + compactTo + ", but its snapshot is at " + newest,
+                    Duty.COMPACT_WITHIN_SNAPSHOT);
         }
     }
 
@@ -75,6 +114,7 @@ final class DurabilityChecker {
                 Body.AppendResponse answer = (Body.AppendResponse) message.body();
                 if (!answer.rejected()) {
                     check(message, stored.term() == message.term(), stored);
+                    checkAcknowledgedTerm(message, disk, Math.min(answer.index(), disk.lastIndex()));
                     check(message, disk.lastIndex() >= answer.index(), "a log that ends at " + disk.lastIndex());
                 } else {
                     cluster.coverage().count(Coverage.Seen.APPEND_REJECTED);
@@ -83,6 +123,26 @@ final class DurabilityChecker {
             default -> {
                 // Other messages guarantee nothing.
             }
+        }
+    }
+
+    private void checkAcknowledgedTerm(Message answer, Storage disk, long index) {
+        SimulatedMember leader = cluster.members().get(answer.to());
+        if (leader == null
+                || leader.hasHadOtherDisk()
+                || cluster.safetyChecker().leaderOf(answer.term()) != leader.id()) {
+            return;
+        }
+        Storage sent = leader.expectedLog().written();
+        if (sent.hardState().term() == answer.term()
+                && index >= Math.max(sent.firstIndex(), disk.firstIndex())
+                && index <= sent.lastIndex()
+                && sent.term(index) != disk.term(index)) {
+            throw new Violation(
+                    Rule.DURABLE_BEFORE_PROMISED,
+                    answer + " acknowledges an entry of term " + sent.term(index)
+                            + ", but the disk still holds one of term " + disk.term(index),
+                    Duty.TRUNCATE_SUFFIX);
         }
     }
 
@@ -99,9 +159,11 @@ final class DurabilityChecker {
 
     private void check(Message message, boolean holds, Object onDisk) {
         if (!holds) {
+            boolean wasNotStored = onDisk.equals(member.expectedLog().written().hardState());
             throw new Violation(
                     Rule.DURABLE_BEFORE_PROMISED,
-                    message + " leaves node " + member.id() + " too early: its disk holds only " + onDisk);
+                    message + " leaves node " + member.id() + " too early: its disk holds only " + onDisk,
+                    wasNotStored ? Duty.STORE_HARD_STATE : Duty.SYNC_BEFORE_SENDING);
         }
     }
 }

@@ -79,7 +79,8 @@ final class ExpectedLog {
             throw new Violation(
                     Violation.Rule.LOG_RECOVERY,
                     "unexpected content of the log after a crash: " + difference
-                            + " (compared with everything that was appended)");
+                            + " (compared with everything that was appended)",
+                    Duty.KEEP_WHAT_IS_DURABLE);
         }
         int lost = unsynced.size() - survived;
         // A log must not show content on opening that a later crash could undo: this content is durable now.

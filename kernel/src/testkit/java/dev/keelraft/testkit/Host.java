@@ -12,7 +12,7 @@ import java.util.function.Consumer;
  * is requested from the site, which calls back. A crash is not announced: the simulator drops the object, and its
  * callbacks are never called.
  *
- * <p>{@link SerialHost} and {@link PipelinedHost} are the loops that the kernel's documentation shows.
+ * <p>{@link SerialHost} and {@link PipelinedHost} are the default hosts. {@code kernel/docs/async.md} has one to copy.
  */
 public interface Host {
     /** Handles a tick of this member's clock. */
@@ -34,6 +34,16 @@ public interface Host {
 
     /** Handles a message of another member. If it is a snapshot, its file has arrived too. */
     void step(Message message);
+
+    /**
+     * Handles a snapshot that another member has sent with {@link Site#sendSnapshot}.
+     *
+     * @param state the content of its file; ignored by default
+     * @since 0.6.0
+     */
+    default void stepSnapshot(Message message, byte[] state) {
+        step(message);
+    }
 
     /**
      * Executes a command of a client. A client that got no answer sends the same command again, here or to another

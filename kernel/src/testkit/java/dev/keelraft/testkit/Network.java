@@ -6,6 +6,7 @@ import dev.keelraft.model.MessageType;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -32,6 +33,8 @@ final class Network {
      * {@link #old}.
      */
     private final ArrayDeque<Message> oldConfirmations = new ArrayDeque<>();
+
+    private final IdentityHashMap<Message, SnapshotTransfer> transfers = new IdentityHashMap<>();
 
     private int lossPermille;
     private int duplicationPermille;
@@ -136,6 +139,15 @@ final class Network {
         }
     }
 
+    /** Lets a file travel with a message that is about to be sent. */
+    void attach(Message message, SnapshotTransfer transfer) {
+        transfers.put(message, transfer);
+    }
+
+    boolean hasTransfer(Message message) {
+        return transfers.containsKey(message);
+    }
+
     void send(Message message) {
         switch (message.type()) {
             case HEARTBEAT -> {
@@ -237,7 +249,12 @@ final class Network {
             cluster.commitChecker().hears(receiver, message);
             cluster.safetyChecker().hears(receiver, message);
             cluster.situations().hears(receiver, message);
-            host.step(message);
+            SnapshotTransfer transfer = transfers.isEmpty() ? null : transfers.get(message);
+            if (transfer == null) {
+                host.step(message);
+            } else {
+                host.stepSnapshot(message, transfer.state());
+            }
             cluster.leaderChecker().heard(receiver, message);
         });
     }
@@ -289,12 +306,17 @@ final class Network {
             case LATE -> dice.between(1_000, 8_000);
             case NEVER -> -1;
         };
-        if (millis >= 0) {
-            cluster.queue().in(millis, () -> {
+        SnapshotTransfer transfer = transfers.get(message);
+        if (millis >= 0 || transfer != null) {
+            cluster.queue().in(Math.max(0, millis), () -> {
                 if (!arrived) {
                     cluster.snapshotChecker().reportedLost(sender, message.to());
                 }
-                sender.call(host -> host.tell(node -> LeaderChecker.report(node, message.to(), arrived)));
+                if (transfer == null) {
+                    sender.call(host -> host.tell(node -> LeaderChecker.report(node, message.to(), arrived)));
+                } else {
+                    transfer.end(arrived);
+                }
             });
         }
     }

@@ -93,19 +93,36 @@ public final class Report {
         return Page.of(this);
     }
 
-    /** Returns the arguments of {@link SimulationMain} that repeat the run, if the options are the defaults. */
+    /**
+     * Returns what repeats the run: the arguments of {@link SimulationMain}, if that program can express the options.
+     * Otherwise, as with a host or a log of your own, it returns a call of {@link Simulation#check} for your test.
+     */
     public String command() {
-        return "--seed " + seed + " --schedule " + (schedule.faults().isEmpty() ? "none" : schedule);
+        String faults = schedule.faults().isEmpty() ? "none" : schedule.toString();
+        return cluster.options()
+                .arguments()
+                .map(others -> "--seed " + seed + " --schedule " + faults + others)
+                .orElse("Simulation.check(options, " + seed + "L, Schedule.parse(\"" + schedule + "\"));");
     }
 
-    /** Throws an {@code AssertionError} if a rule was violated, with the arguments that repeat the run. */
+    /**
+     * Throws an {@code AssertionError} if a rule was violated, with the {@link #command} that repeats the run.
+     * {@link Simulation#check} also shrinks the run, and writes its picture.
+     */
     public void check() {
-        violation.ifPresent(found -> {
-            throw new AssertionError(
-                    found.getMessage() + System.lineSeparator() + "after " + millis() + " ms; to repeat the run: "
-                            + command() + System.lineSeparator() + setup,
-                    found);
-        });
+        if (violation.isPresent()) {
+            throw failure("");
+        }
+    }
+
+    /** Returns the error for the violation, with a further line unless that is empty. */
+    AssertionError failure(String line) {
+        Violation found = violation.orElseThrow();
+        String end = System.lineSeparator();
+        return new AssertionError(
+                found.getMessage() + end + "after " + millis() + " ms; to repeat the run: " + command() + end
+                        + (line.isEmpty() ? "" : line + end) + setup,
+                found);
     }
 
     @Override

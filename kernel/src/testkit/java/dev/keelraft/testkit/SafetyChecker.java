@@ -455,7 +455,8 @@ final class SafetyChecker {
         if (entry.index() != of.applied + 1) {
             throw new Violation(
                     Rule.STATE_MACHINE_SAFETY,
-                    "node " + member.id() + " applies " + entry + " after index " + of.applied);
+                    "node " + member.id() + " applies " + entry + " after index " + of.applied,
+                    Duty.APPLY_ONCE);
         }
         if (entry.index() > decided.size() || !decided(entry.index()).equals(entry)) {
             // The node may return a committed entry before its Ready is written; then the entry must equal the one that

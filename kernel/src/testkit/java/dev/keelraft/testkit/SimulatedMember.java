@@ -581,7 +581,9 @@ final class SimulatedMember {
         } else if (thrown instanceof RaftFailedException failed) {
             boolean expected = mayLackAcknowledged && failed.failure() == FailureCause.LOG_LOSS;
             if (!expected) {
-                throw new Violation(Rule.NO_FAILURE, "node " + id + " has failed: " + failed.getMessage(), failed);
+                String cause = failed.getCause() == null ? "" : ": " + failed.getCause();
+                throw new Violation(
+                        Rule.NO_FAILURE, "node " + id + " has failed: " + failed.getMessage() + cause, failed);
             }
             cluster.coverage().count(Coverage.Seen.LOSS_NOTICED);
             end(false);

@@ -9,6 +9,7 @@ import dev.keelraft.model.Message;
 import dev.keelraft.model.Snapshot;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -106,6 +107,12 @@ final class SimulatedProcess implements Site {
     }
 
     @Override
+    public void sendSnapshot(Message message, byte[] state, Consumer<Boolean> arrived) {
+        cluster.network().attach(message, new SnapshotTransfer(member, this, message, state, arrived));
+        send(message);
+    }
+
+    @Override
     public void heardWhileResting(long other) {
         cluster.leaderChecker().heardWhileResting(member, other);
     }
@@ -171,6 +178,7 @@ final class SimulatedProcess implements Site {
             noteAppend(ready);
             try {
                 log.append(ready);
+                member.durabilityChecker().appended(ready, log.storage());
             } catch (NoRoomException full) {
                 undone();
                 cluster.queue().in(SimulatedMember.RETRY_MILLIS, this::begin);
@@ -196,6 +204,8 @@ final class SimulatedProcess implements Site {
 
     private void noteSave(Snapshot snapshot, long compactTo) {
         cluster.safetyChecker().snapshot(snapshot);
+        cluster.safetyChecker().configurations().checkSaved(member, snapshot);
+        member.durabilityChecker().compacts(snapshot, compactTo);
         member.expectedLog().saveSnapshot(snapshot, compactTo);
     }
 
@@ -215,6 +225,7 @@ final class SimulatedProcess implements Site {
     public void synced() {
         checkAlive();
         member.expectedLog().sync();
+        member.durabilityChecker().checkSuffix(log.storage());
         cluster.safetyChecker().synced(member);
         passPoint();
     }

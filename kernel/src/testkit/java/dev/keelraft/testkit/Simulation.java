@@ -1,6 +1,9 @@
 package dev.keelraft.testkit;
 
 import dev.keelraft.testkit.Violation.Rule;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Optional;
 
 /**
@@ -8,7 +11,7 @@ import java.util.Optional;
  * equal runs on every machine.
  *
  * <pre>
- *   Simulation.run(SimulationOptions.defaults(), seed).check();
+ *   Simulation.check(SimulationOptions.defaults().withHosts(MyHost::new), seed);
  * </pre>
  *
  * <p>When the time of faults is over, at first only a majority is healed, and the group must serve its clients. Then
@@ -16,6 +19,52 @@ import java.util.Optional;
  */
 public final class Simulation {
     private Simulation() {}
+
+    /**
+     * Runs the simulation of a seed, as a test does. If a rule is violated, this method {@linkplain #shrink shrinks} the
+     * run, and writes its {@linkplain Report#picture picture} to the directory {@code target/simulations}. In a jqwik
+     * property, turn jqwik's own shrinking off: a smaller seed is not a simpler run.
+     *
+     * @throws AssertionError with the violation, what repeats the run with these options, and the path of the picture
+     * @since 0.6.0
+     */
+    public static void check(SimulationOptions options, long seed) {
+        check(options, seed, schedule(options, seed));
+    }
+
+    /**
+     * Does the same as {@link #check(SimulationOptions, long)} with given faults, to repeat a failure.
+     *
+     * @since 0.6.0
+     */
+    public static void check(SimulationOptions options, long seed, Schedule schedule) {
+        Report report = run(options, seed, schedule);
+        if (report.violation().isEmpty()) {
+            return;
+        }
+        Report smallest = shrink(options, report);
+        Report shown = run(options.withTrace(), seed, smallest.schedule());
+        if (shown.violation().isEmpty() || shown.millis() != smallest.millis()) {
+            throw smallest.failure(
+                    "a second run was different: a host must use no thread, clock or random numbers of its"
+                            + " own, and keep no state between runs");
+        }
+        throw smallest.failure(writePicture(shown));
+    }
+
+    /** Returns a line for the message of the failure. */
+    private static String writePicture(Report report) {
+        // Several tests can fail with one seed.
+        String name = "seed-" + report.seed() + "-" + Long.toHexString(report.traceHash()) + ".html";
+        try {
+            Path file =
+                    Files.createDirectories(Path.of("target", "simulations")).resolve(name);
+            return "to see the run, open "
+                    + Files.writeString(file, report.picture()).toAbsolutePath();
+        } catch (IOException e) {
+            return "the picture of the run could not be written: " + e;
+        }
+    }
 
     /** Runs the simulation of a seed. */
     public static Report run(SimulationOptions options, long seed) {

@@ -2,6 +2,7 @@ package dev.keelraft.testkit;
 
 import dev.keelraft.RaftConfig;
 import java.util.EnumSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -25,6 +26,9 @@ public final class SimulationOptions implements Cloneable {
     private boolean guarantees = true;
     private boolean trace;
 
+    /** The arguments that give {@link SimulationMain} these options; empty if it has no such arguments. */
+    private Optional<String> arguments = Optional.of("");
+
     private SimulationOptions() {}
 
     /**
@@ -35,10 +39,17 @@ public final class SimulationOptions implements Cloneable {
         return new SimulationOptions();
     }
 
+    private SimulationOptions with(String argument, Consumer<SimulationOptions> change) {
+        SimulationOptions copy = with(change);
+        copy.arguments = arguments.map(before -> before + argument);
+        return copy;
+    }
+
     private SimulationOptions with(Consumer<SimulationOptions> change) {
         try {
             SimulationOptions copy = (SimulationOptions) clone();
             change.accept(copy);
+            copy.arguments = Optional.empty();
             return copy;
         } catch (CloneNotSupportedException e) {
             throw new AssertionError(e);
@@ -79,7 +90,8 @@ public final class SimulationOptions implements Cloneable {
 
     /** Sets the choices of all hosts; by default each run draws them. */
     public SimulationOptions withHostChoices(HostChoices same) {
-        return with(options -> options.choices = dice -> same);
+        Consumer<SimulationOptions> change = options -> options.choices = dice -> same;
+        return same.equals(HostChoices.CAREFUL) ? with(" --hosts careful", change) : with(change);
     }
 
     /** Uses only these kinds of faults. */
@@ -90,12 +102,12 @@ public final class SimulationOptions implements Cloneable {
 
     /** Sets the number of initial members; 0, the default, draws 1 to 5. */
     public SimulationOptions withMembers(int count) {
-        return with(options -> options.members = count);
+        return with(" --members " + count, options -> options.members = count);
     }
 
     /** Sets the number of clients; negative, the default, draws it. */
     public SimulationOptions withClients(int count) {
-        return with(options -> options.clients = count);
+        return with(" --clients " + count, options -> options.clients = count);
     }
 
     /** Sets the longest pause of a client between two requests, in milliseconds; 0, the default, draws up to 1,000. */
@@ -105,7 +117,7 @@ public final class SimulationOptions implements Cloneable {
 
     /** Sets how long faults occur, in milliseconds of virtual time; then the group must recover. */
     public SimulationOptions withMillis(long time) {
-        return with(options -> options.millis = time);
+        return with(" --millis " + time, options -> options.millis = time);
     }
 
     /** Sets the length of a tick, in milliseconds. */
@@ -115,7 +127,7 @@ public final class SimulationOptions implements Cloneable {
 
     /** Sets the average number of faults per minute of virtual time; 0 for none. */
     public SimulationOptions withFaultsPerMinute(int faults) {
-        return with(options -> options.faultsPerMinute = faults);
+        return with(" --faults " + faults, options -> options.faultsPerMinute = faults);
     }
 
     /**
@@ -128,7 +140,11 @@ public final class SimulationOptions implements Cloneable {
 
     /** Records all events for {@link Report#picture()}. */
     public SimulationOptions withTrace() {
-        return with(options -> options.trace = true);
+        return with("", options -> options.trace = true);
+    }
+
+    Optional<String> arguments() {
+        return arguments;
     }
 
     Supplier<Host.Factory> hosts() {

@@ -8,6 +8,7 @@ import dev.keelraft.model.Entry;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.Snapshot;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * The environment that the simulator provides to a {@link Host}: a log, a network, a clock, and an observer to which
@@ -45,6 +46,19 @@ public interface Site {
 
     /** Sends a message. It may be lost, duplicated, delayed or reordered. */
     void send(Message message);
+
+    /**
+     * Sends an {@code INSTALL_SNAPSHOT} message with the content of its file, as a transport does. The receiver gets both
+     * in {@link Host#stepSnapshot}. The host must pass the outcome to {@link dev.keelraft.RawNode#reportSnapshot}, and the
+     * simulator checks that. For a snapshot that is sent with {@link #send}, the simulator makes that call itself.
+     *
+     * @param arrived is told once whether the snapshot has arrived
+     * @since 0.6.0
+     */
+    default void sendSnapshot(Message message, byte[] state, Consumer<Boolean> arrived) {
+        throw new UnsupportedOperationException(
+                getClass().getName() + " must pass sendSnapshot on to the simulator's site");
+    }
 
     /**
      * Sends a message that has nothing to do with the group of this member, for hosts that run other groups too. The

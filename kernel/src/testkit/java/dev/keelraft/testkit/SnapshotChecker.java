@@ -68,7 +68,9 @@ final class SnapshotChecker {
         // This is the time that the receiver has to install a snapshot after it has arrived.
         long timeout = leader.config().orElseThrow().snapshotTimeoutTicks() / 2;
         // With a slow disk, such a host sends a snapshot long after the kernel has begun to wait for it.
-        boolean ageIsKnown = !cluster.setup().choices().sendsAfterSync();
+        // So does a host that reads the file first.
+        boolean ageIsKnown = !cluster.setup().choices().sendsAfterSync()
+                && !cluster.network().hasTransfer(message);
         long same = 0;
         for (Sent sent : earlier) {
             // A process that crashed may have received the snapshot without stepping it. It may still be down.

@@ -49,7 +49,11 @@ public final class Violation extends RuntimeException {
     }
 
     Violation(Rule rule, String text) {
-        this(rule, text, null);
+        this(rule, text, (Throwable) null);
+    }
+
+    Violation(Rule rule, String text, Duty duty) {
+        this(rule, text + ". A host must " + duty.text());
     }
 
     Violation(Rule rule, String text, @Nullable Throwable cause) {

@@ -1,0 +1,190 @@
+package dev.keelraft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.keelraft.model.Entry;
+import dev.keelraft.model.HardState;
+import dev.keelraft.model.Snapshot;
+import dev.keelraft.testkit.Dice;
+import dev.keelraft.testkit.HostChoices;
+import dev.keelraft.testkit.HostLog;
+import dev.keelraft.testkit.MemoryDisk;
+import dev.keelraft.testkit.PipelinedHost;
+import dev.keelraft.testkit.Schedule;
+import dev.keelraft.testkit.SimulatedDisk;
+import dev.keelraft.testkit.Simulation;
+import dev.keelraft.testkit.SimulationOptions;
+import dev.keelraft.testkit.Site;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What the simulator tells a user about a host or a log of their own. */
+class SimulatedOwnHostTest {
+    private static final SimulationOptions SHORT =
+            SimulationOptions.defaults().withMillis(100).withMembers(1);
+
+    @Test
+    void a_hint_has_arguments_for_the_command_line_only_if_they_give_the_same_run() {
+        assertThat(command(SHORT.withTrace().withHostChoices(HostChoices.CAREFUL)))
+                .isEqualTo("--seed 3 --schedule none --millis 100 --members 1 --hosts careful");
+        assertThat(command(SHORT.withDisks((id, dice) -> new MemoryDisk()).withClients(1)))
+                .isEqualTo("Simulation.check(options, 3L, Schedule.parse(\"\"));");
+    }
+
+    private static String command(SimulationOptions options) {
+        return Simulation.run(options, 3, Schedule.NONE).command();
+    }
+
+    @Test
+    void a_failure_that_does_not_repeat_is_reported_as_such() {
+        AtomicInteger starts = new AtomicInteger();
+        SimulationOptions options = SHORT.withConfig(config -> config.asyncStorageWrites(starts.getAndIncrement() > 0))
+                .withHosts(PipelinedHost::new);
+        assertThatThrownBy(() -> Simulation.check(options, 1, Schedule.NONE))
+                .hasMessageContainingAll("call advance", "a second run was different");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_log_that_keeps_the_entries_after_an_overwritten_one_is_found_within_20_runs(boolean hostWrites) {
+        SimulationOptions options = SimulationOptions.defaults()
+                .withDisks((id, dice) -> new KeepsSuffix(new MemoryDisk()))
+                .withConfig(config -> config.asyncStorageWrites(true))
+                .withHosts(site -> new PipelinedHost(hostWrites ? writingItself(site) : site));
+        assertThat(Stream.iterate(1L, seed -> seed + 1)
+                        .limit(20)
+                        .flatMap(seed -> Simulation.run(options, seed).violation().stream())
+                        .findFirst()
+                        .orElseThrow())
+                .hasMessageContainingAll("its log still ends at", "replace all stored entries");
+    }
+
+    /** Returns a site that writes the log as a host does that uses {@link Site#appends}. */
+    private static Site writingItself(Site site) {
+        return (Site) Proxy.newProxyInstance(
+                Site.class.getClassLoader(), new Class<?>[] {Site.class}, (proxy, method, args) -> {
+                    if (method.getName().equals("write")) {
+                        site.appends((Ready) args[0]);
+                        site.log().append((Ready) args[0]);
+                        site.log().sync();
+                        site.synced();
+                        site.later(1, (Runnable) args[1]);
+                        return null;
+                    }
+                    try {
+                        return method.invoke(site, args);
+                    } catch (InvocationTargetException e) {
+                        throw Objects.requireNonNull(e.getCause());
+                    }
+                });
+    }
+
+    private record KeepsSuffix(SimulatedDisk disk) implements SimulatedDisk {
+        @Override
+        public HostLog open() throws Exception {
+            return new OverwritingLog(disk.open());
+        }
+
+        @Override
+        public void kill() {
+            disk.kill();
+        }
+
+        @Override
+        public void losePower(Dice dice) {
+            disk.losePower(dice);
+        }
+
+        @Override
+        public SimulatedDisk copy() {
+            return new KeepsSuffix(disk.copy());
+        }
+    }
+
+    /** Puts each entry under its index, as into a key-value store, and deletes no later one. */
+    private static final class OverwritingLog implements HostLog, Storage {
+        private final HostLog log;
+        private final TreeMap<Long, Long> terms = new TreeMap<>();
+
+        OverwritingLog(HostLog log) {
+            this.log = log;
+            for (long index = firstIndex(); index <= log.storage().lastIndex(); index++) {
+                terms.put(index, log.storage().term(index));
+            }
+        }
+
+        @Override
+        public void append(Ready ready) throws Exception {
+            log.append(ready);
+            if (!ready.snapshot().isNone()) {
+                terms.clear();
+            }
+            ready.entries().forEach(entry -> terms.put(entry.index(), entry.term()));
+        }
+
+        @Override
+        public long lastIndex() {
+            return terms.isEmpty() ? log.storage().lastIndex() : terms.lastKey();
+        }
+
+        @Override
+        public long term(long index) {
+            Long term = terms.get(index);
+            return term != null ? term : log.storage().term(index);
+        }
+
+        @Override
+        public Storage storage() {
+            return this;
+        }
+
+        @Override
+        public void sync() throws Exception {
+            log.sync();
+        }
+
+        @Override
+        public void saveSnapshot(Snapshot snapshot) throws Exception {
+            log.saveSnapshot(snapshot);
+        }
+
+        @Override
+        public void compact(long index) throws Exception {
+            log.compact(index);
+        }
+
+        @Override
+        public void close() throws Exception {
+            log.close();
+        }
+
+        @Override
+        public HardState hardState() {
+            return log.storage().hardState();
+        }
+
+        @Override
+        public long firstIndex() {
+            return log.storage().firstIndex();
+        }
+
+        @Override
+        public List<Entry> entries(long low, long high, long maxBytes) {
+            return log.storage().entries(low, high, maxBytes);
+        }
+
+        @Override
+        public Snapshot snapshot() {
+            return log.storage().snapshot();
+        }
+    }
+}
