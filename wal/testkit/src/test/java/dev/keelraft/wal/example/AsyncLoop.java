@@ -1,0 +1,528 @@
+package dev.keelraft.wal.example;
+
+import dev.keelraft.Applied;
+import dev.keelraft.FailedRead;
+import dev.keelraft.ProposalResult;
+import dev.keelraft.RaftConfig;
+import dev.keelraft.RawNode;
+import dev.keelraft.ReadPolicy;
+import dev.keelraft.ReadResult;
+import dev.keelraft.ReadState;
+import dev.keelraft.Ready;
+import dev.keelraft.model.Body;
+import dev.keelraft.model.ConfState;
+import dev.keelraft.model.Entry;
+import dev.keelraft.model.Message;
+import dev.keelraft.model.RaftRole;
+import dev.keelraft.model.Snapshot;
+import dev.keelraft.wal.PreparedSnapshot;
+import dev.keelraft.wal.SnapshotFile;
+import dev.keelraft.wal.SnapshotInUse;
+import dev.keelraft.wal.Wal;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.zip.CRC32C;
+
+/**
+ * Runs one member on a thread that may never block, such as an event loop, and its log on other threads. Copy this
+ * class: it needs only keel-kernel and keel-wal. {@code kernel/docs/async.md} explains its duties.
+ *
+ * <p>Call all methods on the loop's thread. Any exception in a job stops the member: see {@link #stopped()}.
+ */
+public final class AsyncLoop {
+    /** With this many writes in the queue, the loop drops messages, and refuses requests. */
+    static final int MAX_WAITING_WRITES = 10_000;
+
+    /** With this many open requests, the loop refuses further ones. */
+    static final int MAX_REQUESTS = 100_000;
+
+    /** The state machine and the transport. They are called on the loop's thread, and must not block. */
+    public interface Application {
+        /** Applies an entry of any type, and returns its result. A command has the type NORMAL, and a payload. */
+        byte[] apply(Entry entry);
+
+        /** Handles the members after an applied change. */
+        void membersChanged(long index, ConfState members);
+
+        /** Captures the state now, and passes its bytes to {@code encoded}, at any time and on any thread. */
+        void capture(Consumer<byte[]> encoded);
+
+        /** Replaces the state. At the start, this is called by the constructor. */
+        void restore(Snapshot snapshot, byte[] state);
+
+        /** Sends a message, or drops it. */
+        void send(Message message);
+
+        /** Sends a snapshot, and tells {@code arrived} once, on any thread, whether the transfer has succeeded. */
+        void sendSnapshot(Message message, byte[] state, Consumer<Boolean> arrived);
+
+        /** Is called on a disk thread before a Ready is appended: for metrics, and for the simulator. */
+        default void appends(Ready ready) {}
+
+        /** Is called on a disk thread before a snapshot of the own state is saved. */
+        default void saves(Snapshot snapshot, long compactTo) {}
+
+        /** Is called on a disk thread when all writes so far are durable. */
+        default void synced() {}
+    }
+
+    private interface Job {
+        void run() throws IOException;
+    }
+
+    /** A call of the log, and what the loop does afterwards. */
+    private record Write(Job onDisk, boolean mustSync, Runnable then) {}
+
+    private record Proposal(long term, Consumer<byte[]> done, LongConsumer failed) {}
+
+    private record Read(Runnable serve, LongConsumer failed) {}
+
+    private record ConfirmedRead(long index, Read read) {}
+
+    private final RawNode node;
+    private final Wal wal;
+    private final Application application;
+    private final Executor loop;
+    private final Executor disk;
+    private final int entriesPerSnapshot;
+
+    private final List<Write> waiting = new ArrayList<>();
+    private final TreeMap<Long, Proposal> proposals = new TreeMap<>();
+    private final Map<Long, Read> reads = new HashMap<>();
+    private final Queue<ConfirmedRead> confirmed = new ArrayDeque<>();
+
+    /** The states that came with snapshots since the last Ready, by index. */
+    private final Map<Long, byte[]> received = new HashMap<>();
+
+    /** Completes when the loop must stop, exceptionally after a failure. */
+    private final CompletableFuture<Void> stopping = new CompletableFuture<>();
+
+    private final CompletableFuture<Void> stopped = new CompletableFuture<>();
+
+    /** Held while a disk thread uses the log, so that closing waits for it. The loop's thread never takes it. */
+    private final ReadWriteLock inUse = new ReentrantReadWriteLock();
+
+    private long appliedIndex;
+
+    /** The index of the newest snapshot that is in the log, or in the queue. */
+    private long snapshotIndex;
+
+    private long lastRead;
+    private boolean scheduled;
+    private boolean writing;
+    private boolean capturing;
+
+    /**
+     * Starts a member. This reads files, so call it on a thread that may block.
+     *
+     * @param config with {@code asyncStorageWrites}
+     * @param founders the same on each first member of a group; empty on a member that joins later
+     * @param wal opened with {@code onItsOwnThread}. When the constructor has returned, the loop owns the log
+     * @param loop runs jobs on the loop's thread
+     * @param disk runs jobs that block. With several threads, snapshot files and old entries delay no append
+     */
+    public AsyncLoop(
+            RaftConfig config,
+            List<Long> founders,
+            Wal wal,
+            Application application,
+            Executor loop,
+            Executor disk,
+            int entriesPerSnapshot) {
+        if (!config.asyncStorageWrites() || !wal.isOnItsOwnThread()) {
+            throw new IllegalArgumentException("the loop needs asyncStorageWrites (is " + config.asyncStorageWrites()
+                    + ") and WalOptions.onItsOwnThread (is " + wal.isOnItsOwnThread() + ")");
+        }
+        this.wal = wal;
+        this.application = application;
+        this.loop = loop;
+        this.disk = disk;
+        this.entriesPerSnapshot = entriesPerSnapshot;
+        Snapshot snapshot = wal.recovered().snapshot();
+        snapshotIndex = snapshot.index();
+        if (!snapshot.isNone()) {
+            unchecked(() -> restore(snapshot, readFile(wal.recovered().snapshotFile())));
+        }
+        if (!wal.storage().isNew()) {
+            node = RawNode.restart(config, wal.storage(), Applied.of(snapshot));
+        } else if (founders.isEmpty()) {
+            node = RawNode.join(config, wal.storage());
+        } else {
+            node = RawNode.bootstrap(config, wal.storage(), founders);
+        }
+        unchecked(wal::deleteUnusedSnapshots);
+        wal.storage().readInBackground(job -> onDisk(job::run), () -> onLoop(node::entriesFetched));
+    }
+
+    // Input
+
+    /** Calls the node, for instance to tick it, to report an unreachable peer, or to change the members. */
+    public void call(Consumer<RawNode> call) {
+        if (!stopping.isDone()) {
+            try {
+                call.accept(node);
+            } finally {
+                schedule(); // If the node has failed, this stops the member.
+            }
+        }
+    }
+
+    /** Handles a message of a peer, other than a snapshot. */
+    public void step(Message message) {
+        if (message.body() instanceof Body.InstallSnapshot) {
+            throw new IllegalArgumentException("a snapshot needs its state: call stepSnapshot for " + message);
+        }
+        if (acceptsMessages()) {
+            call(raft -> raft.step(message));
+        }
+    }
+
+    /** Handles a snapshot whose state has arrived completely. */
+    public void stepSnapshot(Message message, byte[] state) {
+        if (acceptsMessages()) {
+            received.put(((Body.InstallSnapshot) message.body()).snapshot().index(), state);
+            call(raft -> raft.step(message));
+        }
+    }
+
+    /**
+     * Proposes a command.
+     *
+     * @param done gets its result
+     * @param failed gets the leader at which to try again, or 0. The command may still take effect
+     */
+    public void propose(byte[] command, Consumer<byte[]> done, LongConsumer failed) {
+        request(failed, raft -> {
+            ProposalResult result = raft.propose(command);
+            if (result.isAccepted()) {
+                proposals.put(result.index(), new Proposal(result.term(), done, failed));
+            } else {
+                failed.accept(result.leader());
+            }
+        });
+    }
+
+    /**
+     * Requests a linearizable read.
+     *
+     * @param serve runs when it may read the state machine
+     * @param failed gets 0; try again at any member
+     */
+    public void read(ReadPolicy policy, Runnable serve, LongConsumer failed) {
+        request(failed, raft -> {
+            lastRead++;
+            byte[] context = ByteBuffer.allocate(Long.BYTES).putLong(lastRead).array();
+            ReadResult result = raft.readIndex(context, policy);
+            if (result == ReadResult.ACCEPTED || result == ReadResult.FORWARDED) {
+                reads.put(lastRead, new Read(serve, failed));
+            } else {
+                failed.accept(0);
+            }
+        });
+    }
+
+    private void request(LongConsumer failed, Consumer<RawNode> request) {
+        if (acceptsMessages() && proposals.size() + reads.size() + confirmed.size() < MAX_REQUESTS) {
+            call(request);
+        } else {
+            failed.accept(0);
+        }
+    }
+
+    private boolean acceptsMessages() {
+        return !stopping.isDone() && waiting.size() < MAX_WAITING_WRITES;
+    }
+
+    // The loop
+
+    /** Handles the Readys after the inputs that already wait for the loop's thread, so that these share a Ready. */
+    private void schedule() {
+        if (!scheduled) {
+            scheduled = true;
+            loop.execute(() -> guarded(() -> {
+                handleReadys();
+                scheduled = false;
+            }));
+        }
+    }
+
+    private void handleReadys() {
+        while (!stopping.isDone() && node.hasReady()) {
+            Ready ready = node.ready();
+            byte[] state = received.getOrDefault(ready.snapshot().index(), new byte[0]);
+            snapshotIndex = Math.max(snapshotIndex, ready.snapshot().index());
+            waiting.add(new Write(() -> append(ready, state), ready.mustSync(), () -> persisted(ready, state)));
+            ready.messages().forEach(this::send);
+            ready.committedEntries().forEach(this::apply); // earlier Readys have made them durable
+            node.applied(ready);
+            answerRequests(ready);
+        }
+        received.clear();
+        maybeCapture();
+        maybeWrite();
+    }
+
+    private void maybeWrite() {
+        if (writing || waiting.isEmpty()) {
+            return;
+        }
+        writing = true; // one batch at a time, so the writes keep their order
+        List<Write> batch = List.copyOf(waiting);
+        waiting.clear();
+        onDisk(() -> {
+            for (Write write : batch) {
+                write.onDisk().run();
+            }
+            if (batch.stream().anyMatch(Write::mustSync)) {
+                wal.sync();
+                application.synced();
+            }
+            onLoop(() -> {
+                wal.storage().catchUp(); // before persisted: the node then reads these entries from the log
+                batch.forEach(write -> write.then().run());
+                writing = false;
+            });
+        });
+    }
+
+    private void persisted(Ready ready, byte[] state) {
+        if (!ready.snapshot().isNone()) {
+            restore(ready.snapshot(), state);
+            onDisk(wal::deleteUnusedSnapshots);
+        }
+        node.persisted(ready);
+        ready.messagesAfterPersist().forEach(this::send); // votes and acknowledgements: now durable
+    }
+
+    private void append(Ready ready, byte[] state) throws IOException {
+        application.appends(ready);
+        if (ready.snapshot().isNone()) {
+            wal.append(ready);
+        } else {
+            try (SnapshotInUse file = wal.newSnapshotFile()) {
+                wal.append(ready, writeFile(file, state));
+            }
+        }
+    }
+
+    private void apply(Entry entry) {
+        byte[] result = application.apply(entry);
+        appliedIndex = entry.index();
+        if (entry.type().isConfChange()) {
+            application.membersChanged(
+                    entry.index(), node.applyConfChange(entry).confState());
+        }
+        Proposal proposal = proposals.remove(entry.index());
+        if (proposal != null && proposal.term() == entry.term()) {
+            proposal.done().accept(result);
+        } else if (proposal != null) {
+            proposal.failed().accept(0);
+        }
+    }
+
+    // Requests
+
+    private void answerRequests(Ready ready) {
+        if (ready.softState().role() != RaftRole.LEADER) {
+            failProposals(ready.softState().lead());
+        }
+        for (FailedRead failed : ready.failedReads()) {
+            takeRead(failed.context()).failed().accept(0);
+        }
+        for (ReadState answer : ready.readStates()) {
+            confirmed.add(new ConfirmedRead(answer.index(), takeRead(answer.context())));
+        }
+        serveReads();
+    }
+
+    private Read takeRead(byte[] context) {
+        return Objects.requireNonNull(reads.remove(ByteBuffer.wrap(context).getLong()));
+    }
+
+    private void serveReads() {
+        while (!confirmed.isEmpty() && confirmed.element().index() <= appliedIndex) {
+            confirmed.remove().read().serve().run();
+        }
+    }
+
+    private void failProposals(long leader) {
+        while (!proposals.isEmpty()) {
+            proposals.pollFirstEntry().getValue().failed().accept(leader);
+        }
+    }
+
+    // Snapshots
+
+    private void maybeCapture() {
+        if (capturing || appliedIndex - snapshotIndex < entriesPerSnapshot) {
+            return;
+        }
+        node.snapshotOfApplied(new byte[0]).ifPresent(snapshot -> {
+            capturing = true;
+            application.capture(state -> onDisk(() -> {
+                SnapshotInUse file = wal.newSnapshotFile();
+                PreparedSnapshot prepared = writeFile(file, state);
+                onLoop(() -> save(snapshot, file, prepared));
+            }));
+        });
+    }
+
+    private void save(Snapshot snapshot, SnapshotInUse file, PreparedSnapshot prepared) {
+        Runnable finish = () -> {
+            file.close();
+            capturing = false;
+            onDisk(wal::deleteUnusedSnapshots);
+        };
+        if (snapshot.index() <= snapshotIndex) { // a leader's snapshot has overtaken this one
+            finish.run();
+            return;
+        }
+        snapshotIndex = snapshot.index();
+        long unneeded = Math.max(node.safeCompactIndex(), snapshotIndex - entriesPerSnapshot);
+        long compactTo = Math.min(unneeded, snapshotIndex);
+        Job store = () -> {
+            application.saves(snapshot, compactTo);
+            wal.saveSnapshot(snapshot, prepared);
+            wal.release(compactTo);
+        };
+        waiting.add(new Write(store, true, finish));
+    }
+
+    private void restore(Snapshot snapshot, byte[] state) {
+        application.restore(snapshot, state);
+        appliedIndex = snapshot.index();
+        serveReads();
+    }
+
+    private void send(Message message) {
+        if (!(message.body() instanceof Body.InstallSnapshot body)) {
+            application.send(message);
+            return;
+        }
+        Consumer<Boolean> report = arrived -> onLoop(() -> node.reportSnapshot(message.to(), arrived));
+        onDisk(() -> {
+            Optional<SnapshotInUse> found = wal.snapshotToSend(body.snapshot());
+            if (found.isEmpty()) { // A newer snapshot has replaced the file.
+                report.accept(false);
+                return;
+            }
+            try (SnapshotInUse file = found.get()) {
+                byte[] state = readFile(file.file());
+                onLoop(() -> application.sendSnapshot(message, state, report));
+            }
+        });
+    }
+
+    private PreparedSnapshot writeFile(SnapshotInUse file, byte[] state) throws IOException {
+        Path path = Files.write(file.path(), state, StandardOpenOption.CREATE_NEW);
+        return wal.prepare(new SnapshotFile(path.getFileName().toString(), state.length, checksum(state)));
+    }
+
+    private byte[] readFile(SnapshotFile file) throws IOException {
+        Path path = wal.snapshotDirectory().resolve(file.name());
+        byte[] state = Files.readAllBytes(path);
+        if (checksum(state) != file.crc32c()) {
+            throw new IOException("damaged snapshot file: " + path);
+        }
+        return state;
+    }
+
+    private static int checksum(byte[] state) {
+        CRC32C crc = new CRC32C();
+        crc.update(state);
+        return (int) crc.getValue();
+    }
+
+    // Threads, and the end
+
+    private void onLoop(Job job) {
+        loop.execute(() -> guarded(() -> {
+            job.run();
+            schedule();
+        }));
+    }
+
+    private void onDisk(Job job) {
+        disk.execute(() -> {
+            inUse.readLock().lock();
+            try {
+                guarded(job);
+            } finally {
+                inUse.readLock().unlock();
+            }
+        });
+    }
+
+    private void guarded(Job job) {
+        try {
+            if (!stopping.isDone()) {
+                unchecked(job);
+            }
+        } catch (RuntimeException | Error e) {
+            if (stopping.completeExceptionally(e)) {
+                loop.execute(this::shutDown);
+            }
+            throw e;
+        }
+    }
+
+    private static void unchecked(Job job) {
+        try {
+            job.run();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Stops the member. Open requests fail. Keep both executors running until {@link #stopped()} completes. */
+    public void stop() {
+        if (stopping.complete(null)) {
+            loop.execute(this::shutDown);
+        }
+    }
+
+    /** Completes when the log is closed; exceptionally after a failure. The member can then start again. */
+    public CompletableFuture<Void> stopped() {
+        return stopped.copy();
+    }
+
+    private void shutDown() {
+        disk.execute(this::closeLog);
+        failProposals(0);
+        reads.values().forEach(read -> read.failed().accept(0));
+        confirmed.forEach(answer -> answer.read().failed().accept(0));
+    }
+
+    private void closeLog() {
+        inUse.writeLock().lock();
+        try {
+            try (wal) {
+                stopping.join(); // throws the first failure
+            }
+            stopped.complete(null);
+        } catch (RuntimeException e) {
+            stopped.completeExceptionally(e);
+        } finally {
+            inUse.writeLock().unlock();
+        }
+    }
+}
