@@ -56,7 +56,7 @@ class HostDutyTest {
             new Duty(CONTRACT, "append them as one batch;", 236, Rule.LOG_RECOVERY),
             new Duty(CONTRACT, "sync if `mustSync`", 206, Rule.LOG_RECOVERY),
             new Duty(CONTRACT, "when this Ready and all before it are durable", 202, Rule.DURABLE_BEFORE_PROMISED),
-            new Duty(CONTRACT, "store it with the Ready; install it", 205, Rule.STATE_MACHINE_SAFETY),
+            new Duty(CONTRACT, "store it in the same batch; install it", 205, Rule.STATE_MACHINE_SAFETY),
             new Duty(CONTRACT, "apply each entry once, in order", 211, Rule.STATE_MACHINE_SAFETY),
             new Duty(CONTRACT, "in their order, alike on every member", 233, Rule.MEMBERSHIP),
             new Duty(CONTRACT, "serve the reads | when their `index` is applied", 209, Rule.LINEARIZABILITY),
