@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
 import java.util.stream.LongStream;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
@@ -44,6 +45,21 @@ class SimulationTest {
         Seeds seeds = Seeds.of(200, 2_500);
         Lives lives = Lives.simulateRuns(seed -> SimulationOptions.defaults(), seeds.first(), seeds.count());
         System.out.println("SimulationTest: " + lives + ", 0 violations");
+    }
+
+    /** The simulator does not draw these two settings by itself, because a user's host need not expect them. */
+    @Test
+    @Sampled
+    void no_rule_is_broken_if_members_differ_in_forwarding_and_in_the_size_of_entries() {
+        Seeds seeds = Seeds.of(20, 200);
+        Lives.simulateRuns(
+                seed -> SimulationOptions.defaults().withConfig(config -> {
+                    RandomGenerator ofThisStart = config.buildUnchecked().random();
+                    long bits = ofThisStart.nextLong();
+                    config.forwardProposals((bits & 1) == 0).maxEntryBytes((bits & 2) == 0 ? 256 : 1 << 20);
+                }),
+                seeds.first(),
+                seeds.count());
     }
 
     @Test
