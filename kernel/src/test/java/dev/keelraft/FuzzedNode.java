@@ -290,6 +290,10 @@ final class FuzzedNode {
         ConfState members = lastChange > disk.snapshot().index()
                 ? changedMembers
                 : disk.snapshot().confState();
+        if (members.voters().isEmpty()) {
+            // Random messages can give a joiner a log that never names a voter.
+            return;
+        }
         disk.saveSnapshot(new Snapshot(applied, disk.term(applied), members, new byte[] {7}));
         disk.compact(index);
     }
