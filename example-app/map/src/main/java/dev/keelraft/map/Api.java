@@ -146,7 +146,11 @@ final class Api implements AutoCloseable {
             case "GET /members" -> {
                 return new Answer(HTTP_OK, member.describeMembers());
             }
-            case "PUT /keys/*" -> member.put(key(name), body);
+            case "PUT /keys/*" -> {
+                var key = key(name);
+                require(body.length > 0, "the value is empty: send it with -d VALUE or --data-binary @FILE");
+                member.put(key, body);
+            }
             case "PUT /members/*" -> member.add(Flags.parseId(name), Flags.parseAddress(new String(body, UTF_8)));
             case "DELETE /members/*" -> member.remove(Flags.parseId(name));
             default ->

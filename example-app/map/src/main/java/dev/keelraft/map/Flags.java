@@ -12,6 +12,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The settings of a member. The founders are the first members, with their addresses; they identify the cluster. */
 record Flags(long id, Path data, String address, SortedMap<Long, String> founders) {
@@ -20,7 +21,10 @@ record Flags(long id, Path data, String address, SortedMap<Long, String> founder
             --founders is the same for all members, and never changes. A member that is no founder needs --address.
             An ADDRESS is HOST:PORT, or a PORT of 127.0.0.1. Without arguments, the jar runs a demonstration.""";
 
-    static Flags parse(String... args) {
+    static Flags parse(String... typed) {
+        String[] args = Stream.of(typed)
+                .flatMap(arg -> Stream.of(arg.split("=", arg.startsWith("--") ? 2 : 1)))
+                .toArray(String[]::new);
         Map<String, String> flags = new HashMap<>();
         for (int i = 0; i < args.length; i += 2) {
             String flag = args[i];

@@ -68,6 +68,7 @@ final class Replica {
                     config, wal.storage(), Applied.of(wal.recovered().snapshot()));
         } else if (founders.contains(flags.id())) {
             node = RawNode.bootstrap(config, wal.storage(), founders);
+            log.accept("begins with an empty map in " + flags.data());
         } else {
             node = RawNode.join(config, wal.storage());
             log.accept("is no founder, and joins once the cluster has had a PUT /members/" + flags.id());
@@ -184,7 +185,9 @@ final class Replica {
     void refused(Refusal refusal) {
         isToldOfRemoval |= refusal.status == HTTP_GONE;
         // A recorded voter stays: the refusal then comes from another cluster with the same founders.
-        if (refusal.status == HTTP_CONFLICT && !roster.hasSelf()) {
+        // But a sole founder records itself, also with a wrong directory.
+        boolean isConfirmed = roster.hasSelf() && roster.members().size() > 1;
+        if (refusal.status == HTTP_CONFLICT && !isConfirmed) {
             throw refusal;
         }
     }

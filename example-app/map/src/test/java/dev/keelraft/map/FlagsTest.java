@@ -35,7 +35,7 @@ class FlagsTest {
 
     @Test
     void the_order_and_the_spelling_of_the_founders_do_not_change_the_cluster() {
-        Flags flags = Flags.parse("--id", "1", "--data", "d", "--founders", "3=[::1]:3, 2=http://host:2/,1=:1\r\n");
+        Flags flags = Flags.parse("--id=1", "--data", "d", "--founders=3=[::1]:3, 2=http://host:2/,1=:1\r\n");
         assertThat(flags.cluster()).isEqualTo("1=127.0.0.1:1,2=host:2,3=[::1]:3");
     }
 }

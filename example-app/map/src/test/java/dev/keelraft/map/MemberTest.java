@@ -70,13 +70,14 @@ class MemberTest {
         start(1, 1);
         List<String> keys = List.of("a+b", "a%20b", "a/b", "a/b/", "%FF", "%FE", "%00", "%E2%82%AC", "k".repeat(1024));
         keys.forEach(key -> assertThat(ask(1, "PUT /keys/" + key, key)).isEqualTo("204 "));
-        for (String value : List.of("", " \0\377\r\n", "v".repeat(Api.MAX_VALUE_BYTES))) {
+        for (String value : List.of(" \0\377\r\n", "v".repeat(Api.MAX_VALUE_BYTES))) {
             assertThat(ask(1, "PUT /keys/k", value)).isEqualTo("204 ");
             assertThat(ask(1, "GET /keys/%6B", "")).isEqualTo("200 " + value);
         }
         assertThat(ask(1, "PUT /keys/k", "v".repeat(1 << 20))).startsWith("413 the body is over the limit of 65536");
         assertThat(ask(1, "PUT /keys/" + "k".repeat(1025), "")).startsWith("400 the key has 1025 bytes");
         assertThat(ask(1, "PUT /keys/k?value=1", "")).startsWith("400 unexpected query");
+        assertThat(ask(1, "PUT /keys/k", "")).startsWith("400 the value is empty");
         assertThat(ask(1, "GET /keys/absent", "")).startsWith("404 no such key: absent");
         for (String request : List.of("GET /", "PUT /k", "PUT /keys/", "POST /keys/k", "POST /raft", "PUT /members")) {
             assertThat(ask(1, request, "")).startsWith("400 unknown request " + request);

@@ -136,6 +136,15 @@ class MembershipTest {
         await(cluster.put(1, "k", "v"));
     }
 
+    @Test
+    void a_lone_member_ends_when_another_member_knows_it_with_another_directory() {
+        await(cluster.remove(1, 3));
+        cluster.settle();
+        await(cluster.remove(1, 2));
+        Refusal refusal = new Refusal(HTTP_CONFLICT, "another directory");
+        assertThatThrownBy(() -> cluster.replica(1).refused(refusal)).isSameAs(refusal);
+    }
+
     private void join(long id) {
         await(cluster.add(cluster.leader(), id, cluster.address(id)));
         cluster.start(id);
