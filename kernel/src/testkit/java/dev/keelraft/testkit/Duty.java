@@ -14,7 +14,8 @@ enum Duty {
     COMPACT_WITHIN_SNAPSHOT("never compact the log beyond the newest snapshot"),
     WAIT_FOR_INDEX(
             "serve a read only when its index is applied, and answer a write only when its own entry is applied"),
-    APPLY_ONCE("apply each entry once and in order, and give restart the index that the state machine has applied");
+    APPLY_ONCE("install the snapshot of each Ready, apply each entry once and in order,"
+            + " and give restart the index that the state machine has applied");
 
     private final String text;
 

@@ -430,7 +430,8 @@ final class SafetyChecker {
         throw new Violation(
                 Rule.COMMITTED_ON_A_QUORUM,
                 "node " + member.id() + " has committed " + newest + ", which is not durable on a majority of "
-                        + of.members);
+                        + of.members,
+                Duty.KEEP_WHAT_IS_DURABLE);
     }
 
     private boolean isOnQuorum(ConfState members, Entry entry) {
