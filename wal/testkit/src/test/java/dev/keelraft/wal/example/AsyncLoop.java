@@ -63,7 +63,10 @@ public final class AsyncLoop {
         /** Handles the members after an applied change. */
         void membersChanged(long index, ConfState members);
 
-        /** Captures the state now, and passes its bytes to {@code encoded}, at any time and on any thread. */
+        /**
+         * Captures the state now, and passes its bytes to {@code encoded}, at any time and on any thread. Until then the
+         * log is not compacted, so stop the member if the encoding fails.
+         */
         void capture(Consumer<byte[]> encoded);
 
         /** Replaces the state. At the start, this is called by the constructor. */
@@ -104,6 +107,7 @@ public final class AsyncLoop {
     private final Executor loop;
     private final Executor disk;
     private final int entriesPerSnapshot;
+    private final int maxEntryBytes;
 
     private final List<Write> waiting = new ArrayList<>();
     private final TreeMap<Long, Proposal> proposals = new TreeMap<>();
@@ -152,6 +156,10 @@ public final class AsyncLoop {
             throw new IllegalArgumentException("the loop needs asyncStorageWrites (is " + config.asyncStorageWrites()
                     + ") and WalOptions.onItsOwnThread (is " + wal.isOnItsOwnThread() + ")");
         }
+        if (config.forwardProposals()) {
+            throw new IllegalArgumentException("turn forwardProposals off: the loop cannot answer a forwarded command");
+        }
+        maxEntryBytes = config.maxEntryBytes();
         this.wal = wal;
         this.application = application;
         this.loop = loop;
@@ -207,16 +215,20 @@ public final class AsyncLoop {
     /**
      * Proposes a command.
      *
-     * @param done gets its result
+     * @param done gets its result. If it throws, the member stops
      * @param failed gets the leader at which to try again, or 0. The command may still take effect
+     * @throws IllegalArgumentException if the command is empty or too large, so that trying again cannot help
      */
     public void propose(byte[] command, Consumer<byte[]> done, LongConsumer failed) {
+        if (command.length == 0 || command.length > maxEntryBytes) {
+            throw new IllegalArgumentException("a command has 1 to " + maxEntryBytes + " bytes, not " + command.length);
+        }
         request(failed, raft -> {
             ProposalResult result = raft.propose(command);
             if (result.isAccepted()) {
                 proposals.put(result.index(), new Proposal(result.term(), done, failed));
             } else {
-                failed.accept(result.leader());
+                fail(failed, result.leader());
             }
         });
     }
@@ -235,7 +247,7 @@ public final class AsyncLoop {
             if (result == ReadResult.ACCEPTED || result == ReadResult.FORWARDED) {
                 reads.put(lastRead, new Read(serve, failed));
             } else {
-                failed.accept(0);
+                fail(failed, 0);
             }
         });
     }
@@ -244,8 +256,13 @@ public final class AsyncLoop {
         if (acceptsMessages() && proposals.size() + reads.size() + confirmed.size() < MAX_REQUESTS) {
             call(request);
         } else {
-            failed.accept(0);
+            fail(failed, 0);
         }
+    }
+
+    /** Answers in a job of its own, so that the caller may try again at once, or throw. */
+    private void fail(LongConsumer failed, long leader) {
+        loop.execute(() -> failed.accept(leader));
     }
 
     private boolean acceptsMessages() {
@@ -335,7 +352,7 @@ public final class AsyncLoop {
         if (proposal != null && proposal.term() == entry.term()) {
             proposal.done().accept(result);
         } else if (proposal != null) {
-            proposal.failed().accept(0);
+            fail(proposal.failed(), 0);
         }
     }
 
@@ -346,7 +363,7 @@ public final class AsyncLoop {
             failProposals(ready.softState().lead());
         }
         for (FailedRead failed : ready.failedReads()) {
-            takeRead(failed.context()).failed().accept(0);
+            fail(takeRead(failed.context()).failed(), 0);
         }
         for (ReadState answer : ready.readStates()) {
             confirmed.add(new ConfirmedRead(answer.index(), takeRead(answer.context())));
@@ -366,7 +383,7 @@ public final class AsyncLoop {
 
     private void failProposals(long leader) {
         while (!proposals.isEmpty()) {
-            proposals.pollFirstEntry().getValue().failed().accept(leader);
+            fail(proposals.pollFirstEntry().getValue().failed(), leader);
         }
     }
 
@@ -506,10 +523,10 @@ public final class AsyncLoop {
     }
 
     private void shutDown() {
-        disk.execute(this::closeLog);
         failProposals(0);
-        reads.values().forEach(read -> read.failed().accept(0));
-        confirmed.forEach(answer -> answer.read().failed().accept(0));
+        reads.values().forEach(read -> fail(read.failed(), 0));
+        confirmed.forEach(answer -> fail(answer.read().failed(), 0));
+        loop.execute(() -> disk.execute(this::closeLog)); // after these answers
     }
 
     private void closeLog() {

@@ -121,6 +121,30 @@ class AsyncLoopTest implements AsyncLoop.Application {
         assertThat(count).isEqualTo(9);
     }
 
+    @Test
+    void a_wrong_request_or_an_immediate_retry_does_not_stop_the_member() {
+        Wal wal =
+                WalDisk.walOf(new WalDisk(1, new Dice(1), WalOptions.defaults().onItsOwnThread()).open());
+        RaftConfig.Builder config = RaftConfig.builder(1, random).asyncStorageWrites(true);
+        Queue<Runnable> jobs = new ArrayDeque<>();
+        AsyncLoop loop = new AsyncLoop(config.build(), List.of(1L, 2L), wal, this, jobs::add, jobs::add, 100);
+        assertThatThrownBy(() -> loop.propose(new byte[0], result -> {}, leader -> {}))
+                .hasMessageContaining("bytes, not 0");
+        readWithoutLeader(loop);
+        runAll(jobs);
+        assertThat(count).isEqualTo(50_000);
+        assertThat(loop.stopped()).isNotDone();
+        RaftConfig forwarding = config.forwardProposals(true).build();
+        assertThatThrownBy(() -> new AsyncLoop(forwarding, List.of(1L), wal, this, jobs::add, jobs::add, 100))
+                .hasMessageContaining("turn forwardProposals off");
+    }
+
+    private void readWithoutLeader(AsyncLoop loop) {
+        if (++count < 50_000) {
+            loop.read(ReadPolicy.LINEARIZABLE, () -> {}, leader -> readWithoutLeader(loop));
+        }
+    }
+
     private static void runAll(Queue<Runnable> jobs) {
         while (!jobs.isEmpty()) {
             jobs.remove().run();
