@@ -63,6 +63,12 @@ class SimulationTest {
     }
 
     @Test
+    void new_voters_whose_first_snapshots_are_lost_and_not_reported_are_added_after_the_timeout() {
+        assertThat(Simulation.run(SimulationOptions.defaults(), 8678606564009L).violation())
+                .isEmpty();
+    }
+
+    @Test
     void a_second_snapshot_after_a_long_silence_of_its_receiver_breaks_no_rule() {
         assertThat(Simulation.run(SimulationOptions.defaults(), 15225740705750L).violation())
                 .isEmpty();

@@ -113,7 +113,7 @@ final class LivenessChecker {
                         (long) leader.electionTicks() * cluster.setup().tickMillis() / 2,
                         () -> added.forEach(SimulatedMember::start));
         waitFor(
-                10 * timeout,
+                10 * timeout + cluster.setup().snapshotWaitMillis(),
                 () -> !members().isJoint()
                         && members().voters().size() > before.voters().size());
         if (members().isJoint() || members().voters().size() == before.voters().size()) {
