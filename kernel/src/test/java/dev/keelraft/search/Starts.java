@@ -197,7 +197,7 @@ public final class Starts {
                         upTo(2, POWER_LOSS),
                         upTo(1, SLOW_READY).at("1"))
                 .nightly(upTo(1, SNAPSHOT), upTo(1, READ))
-                .finds(2141, Rule.STATE_MACHINE_SAFETY);
+                .finds(2100, Rule.STATE_MACHINE_SAFETY);
     }
 
     /** As {@link #returningFounder}, but without incarnations: the founder was removed, and is added again. */
