@@ -85,8 +85,8 @@ final class CatchUp {
     }
 
     /**
-     * Notes that the log has accepted an append. A real sole voter never lacks committed entries, so this node has
-     * joined under an earlier release, which stored no mark.
+     * Notes that the log has accepted an append. A real sole voter never lacks committed entries. If this node is the
+     * only voter and lacks some, it has joined under an earlier release, which stored no mark.
      */
     void appended(Body.Append append) {
         if (append.commit() > raft.log().lastIndex()

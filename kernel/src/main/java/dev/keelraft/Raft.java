@@ -513,8 +513,8 @@ final class Raft {
             }
             case APPEND, HEARTBEAT, INSTALL_SNAPSHOT -> becomeFollower(message.term(), message.from());
             case VOTE -> {
-                // Otherwise a candidate that cannot win could keep a slower member from ever campaigning (paper,
-                // figure 2).
+                // Only a granted vote restarts the timer (paper, figure 2). Otherwise a candidate that cannot win could
+                // keep a slower member from ever campaigning.
                 boolean keepsTimer =
                         role.kind() != RaftRole.LEADER && config.deviates(Deviation.REFUSED_VOTE_KEEPS_TIMER);
                 long elapsed = keepsTimer ? timer.elapsed() : 0;

@@ -18,6 +18,7 @@ import java.util.TreeSet;
 final class StartChecks {
     private static final long PAGE_BYTES = 1 << 20;
 
+    /** Represents the joint part of a configuration in a set of member ids. */
     private static final long JOINT = NodeId.NONE;
 
     private StartChecks() {}

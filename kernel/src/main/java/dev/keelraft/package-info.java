@@ -24,6 +24,9 @@
  *   RawNode.ready() &lt;- Unstable (entries), Raft (hard state), Outbox (messages), RaftLog (committed entries)
  * </pre>
  *
+ * <p>Before a message can change any state, {@code MessageValidator} checks its structure, and {@code CommittedPrefix}
+ * compares it with the committed entries.
+ *
  * <h2>Reading order</h2>
  *
  * <ol>

@@ -5,8 +5,8 @@ package dev.keelraft.model;
  *
  * @param term the latest term that the node has seen; it never decreases
  * @param vote the node that this node has voted for in that term, or {@link NodeId#NONE}; within a term a vote never
- * changes once it is given. Store all 64 bits: in a term in which a new member has caught up, this is an id
- *     that no node has
+ *     changes once it is given. Store all 64 bits: a joining member stores an id that no node has, and keeps that id
+ *     until the end of the term in which it catches up
  * @param commit the highest index that the node knows to be committed; it never decreases. It may be written without a
  *     sync: after a crash the leader sends it again
  */
