@@ -3,14 +3,17 @@ package dev.keelraft.host.internal.group;
 import dev.keelraft.host.internal.member.GroupContext;
 import dev.keelraft.host.internal.member.GroupView;
 import dev.keelraft.host.internal.protocol.Report;
-import dev.keelraft.host.internal.state.Batch;
 import dev.keelraft.host.internal.state.Proposal;
 import java.lang.System.Logger.Level;
+import java.util.Comparator;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Decides <b>when a group begins the next format of the host</b>: when it has a use for it, and all members have
  * {@linkplain Reports reported} that they read it and do not hold it back. That ends the way back to earlier releases.
- * So a calm group keeps its format, and is never woken for this. Belongs to the loop thread.
+ * A busy group has a use for batches. The group of a node, and one that needs the time, have a use for the newest
+ * format. No group is woken for this. Belongs to the loop thread.
  */
 final class Formats {
     /** From so many entries in one Ready on, batches are of use. */
@@ -29,6 +32,9 @@ final class Formats {
 
     private boolean isAsking = true;
 
+    /** The formats that the group has a use for, the highest first. */
+    private final Set<Integer> wanted = new TreeSet<>(Comparator.reverseOrder());
+
     /** Begins the first round. */
     Formats(GroupContext context, GroupView view, Reports reports, Writes.Proposer proposer) {
         this.context = context;
@@ -38,17 +44,18 @@ final class Formats {
         this.roundNanos = context.host().clock().nanos();
     }
 
-    /** Returns whether the leader of a busy group has a reason to ask the members. */
-    static boolean canRise(GroupContext context, GroupView view) {
-        return context.applied().format() < Batch.FORMAT
+    /** Returns whether this member has a reason to ask the others about a format. */
+    static boolean canRise(int format, GroupContext context, GroupView view) {
+        return context.applied().format() < format
                 && context.applied().state().hasFormats()
                 && view.leads()
                 && !context.applied().confState().isJoint()
                 && !context.host().holdsFormatsBack();
     }
 
-    /** Notes that the group is busy. */
-    void want() {
+    /** Notes that the group has a use for a format. */
+    void want(int format) {
+        wanted.add(format);
         long now = context.host().clock().nanos();
         if (now - roundNanos >= PAUSE_TIMEOUTS * context.timing().electionNanos()) {
             roundNanos = now;
@@ -59,16 +66,20 @@ final class Formats {
     /** Asks the members during a round, and raises the format if all have answered. */
     void proceed() {
         isAsking = isAsking
-                && canRise(context, view)
+                && wanted.stream().anyMatch(format -> canRise(format, context, view))
                 && context.host().clock().nanos() - roundNanos
                         < context.timing().electionNanos();
         if (!isAsking) {
             return;
         }
         view.members().forEach(member -> reports.want(member.id(), 2));
-        if (view.members().stream().allMatch(member -> agrees(member.id())) && proposer.canPropose()) {
-            isAsking = false;
-            proposer.propose(announceRise(Batch.FORMAT, context, view), attempt -> {});
+        for (int format : wanted) {
+            boolean isAgreed = view.members().stream().allMatch(member -> agrees(member.id(), format));
+            if (isAgreed && canRise(format, context, view) && proposer.canPropose()) {
+                isAsking = false;
+                proposer.propose(announceRise(format, context, view), attempt -> {});
+                return;
+            }
         }
     }
 
@@ -82,8 +93,8 @@ final class Formats {
                 format, view.members(), context.applied().members().keySet());
     }
 
-    private boolean agrees(long member) {
+    private boolean agrees(long member, int format) {
         Report report = reports.of(member);
-        return member == context.member() || (report != null && report.agreesToFormat(Batch.FORMAT));
+        return member == context.member() || (report != null && report.agreesToFormat(format));
     }
 }

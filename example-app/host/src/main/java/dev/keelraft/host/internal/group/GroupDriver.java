@@ -15,6 +15,7 @@ import dev.keelraft.host.internal.member.GroupContext;
 import dev.keelraft.host.internal.member.GroupView;
 import dev.keelraft.host.internal.member.HostParts;
 import dev.keelraft.host.internal.member.LoopParts;
+import dev.keelraft.host.internal.member.NodeMembers;
 import dev.keelraft.host.internal.member.Scheduler;
 import dev.keelraft.host.internal.protocol.Appointment;
 import dev.keelraft.host.internal.protocol.ForwardedChange;
@@ -30,8 +31,10 @@ import dev.keelraft.host.internal.protocol.StillReceiving;
 import dev.keelraft.host.internal.quiescence.QuiescibleGroup;
 import dev.keelraft.host.internal.state.AppliedState;
 import dev.keelraft.host.internal.state.Applier;
+import dev.keelraft.host.internal.state.Batch;
 import dev.keelraft.host.internal.state.ReplicatedState;
 import dev.keelraft.host.internal.state.Snapshots;
+import dev.keelraft.host.internal.state.TimedEntry;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
@@ -76,6 +79,7 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
     private final Reports reports;
     private final Reporter reporter;
     private final Removal removal;
+    private final boolean isOfNode;
     /** Null unless the state machine has a digest or versions. */
     private final @Nullable Versions versions;
 
@@ -93,7 +97,7 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
     /** Null until a member needs a snapshot. */
     private @Nullable SnapshotTransfers snapshotTransfers;
 
-    /** Null unless this member has led the group while it was busy, and had no batches. */
+    /** Null unless this member has led the group while it had a use for a later format. */
     private @Nullable Formats formats;
 
     /** Null unless this member has a priority, or has heard of one. */
@@ -118,6 +122,7 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
     /** Connects the parts. Nothing happens before the first {@link #turn}. */
     public GroupDriver(HostParts host, LoopParts loop, Scheduler scheduler, GroupStart start) {
         applied = start.applied();
+        isOfNode = start.founders() instanceof NodeMembers;
         context = new GroupContext(
                 start.id(), start.incarnation(), host, loop, scheduler, start.node(), start.storage(), applied);
         view = new GroupView(context);
@@ -168,6 +173,10 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
         }
 
         reports.tick();
+        // Rises begins the first format of a state that needs the time.
+        if (applied.state().needsTime() ? applied.format() >= TimedEntry.FORMAT : isOfNode) {
+            wantFormat(ReplicatedState.HISTORY_FORMAT);
+        }
         if (versions != null) {
             versions.tick();
         }
@@ -516,10 +525,15 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
         }
         // The entries that a new leader replays are no load.
         if (ready.committedEntries().size() >= Formats.MANY_ENTRIES
-                && ready.committedEntries().get(0).term() == view.leaderTerm()
-                && Formats.canRise(context, view)) {
+                && ready.committedEntries().get(0).term() == view.leaderTerm()) {
+            wantFormat(Batch.FORMAT);
+        }
+    }
+
+    private void wantFormat(int format) {
+        if (Formats.canRise(format, context, view)) {
             formats = formats == null ? new Formats(context, view, reports, forwarding) : formats;
-            formats.want();
+            formats.want(format);
         }
     }
 

@@ -7,6 +7,7 @@ import dev.keelraft.host.internal.protocol.Report;
 import dev.keelraft.host.internal.state.AppliedState;
 import dev.keelraft.host.internal.state.PlannedRise;
 import dev.keelraft.host.internal.state.Proposal;
+import dev.keelraft.host.internal.state.ReplicatedState;
 import dev.keelraft.host.internal.state.StoreHooks;
 import dev.keelraft.host.internal.state.TimedEntry;
 import java.util.Collections;
@@ -68,7 +69,8 @@ final class Rises {
                         + " have an earlier release of Keel, hold new formats back, or do not answer");
             }
             if (isFree()) {
-                propose(Formats.announceRise(TimedEntry.FORMAT, context, view));
+                int format = agreeToNewest(reports) ? ReplicatedState.HISTORY_FORMAT : TimedEntry.FORMAT;
+                propose(Formats.announceRise(format, context, view));
             }
             return Optional.empty();
         }
@@ -94,6 +96,13 @@ final class Rises {
                 return obstacle;
             }
         }
+        if (applied.format() == TimedEntry.FORMAT && agreeToNewest(reports)) {
+            // A migration that arrives together with a release gets the rules of that release.
+            if (isFree()) {
+                propose(Formats.announceRise(ReplicatedState.HISTORY_FORMAT, context, view));
+            }
+            return Optional.empty();
+        }
         if (hooks.isPresent() && applied.format() >= TimedEntry.FORMAT) {
             Optional<Long> own = fingerprintOf(context.member(), version, reports);
             List<Long> differing =
@@ -112,6 +121,11 @@ final class Rises {
         proposer.propose(
                 Proposal.encodeRise(next, view.members(), applied.members().keySet()), attempt -> {});
         return Optional.empty();
+    }
+
+    private boolean agreeToNewest(Map<Long, Report> reports) {
+        return !context.host().holdsFormatsBack()
+                && reports.values().stream().allMatch(report -> report.agreesToFormat(ReplicatedState.HISTORY_FORMAT));
     }
 
     private Optional<Long> fingerprintOf(long member, int version, Map<Long, Report> reports) {

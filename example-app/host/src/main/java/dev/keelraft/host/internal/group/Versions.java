@@ -38,6 +38,7 @@ final class Versions {
     private final boolean wasNew;
 
     private int preparationsLeft;
+    private int format;
     private PlannedRise.Result lastRise = PlannedRise.Result.NONE;
     private int failures;
 
@@ -65,6 +66,7 @@ final class Versions {
         this.proposer = proposer;
         this.rises = new Rises(context, view, proposer);
         this.preparationsLeft = rises.preparationsLeft();
+        this.format = context.applied().format();
         this.nextRoundNanos = context.host().clock().nanos();
         this.endNanos = nextRoundNanos;
         this.loggedVersion = context.applied().version();
@@ -137,9 +139,10 @@ final class Versions {
     }
 
     private void followRises(ReplicatedState state) {
-        if (preparationsLeft > 0 && rises.preparationsLeft() != preparationsLeft) {
+        if (state.format() != format || (preparationsLeft > 0 && rises.preparationsLeft() != preparationsLeft)) {
             beginNextStep();
         }
+        format = state.format();
         preparationsLeft = rises.preparationsLeft();
         if (!state.lastRise().equals(lastRise)) {
             lastRise = state.lastRise();

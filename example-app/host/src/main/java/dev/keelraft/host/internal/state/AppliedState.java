@@ -30,7 +30,7 @@ public final class AppliedState {
     private ConfState confState;
     private boolean hasAlwaysHadOneVoter;
 
-    private boolean awaitsNotice;
+    private volatile MemberHistory history;
     private long extraIndexes;
     private int format;
     private volatile int version;
@@ -54,6 +54,7 @@ public final class AppliedState {
         this.term = first.place().term();
         this.confState = first.place().confState();
         this.hasAlwaysHadOneVoter = index == 0;
+        this.history = state.history();
         follow();
     }
 
@@ -108,10 +109,20 @@ public final class AppliedState {
 
     /**
      * Returns whether a voter has left, and the leader's empty entry has yet to follow. Until then, the other voters may not have stored
-     * that the change is committed: see {@link dev.keelraft.Deviation#LEAVING_VOTER_LEARNS_LAST}. A snapshot does not keep this fact.
+     * that the change is committed: see {@link dev.keelraft.Deviation#LEAVING_VOTER_LEARNS_LAST}.
      */
     public boolean awaitsNotice() {
-        return awaitsNotice;
+        return history.awaitsNotice();
+    }
+
+    /** Returns the history after the last applied entry. Any thread. */
+    public MemberHistory history() {
+        return history;
+    }
+
+    private void setHistory(MemberHistory next) {
+        history = next;
+        state.setHistory(next);
     }
 
     /** Returns the place of the last applied entry. */
@@ -206,9 +217,7 @@ public final class AppliedState {
      */
     public void reconfigure(Entry entry, ConfState members, Optional<ConfChange> change) {
         hasAlwaysHadOneVoter &= members.voters().size() == 1 && !members.isJoint();
-        awaitsNotice |= !members.isJoint()
-                && !(members.voters().containsAll(confState.voters())
-                        && members.voters().containsAll(confState.votersOutgoing()));
+        setHistory(history.after(confState, members));
         change.ifPresent(this::note);
         confState = members;
         moveTo(entry);
@@ -231,8 +240,8 @@ public final class AppliedState {
     /** Notes that an entry is applied. */
     public void moveTo(Entry entry) {
         // The first entry of a term is empty too, but can be older than the commit.
-        if (awaitsNotice && entry.term() == term && entry.type() == EntryType.NORMAL && entry.data().length == 0) {
-            awaitsNotice = false;
+        if (awaitsNotice() && entry.term() == term && entry.type() == EntryType.NORMAL && entry.data().length == 0) {
+            setHistory(history.afterNotice());
         }
         index = entry.index();
         term = entry.term();
@@ -249,7 +258,7 @@ public final class AppliedState {
         term = snapshot.term();
         confState = snapshot.confState();
         hasAlwaysHadOneVoter = false;
-        awaitsNotice = false;
+        history = next.history();
         follow();
     }
 

@@ -96,7 +96,13 @@ public final class HeapState extends MachineState {
         Map<Long, MemberInfo> addresses = new TreeMap<>();
         members().forEach((id, known) -> addresses.put(id, new MemberInfo(known.address(), 0)));
         HostData data = new HostData(
-                HostData.empty().sessions(), data().clients().copy(), addresses, version(), format(), extraIndexes());
+                HostData.empty().sessions(),
+                data().clients().copy(),
+                addresses,
+                version(),
+                format(),
+                extraIndexes(),
+                MemberHistory.NONE);
         return Split.of(group, new HeapState(part, data, maker));
     }
 

@@ -21,12 +21,17 @@ record HostData(
         Map<Long, MemberInfo> members,
         int version,
         int format,
-        long extraIndexes) {
+        long extraIndexes,
+        MemberHistory history) {
     static final int FIRST_VERSION = 1;
 
     /** Describes a group that has no batches yet. */
     HostData(SessionTable sessions, SessionTable clients, Map<Long, MemberInfo> members, int version) {
-        this(sessions, clients, members, version, ReplicatedState.UNGATED_FORMAT, 0);
+        this(sessions, clients, members, version, ReplicatedState.UNGATED_FORMAT, 0, MemberHistory.NONE);
+    }
+
+    boolean hasHistory() {
+        return format >= ReplicatedState.HISTORY_FORMAT;
     }
 
     boolean hasBatches() {

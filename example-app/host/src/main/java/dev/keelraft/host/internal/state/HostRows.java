@@ -20,21 +20,23 @@ import java.util.TreeMap;
  */
 /*
  * Row 0, the head:                                        Each other row is empty, or see SessionRows.
- *   format 1 or 2                          4 bytes
+ *   format 1 to 3                          4 bytes
  *   the place, what is known of members    see SnapshotFormat
  *   member, incarnation                    8 each
  *   version of the state machine           4
- *   in format 2: host's format, extra      4, 8
+ *   from format 2: host's format, extra    4, 8
+ *   in format 3: the MemberHistory
  *   last removal of a process, a client    8 each
  *   sum of the CRC-32C of all other rows   8
  *   CRC-32C of the bytes so far            4
  *
  * The sum shows a store that has lost rows, or has rows of different commits.
- * Format 2 is written only when the group has batches.
+ * Format 2 is written only when the group has batches, and 3 from the host's format 6 on.
  */
 final class HostRows {
     private static final int FIRST = 1;
     private static final int WITH_BATCHES = 2;
+    private static final int WITH_HISTORY = 3;
     private static final int HEAD = 0;
 
     private final Owner owner;
@@ -74,7 +76,7 @@ final class HostRows {
         sessions.addChanges(now.index(), changed);
         ByteArrayOutputStream head = new ByteArrayOutputStream();
         DataOutputStream out = new DataOutputStream(head);
-        out.writeInt(present.hasBatches() ? WITH_BATCHES : FIRST);
+        out.writeInt(present.hasHistory() ? WITH_HISTORY : present.hasBatches() ? WITH_BATCHES : FIRST);
         SnapshotFormat.write(AppliedState.pointOf(owner.cluster(), owner.group(), now), out);
         SnapshotFormat.write(data.members(), out);
         out.writeLong(owner.member());
@@ -83,6 +85,9 @@ final class HostRows {
         if (present.hasBatches()) {
             out.writeInt(present.format());
             out.writeLong(present.extraIndexes());
+        }
+        if (present.hasHistory()) {
+            present.history().write(out);
         }
         out.writeLong(data.sessions().removedAt());
         out.writeLong(data.clients().removedAt());
@@ -107,7 +112,8 @@ final class HostRows {
             throw damaged();
         }
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(head));
-        boolean hasBatches = SnapshotFormat.readFormat(in, "head of the host's rows", WITH_BATCHES) == WITH_BATCHES;
+        int own = SnapshotFormat.readFormat(in, "head of the host's rows", WITH_HISTORY);
+        boolean hasBatches = own >= WITH_BATCHES;
         SnapshotPoint point = SnapshotFormat.readPoint(in);
         Map<Long, MemberInfo> members = SnapshotFormat.readKnown(in);
         Owner owner = new Owner(point.cluster(), point.group(), in.readLong(), in.readLong());
@@ -118,7 +124,8 @@ final class HostRows {
                 members,
                 in.readInt(),
                 hasBatches ? in.readInt() : empty.format(),
-                hasBatches ? in.readLong() : 0);
+                hasBatches ? in.readLong() : 0,
+                own >= WITH_HISTORY ? MemberHistory.read(in) : MemberHistory.NONE);
         data.sessions().removedAt(in.readLong());
         data.clients().removedAt(in.readLong());
         if (in.readLong() != SessionRows.sumOf(others.values())) {

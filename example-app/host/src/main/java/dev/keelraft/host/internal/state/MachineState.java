@@ -49,6 +49,7 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
     private int version;
     private int format;
     private long extraIndexes;
+    private MemberHistory history;
     private volatile PlannedRise.Result lastRise = PlannedRise.Result.NONE;
 
     /** Null unless some commands of a batch are executed, and others are not. */
@@ -71,6 +72,7 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
         this.version = known(data.version());
         this.format = knownFormat(data.format());
         this.extraIndexes = data.extraIndexes();
+        this.history = data.history();
         this.hooks = StoreHooks.of(machine).orElse(null);
         this.timed =
                 machine instanceof TimedStateMachine asking ? asking::useTime : hooks == null ? null : hooks::useTime;
@@ -101,7 +103,7 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
 
     /** Returns the data of the host. It changes with the next command. */
     final HostData data() {
-        return new HostData(sessions, clients, members, version, format, extraIndexes);
+        return new HostData(sessions, clients, members, version, format, extraIndexes, history);
     }
 
     @Override
@@ -328,6 +330,16 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
             MemberInfo known = members.get(member);
             members.put(member, new MemberInfo(address.get(), known == null ? 0 : known.incarnation()));
         }
+    }
+
+    @Override
+    public final MemberHistory history() {
+        return history;
+    }
+
+    @Override
+    public final void setHistory(MemberHistory next) {
+        history = next;
     }
 
     @Override

@@ -172,8 +172,14 @@ public final class NewCluster {
         HostData data = SnapshotFormat.readHostData(in, old);
         // Batches can begin again when they are needed, but a state that has used the time needs it at once.
         int format = data.format() >= TimedEntry.FORMAT ? data.format() : ReplicatedState.UNGATED_FORMAT;
-        HostData next =
-                new HostData(data.sessions(), data.clients(), membersOf(point.group()), data.version(), format, 0);
+        HostData next = new HostData(
+                data.sessions(),
+                data.clients(),
+                membersOf(point.group()),
+                data.version(),
+                format,
+                0,
+                data.history().restoredWith(founders.keySet()));
         SnapshotFormat.writerOf(next, in::transferTo, point).writeTo(out);
     }
 

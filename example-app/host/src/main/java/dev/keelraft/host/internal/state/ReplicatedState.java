@@ -32,6 +32,9 @@ public interface ReplicatedState {
     /** The format of release 0.3.0. Up to this one, a member writes what it needs without asking the others. */
     int UNGATED_FORMAT = 3;
 
+    /** The format of release 0.6.0, from which snapshots and stores have the {@link MemberHistory}. */
+    int HISTORY_FORMAT = 6;
+
     /** The two ways in which a member can send the state. */
     interface Sender {
         /** Sends the snapshot that the log refers to. */
@@ -116,6 +119,14 @@ public interface ReplicatedState {
 
     /** Notes that a change adds a member that the group did not have. */
     default void added(long member) {}
+
+    /** Returns the history that this state keeps. */
+    default MemberHistory history() {
+        return MemberHistory.NONE;
+    }
+
+    /** Keeps a history for the next commit or snapshot, if this kind of state can. */
+    default void setHistory(MemberHistory history) {}
 
     /** See {@link Application#hasTakenPart}. */
     default boolean hasTakenPart(long member) {

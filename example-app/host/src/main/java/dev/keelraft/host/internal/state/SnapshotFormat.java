@@ -20,18 +20,20 @@ import java.util.TreeMap;
 /** The bytes of the snapshots and checkpoints of a {@link MachineState}. */
 /*
  * A snapshot:                                             A checkpoint:
- *   "KEELHOST", format 1 to 3      12 bytes                 "KEELDISK", format 1           12 bytes
+ *   "KEELHOST", format 1 to 4      12 bytes                 "KEELDISK", format 1           12 bytes
  *   from format 2: the version     4                        the place
- *   in 3: host's format, extra     4, 8                     what is known of members
+ *   from 3: host's format, extra   4, 8                     what is known of members
  *   the place                                               number of the directory        8
  *   what is known of members
+ *   in 4: the MemberHistory
  *   sessions of processes          see SessionTable
  *   sessions of clients            see SessionTable
  *   state of the application       the rest
  *
  * The place: cluster, group, index, term (8 each); the members: length (4), then as in messages.
  * What is known of members: count (4), then id (8), incarnation (8), address.
- * Format 2 is written only when the version of the state machine has risen, and 3 when the group has batches.
+ * Format 2 is written only when the version of the state machine has risen, 3 when the group has batches,
+ * and 4 from the host's format 6 on.
  */
 final class SnapshotFormat {
     private static final long SNAPSHOT = 0x4b45454c_484f5354L; // "KEELHOST"
@@ -39,6 +41,7 @@ final class SnapshotFormat {
     private static final int FIRST = 1;
     private static final int WITH_VERSION = 2;
     private static final int WITH_BATCHES = 3;
+    private static final int WITH_HISTORY = 4;
     private static final int HEAD_BYTES = 2 * Long.BYTES + 3 * Integer.BYTES;
     private static final int MAX_MEMBERS_BYTES = 1 << 20;
 
@@ -60,7 +63,7 @@ final class SnapshotFormat {
                 DataOutputStream out = new DataOutputStream(stream);
                 out.writeLong(SNAPSHOT);
                 if (data.hasBatches()) {
-                    out.writeInt(WITH_BATCHES);
+                    out.writeInt(data.hasHistory() ? WITH_HISTORY : WITH_BATCHES);
                     out.writeInt(version);
                     out.writeInt(data.format());
                     out.writeLong(data.extraIndexes());
@@ -72,6 +75,9 @@ final class SnapshotFormat {
                 }
                 write(point, out);
                 write(known, out);
+                if (data.hasHistory()) {
+                    data.history().write(out);
+                }
                 out.flush();
                 sessions.writeTo(stream);
                 clients.writeTo(stream);
@@ -107,15 +113,16 @@ final class SnapshotFormat {
         if (magic != SNAPSHOT) {
             throw new IOException("the file is not a snapshot of a Keel host");
         }
-        int own = readFormat(in, "snapshot", WITH_BATCHES);
+        int own = readFormat(in, "snapshot", WITH_HISTORY);
         int version = own >= WITH_VERSION ? in.readInt() : HostData.FIRST_VERSION;
         int format = own >= WITH_BATCHES ? in.readInt() : ReplicatedState.UNGATED_FORMAT;
         long extraIndexes = own >= WITH_BATCHES ? in.readLong() : 0;
         checkPoint(in, point);
         Map<Long, MemberInfo> known = readKnown(in);
+        MemberHistory history = own >= WITH_HISTORY ? MemberHistory.read(in) : MemberHistory.NONE;
         SessionTable sessions = SessionTable.read(in, SessionTable.MAX_PROCESSES);
         SessionTable clients = SessionTable.read(in, SessionTable.MAX_CLIENTS);
-        return new HostData(sessions, clients, known, version, format, extraIndexes);
+        return new HostData(sessions, clients, known, version, format, extraIndexes, history);
     }
 
     /** Returns the {@link HostData#extraIndexes} of a snapshot, and leaves a stream that supports marks where it is. */
@@ -123,7 +130,7 @@ final class SnapshotFormat {
         in.mark(HEAD_BYTES);
         ByteBuffer head = ByteBuffer.wrap(in.readNBytes(HEAD_BYTES));
         in.reset();
-        return head.limit() == HEAD_BYTES && head.getLong() == SNAPSHOT && head.getInt() == WITH_BATCHES
+        return head.limit() == HEAD_BYTES && head.getLong() == SNAPSHOT && head.getInt() >= WITH_BATCHES
                 ? head.getLong(HEAD_BYTES - Long.BYTES)
                 : 0;
     }

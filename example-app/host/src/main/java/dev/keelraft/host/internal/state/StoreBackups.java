@@ -25,7 +25,8 @@ public final class StoreBackups {
     public static Backup write(Path file, long group, int version, SnapshotWriter state) throws IOException {
         SnapshotPoint point = new SnapshotPoint(0, group, 1, 1, ConfState.of(VOTERS));
         HostData empty = HostData.empty();
-        HostData data = new HostData(empty.sessions(), empty.clients(), empty.members(), version, TimedEntry.FORMAT, 0);
+        HostData data = new HostData(
+                empty.sessions(), empty.clients(), empty.members(), version, TimedEntry.FORMAT, 0, MemberHistory.NONE);
         return BackupFile.write(
                 file,
                 new BackupFile.Source(point, point.index(), true, Lineage.NONE),

@@ -37,6 +37,7 @@ class FormatsRulesTest {
         parts = new GroupParts(directory);
         parts.follow(SELF);
         formats = new Formats(parts.context, parts.view, parts.reports, new Log());
+        formats.want(Batch.FORMAT);
     }
 
     private final class Log implements Writes.Proposer {
@@ -84,7 +85,7 @@ class FormatsRulesTest {
 
     private static boolean canRise(GroupParts group) {
         group.follow(SELF);
-        return Formats.canRise(group.context, group.view);
+        return Formats.canRise(Batch.FORMAT, group.context, group.view);
     }
 
     @Test
@@ -115,11 +116,11 @@ class FormatsRulesTest {
     @Test
     void a_round_ends_after_an_election_timeout_and_the_next_one_needs_a_pause() {
         parts.pass(ELECTION);
-        formats.want();
+        formats.want(Batch.FORMAT);
         allAgree();
         assertThat(proposed).isEmpty();
         parts.pass(4 * ELECTION);
-        formats.want();
+        formats.want(Batch.FORMAT);
         allAgree();
         assertThat(proposed).hasSize(1);
     }
@@ -148,5 +149,29 @@ class FormatsRulesTest {
         ReplicatedState plain = (ReplicatedState) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {ReplicatedState.class}, InvocationHandler::invokeDefault);
         assertThat(canRise(new GroupParts(directory, 0, false, plain))).isFalse();
+    }
+
+    @Test
+    void the_highest_wanted_format_that_all_members_read_begins() {
+        formats.want(6);
+        for (int highest : List.of(5, 5, 6)) {
+            parts.pass(5 * ELECTION);
+            formats.want(6);
+            parts.report(8, APPLIED, 6);
+            parts.report(9, APPLIED, highest);
+            formats.proceed();
+            parts.apply(proposed.get(proposed.size() - 1));
+            assertThat(parts.context.applied().format()).isEqualTo(highest == 6 ? 6 : Batch.FORMAT);
+        }
+        assertThat(proposed).hasSize(2);
+    }
+
+    @Test
+    void a_format_without_a_use_does_not_begin() {
+        parts.report(8, APPLIED, 6);
+        parts.report(9, APPLIED, 6);
+        formats.proceed();
+        parts.apply(proposed.get(0));
+        assertThat(parts.context.applied().format()).isEqualTo(Batch.FORMAT);
     }
 }
