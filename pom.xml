@@ -44,12 +44,6 @@
     <module>proto</module>
     <module>wal</module>
     <module>wal/testkit</module>
-    <module>example-app/map</module>
-    <module>example-app/host</module>
-    <module>example-app/simulator</module>
-    <module>example-app/micrometer</module>
-    <module>example-app/sqlite</module>
-    <module>example-app/tool</module>
     <module>example-app</module>
   </modules>
 
@@ -1090,7 +1084,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Kubernetes on keel-kv: see example-app/docs/kubernetes.md. -->
+      <!-- Kubernetes on keel-kv: see example-app/kv/docs/kubernetes.md. -->
       <id>kubernetes</id>
       <properties>
         <test>KubernetesTest</test>

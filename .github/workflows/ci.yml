@@ -47,7 +47,7 @@ jobs:
             **/target/test-logs*
             **/target/mutants.txt
             **/target/fuzz/**/crash-*
-            example-app/target/**/*.log
+            example-app/kv/target/**/*.log
             target/soak
 
   other-systems:

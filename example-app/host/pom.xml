@@ -249,7 +249,7 @@
                 <configuration>
                   <sources>
                     <source>src/bench/java</source>
-                    <source>../sqlite/src/example/java</source>
+                    <source>../bank/src/main/java</source>
                   </sources>
                 </configuration>
               </execution>

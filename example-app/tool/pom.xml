@@ -36,7 +36,7 @@
     </dependency>
     <dependency>
       <groupId>dev.keelraft</groupId>
-      <artifactId>keel-sqlite</artifactId>
+      <artifactId>keel-example-bank</artifactId>
       <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
@@ -56,7 +56,6 @@
             </goals>
             <configuration>
               <sources>
-                <source>../sqlite/src/example/java</source>
                 <source>../host/src/test/java</source>
               </sources>
             </configuration>
@@ -73,7 +72,6 @@
           <testIncludes>
             <testInclude>dev/keelraft/tool/**</testInclude>
             <testInclude>dev/keelraft/testsupport/**</testInclude>
-            <testInclude>bank/*.java</testInclude>
             <testInclude>**/fixtures/JavaProcess.java</testInclude>
             <testInclude>**/tcp/Certificates.java</testInclude>
           </testIncludes>

@@ -161,7 +161,7 @@ class DeploymentTest {
 
     @Test
     void the_keys_and_the_code_of_the_page_admit_each_role_to_its_port() throws IOException {
-        assertThat(Files.readString(Path.of("../sqlite/src/example/java/bank/Keys.java")))
+        assertThat(Files.readString(Path.of("../bank/src/main/java/bank/Keys.java")))
                 .containsIgnoringWhitespaces(find("tls.md", "(?s)```java\n(.*?)```"));
         String address = "127.0.0.1:" + FreePorts.find(1).get(0);
         System.setProperty("KEEL_STORE_PASSWORD", PASSWORD);
