@@ -39,19 +39,28 @@ final class Budget {
     /** By how much a count can be wrong: a cached statement continues to count where an earlier command has left it. */
     static final long TOLERANCE = (Statements.MAX_IDLE + 64L) * Link.STEPS_PER_CHECK;
 
+    /** How finely steps are counted. SQLite reports none of a statement that has fewer, unless it is reused. */
+    static final int STEPS_PER_COUNT = 100;
+
+    private static final long MEASURE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
     private static final Logger LOG = System.getLogger(Budget.class.getName());
 
     private final Limits limits;
     private final long tolerance;
     private final LongSupplier logBytes;
+    private final boolean isWhole;
     private long steps;
+    private long measuredNanos = System.nanoTime();
     private boolean isMeasuring;
     private long firstNanos;
     private long firstBytes;
+    private long firstWritten;
     private boolean isUsedUp;
 
-    /** The count is exact if no statement is cached. */
-    Budget(Limits limits, boolean isExact, LongSupplier logBytes) {
+    /** The count is exact if no statement is cached. For {@code isWhole}, see {@link Rule#WHOLE_BUDGET}. */
+    Budget(Limits limits, boolean isExact, boolean isWhole, LongSupplier logBytes) {
+        this.isWhole = isWhole;
         this.limits = limits;
         this.tolerance = isExact ? 0 : TOLERANCE;
         this.logBytes = logBytes;
@@ -61,26 +70,46 @@ final class Budget {
         steps += more;
         if (steps > limits.steps + tolerance) {
             isUsedUp = true;
+        } else if (isWhole && System.nanoTime() - measuredNanos > MEASURE_NANOS) {
+            measure();
+            measuredNanos = System.nanoTime();
         }
     }
 
-    /** Counts {@link Link#STEPS_PER_CHECK}, and returns whether the budget is used up. */
+    /** Counts the steps that SQLite reports, and returns whether the budget is used up. */
     boolean check() {
-        spend(Link.STEPS_PER_CHECK);
+        spend(isWhole ? STEPS_PER_COUNT : Link.STEPS_PER_CHECK);
+        if (!isWhole) {
+            measure();
+        }
+        return isUsedUp;
+    }
+
+    private void measure() {
         long nanos = processorNanos();
         long bytes = logBytes.getAsLong();
         if (!isMeasuring) {
             isMeasuring = true;
             firstNanos = nanos;
             firstBytes = bytes;
-        } else if (!isUsedUp() && (nanos - firstNanos > limits.processorNanos || bytes - firstBytes > limits.bytes)) {
+            firstWritten = isWhole ? TemporaryFiles.writtenByThread() : 0;
+        } else if (!isUsedUp()
+                && (nanos - firstNanos > limits.processorNanos
+                        || bytes - firstBytes > limits.bytes
+                        || hasLargeFiles())) {
             isUsedUp = true;
             LOG.log(
                     Level.WARNING,
                     "SQL is refused after " + TimeUnit.NANOSECONDS.toSeconds(nanos - firstNanos)
-                            + " s of processor time and " + (bytes - firstBytes) + " written bytes");
+                            + " s of processor time and " + (bytes - firstBytes) + " bytes in the log of SQLite");
         }
-        return isUsedUp();
+    }
+
+    /* Neither number is enough: a thread can write one page many times, and the files can be those of queries. */
+    private boolean hasLargeFiles() {
+        return isWhole
+                && TemporaryFiles.writtenByThread() - firstWritten > limits.bytes
+                && TemporaryFiles.bytes() > limits.bytes;
     }
 
     /* A virtual thread has no such clock. */

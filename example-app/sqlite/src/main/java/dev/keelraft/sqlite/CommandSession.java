@@ -1,6 +1,7 @@
 package dev.keelraft.sqlite;
 
 import dev.keelraft.sqlite.Program.Effect;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Optional;
@@ -144,6 +145,9 @@ final class CommandSession extends Session {
 
     @Override
     void failed(SQLException failure) {
+        if (storeFailure == null && Cells.isOutOfMemory(failure)) {
+            storeFailure = failure;
+        }
         // The driver's own errors have no code.
         if (storeFailure != null
                 || verdict != null
@@ -177,6 +181,7 @@ final class CommandSession extends Session {
             lastInsert.key = lastInsert == statement || lastInsert.isClosed() ? Optional.empty() : keyOf(lastInsert);
             lastInsert = null;
         }
+        dropKey(statement);
         if (program.has(Effect.DEFERS_ALL_KEYS)) {
             link.run("PRAGMA defer_foreign_keys = ON");
         }
@@ -194,6 +199,9 @@ final class CommandSession extends Session {
             return execution.run();
         }
         budget.spend(journal.calls(real, method, sql, writer.changes()) / Budget.BYTES_PER_STEP);
+        if (!(real instanceof Prepared) && writer.follows(Rule.WHOLE_BUDGET)) {
+            budget.spend(Budget.STEPS_PER_COUNT);
+        }
         Exception failure = null;
         try {
             return execution.run();
@@ -247,6 +255,25 @@ final class CommandSession extends Session {
             return Optional.of(link.number("SELECT last_insert_rowid()"));
         } finally {
             link.stopWhen(counting);
+        }
+    }
+
+    @Override
+    void dropKey(GuardedStatement statement) {
+        if (writer.follows(Rule.OWN_KEYS)) {
+            statement.key = Optional.empty();
+            lastInsert = lastInsert == statement ? null : lastInsert;
+        }
+    }
+
+    @Override
+    void reads(ResultSet row, int column) throws SQLException {
+        int bytes = writer.follows(Rule.BOUNDED_VALUES) ? Cells.size(row, column) : 0;
+        if (bytes > Cells.MAX_READ_BYTES) {
+            verdict =
+                    new SQLException("reading a value of " + bytes + " bytes is not allowed: the limit in a command is "
+                            + Cells.MAX_READ_BYTES + ". Read it in parts with substr, or in a query");
+            throw verdict;
         }
     }
 

@@ -16,6 +16,7 @@ final class Commands {
     private final Journal journal;
     private boolean isLastRowidClear;
     private boolean defersAllKeys;
+    private boolean needsReload;
     private byte @Nullable [] result;
 
     Commands(Writer writer, Journal journal) {
@@ -32,7 +33,7 @@ final class Commands {
         CommandSession session = runAndNote(command, false);
         if (session.budget().isUncertain()) {
             takeBack(session);
-            writer.forgetSchema();
+            writer.reloadSchema();
             session = runAndNote(command, true);
         }
         Optional<Exception> refusal = writer.refusalOf(session, () -> {
@@ -59,6 +60,9 @@ final class Commands {
     }
 
     private CommandSession run(Command command, CommandSession session) throws SQLException {
+        if (needsReload) {
+            writer.reloadSchema();
+        }
         if (defersAllKeys) {
             writer.link.run("PRAGMA defer_foreign_keys = OFF");
         }
@@ -69,6 +73,7 @@ final class Commands {
         result = session.run(command.work);
         isLastRowidClear = !session.has(Effect.SETS_LAST_ROWID);
         defersAllKeys = session.has(Effect.DEFERS_ALL_KEYS);
+        needsReload = session.has(Effect.NEEDS_RELOAD);
         return session;
     }
 

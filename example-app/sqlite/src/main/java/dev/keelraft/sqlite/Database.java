@@ -18,12 +18,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The store of a {@link SqliteStateMachine}: its one open transaction, and which rules that follows. Each new rule
- * changes the result of some command. So a group keeps the rules of release 0.4.0 until one entry, its <i>gate</i>. For
- * one thread at a time, except where noted.
+ * changes the result of some command. So a group keeps the rules of release 0.4.0 until one entry, its <i>gate</i>.
+ * Each later {@link Rule} begins with a format of the host. For one thread at a time, except where noted.
  */
 final class Database {
     /*
@@ -63,6 +64,7 @@ final class Database {
     private @Nullable Writer writer;
     private @Nullable Commands commands;
 
+    private int format = Rule.NEWEST_FORMAT;
     private boolean hasGate;
     private boolean syncsEachCommit = true;
     private volatile Optional<Instant> gateTime = Optional.empty();
@@ -106,14 +108,31 @@ final class Database {
     private void useRules(boolean arePresent) throws SQLException {
         link().run("PRAGMA synchronous = " + (syncsEachCommit ? "FULL" : "NORMAL"));
         old = arePresent ? null : new OldCommands(link());
-        writer = arePresent ? new Writer(link(), limits, file::logBytes) : null;
+        writer = arePresent ? new Writer(link(), format, limits, file::logBytes) : null;
         commands = writer == null ? null : new Commands(writer, new Journal(file.path));
     }
 
     private void leaveOldRules() throws SQLException {
         if (old != null) {
-            file.reconnect();
-            useRules(true);
+            reconnect();
+        }
+    }
+
+    /* The transaction must be empty. */
+    private void reconnect() throws SQLException {
+        file.reconnect();
+        useRules(true);
+    }
+
+    /** See {@link StoreHooks#useFormat}. */
+    void useFormat(int next) {
+        boolean changesRules = Stream.of(Rule.values()).anyMatch(rule -> rule.holdsIn(next) != rule.holdsIn(format));
+        format = next;
+        if (changesRules && old == null) {
+            run("begin new rules", () -> {
+                commit();
+                reconnect();
+            });
         }
     }
 
@@ -325,7 +344,7 @@ final class Database {
         if (ofCommand.isPresent()) {
             return query.run(ofCommand.get());
         }
-        Statements statements = new Statements(link(), Judge::ofQuery);
+        Statements statements = new Statements(link(), sql -> Judge.ofQuery(sql, link()));
         long before = link().number("PRAGMA query_only");
         link().run("PRAGMA query_only = ON");
         try {
@@ -377,7 +396,11 @@ final class Database {
         }
         if (hasMigrated) {
             hasMigrated = false;
-            requireNonNull(writer).begin(true);
+            if (Rule.FRESH_CONNECTION.holdsIn(format)) {
+                reconnect();
+            } else {
+                requireNonNull(writer).begin(true);
+            }
         }
         changing = null;
     }
@@ -385,14 +408,15 @@ final class Database {
     /* Members of release 0.4.0 read only rows. */
     SnapshotWriter snapshot() {
         StoreFile present = file;
+        boolean mayBeSparse = Rule.SPARSE_SNAPSHOTS.holdsIn(format);
         try {
             if (old != null) {
                 return present.snapshot(Dump::write);
             }
             return present.snapshot(
                     changing == null && checkpoint()
-                            ? (reader, out) -> Pages.write(present.pages(), out)
-                            : (reader, out) -> Pages.writeCopy(reader, present.path, out));
+                            ? (reader, out) -> Pages.write(present.pages(), mayBeSparse, out)
+                            : (reader, out) -> Pages.writeCopy(reader, present.path, mayBeSparse, out));
         } catch (SQLException e) {
             throw new UncheckedIOException(failure("begin a snapshot", e));
         }

@@ -107,6 +107,9 @@ class Guarded implements InvocationHandler {
         if (method.getName().equals("next") && origin != null) {
             session.continues(origin);
         }
+        if (session.isReplicated() && copiesValue(method) && real instanceof ResultSet row && !row.isClosed()) {
+            session.reads(row, arguments[0] instanceof Integer column ? column : row.findColumn((String) arguments[0]));
+        }
         Object result = forward(method, arguments, origin);
         if (session.isReplicated() && (result instanceof Date || result instanceof Temporal)) {
             checkZone((ResultSet) real, arguments, result);
@@ -116,6 +119,12 @@ class Guarded implements InvocationHandler {
             session.opened(((ResultSet) ((Guarded) Proxy.getInvocationHandler(result)).real)::close);
         }
         return result;
+    }
+
+    private static boolean copiesValue(Method method) {
+        return !method.getReturnType().isPrimitive()
+                && method.getDeclaringClass() == ResultSet.class
+                && method.getParameterCount() > 0;
     }
 
     /* The driver uses the zone of the JVM, except from milliseconds to a Date, and from a text to a local time. */

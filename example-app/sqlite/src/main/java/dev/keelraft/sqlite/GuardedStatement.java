@@ -105,7 +105,12 @@ final class GuardedStatement extends Guarded implements Session.Resource {
             return forward(method, arguments, this);
         }
         if (name.startsWith("execute")) {
-            return source == null ? executeText(method, arguments) : execute(source, method, arguments);
+            Object result = source == null ? executeText(method, arguments) : execute(source, method, arguments);
+            if (name.endsWith("Batch")) {
+                // Libraries would give the key of the last row to the first one.
+                session.dropKey(this);
+            }
+            return result;
         }
         switch (name) {
             case "close" -> close();

@@ -33,6 +33,13 @@ final class Hash {
         digest.update(bytes);
     }
 
+    /** Adds some bytes without their length, and returns how many they are. */
+    int addPart(ByteBuffer bytes) {
+        int count = bytes.remaining();
+        digest.update(bytes);
+        return count;
+    }
+
     long finish() {
         return ByteBuffer.wrap(digest.digest()).getLong();
     }

@@ -69,6 +69,16 @@ final class Hooks extends StoreHooks {
     }
 
     @Override
+    public void useFormat(int format) {
+        database.useFormat(format);
+    }
+
+    @Override
+    public void checkNewGroup() {
+        schema.checkNewGroup();
+    }
+
+    @Override
     public boolean hasPassedGate() {
         return database.hasPassedGate();
     }

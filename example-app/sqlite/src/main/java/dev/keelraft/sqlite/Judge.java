@@ -51,8 +51,6 @@ final class Judge {
     private static final List<String> OF_SEARCH =
             List.of("bm25(", "highlight(", "snippet(", "fts5_get_locale(", "match(");
 
-    private static final Set<String> WITH_LENGTH = Set.of("replicate", "padl", "padr", "padc");
-
     private static final int MAIN = 0;
     private static final int SCHEMA_ROOT = 1;
     private static final int ROOTPAGE_COLUMN = 3;
@@ -63,26 +61,31 @@ final class Judge {
 
     private final Link link;
     private final boolean isMigration;
+    private final int format;
     private final Catalog catalog;
 
     /** The tables that do not have the highest rowid. No command can add it. */
     private final Set<Integer> haveFreeRowids = new HashSet<>();
 
     /** A migration may use temporary tables, because they end with it. */
-    Judge(Link link, boolean isMigration) throws SQLException {
+    Judge(Link link, boolean isMigration, int format) throws SQLException {
+        this.format = format;
         this.link = link;
         this.isMigration = isMigration;
         this.catalog = new Catalog(link);
     }
 
     /** Judges a statement of a query. Its connection refuses all writes, and its result may differ between members. */
-    static Program ofQuery(Sql sql) throws SQLException {
+    static Program ofQuery(Sql sql, Link link) throws SQLException {
         if (sql.at(0).is("PRAGMA")
                 && (CHECKS.contains(sql.pragma()) || (FACTS.contains(sql.pragma()) && !sql.hasArgument()))) {
             return new Program();
         }
         checkVerb(sql);
-        checkLengths(sql);
+        Builtins.checkArguments(sql, Rule.NEWEST_FORMAT);
+        if (List.of("SELECT", "WITH", "VALUES").contains(sql.verb())) {
+            Builtins.checkCalls(sql, link);
+        }
         if (sql.verb().equals("EXPLAIN") && (sql.at(1).is("PRAGMA") || sql.at(3).is("PRAGMA"))) {
             throw new SQLException("EXPLAIN PRAGMA is not allowed: it can change the connection");
         }
@@ -106,29 +109,11 @@ final class Judge {
         }
     }
 
-    /* These functions of the driver write beyond their memory if the result is over 4 GiB, which ends the process. */
-    private static void checkLengths(Sql sql) throws SQLException {
-        for (int i = 0; i < sql.tokens().size(); i++) {
-            if (sql.at(i + 1).is("(")
-                    && WITH_LENGTH.contains(sql.at(i).name())
-                    && !sql.at(i - 1).name().matches("into|table|exists|references")) {
-                int end = sql.closing(i + 1);
-                boolean isUnitSmall = sql.at(i).name().startsWith("pad")
-                        || (end == i + 5 && sql.at(i + 2).text().matches("'.{0,999}'"));
-                if (!isUnitSmall
-                        || !sql.at(end - 2).is(",")
-                        || !sql.at(end - 1).text().matches("\\d{1,6}")) {
-                    throw new SQLException(sql.at(i).name()
-                            + " is not allowed with a length that is not a small constant: use printf");
-                }
-            }
-        }
-    }
-
     /** Judges a statement of a command or a migration. */
     Program of(Sql sql) throws SQLException {
         Program program = new Program();
         if (sql.at(0).is("PRAGMA") && sql.pragma().equals("defer_foreign_keys") && sql.switchesOn()) {
+            parse(sql);
             program.effects.addAll(List.of(Effect.DEFERS_KEYS, Effect.DEFERS_ALL_KEYS));
             return program;
         }
@@ -136,7 +121,11 @@ final class Judge {
             return program;
         }
         checkVerb(sql);
-        checkLengths(sql);
+        Builtins.checkArguments(sql, format);
+        // After EXPLAIN, this syntax error would be valid SQL, and could be a PRAGMA.
+        if (sql.at(0).is("QUERY")) {
+            parse(sql);
+        }
         switch (sql.verb()) {
             case "EXPLAIN" -> throw differs("EXPLAIN");
             case "PRAGMA", "REINDEX" -> {}
@@ -160,6 +149,12 @@ final class Judge {
         return program;
     }
 
+    private void parse(Sql sql) throws SQLException {
+        if (Rule.PARSED_STATEMENTS.holdsIn(format)) {
+            sql.parse(link);
+        }
+    }
+
     private void checkNames(Sql sql) throws SQLException {
         for (int i = 1; i < sql.tokens().size(); i++) {
             boolean isOfObject = BEFORE_NAME.contains(
@@ -181,7 +176,7 @@ final class Judge {
         }
     }
 
-    private static void checkDefinition(Sql sql) throws SQLException {
+    private void checkDefinition(Sql sql) throws SQLException {
         if (sql.find("CONFLICT", "ROLLBACK") >= 0
                 || IntStream.range(0, sql.tokens().size())
                         .anyMatch(i -> sql.at(i).is("RAISE") && sql.at(i + 2).is("ROLLBACK"))) {
@@ -193,7 +188,20 @@ final class Judge {
                     && sql.at(i + 1).name().matches("dbstat|(pragma|sqlite)_.*")) {
                 throw differs(sql.at(i + 1).name());
             }
+            if (sql.at(i).is("USING")
+                    && unlistedModules().contains(sql.at(i + 1).name())) {
+                throw differs(sql.at(i + 1).name());
+            }
         }
+    }
+
+    /* SQLite lists each pragma that has been used as a table. */
+    private List<String> unlistedModules() throws SQLException {
+        return link.texts("PRAGMA module_list").stream()
+                .map(module -> module.toLowerCase(Locale.ROOT))
+                .filter(name -> !Builtins.isListedModule(name) && !OF_SCHEMA.contains(name.replace("pragma_", "")))
+                .sorted()
+                .toList();
     }
 
     private static void checkUse(Catalog.Table table, boolean writes) throws SQLException {
@@ -264,7 +272,11 @@ final class Judge {
         }
 
         private void read(ResultSet step) throws SQLException {
-            switch (step.getString("opcode")) {
+            String opcode = step.getString("opcode");
+            if (Rule.LISTED_FUNCTIONS.holdsIn(format)) {
+                Builtins.checkCall(opcode, step);
+            }
+            switch (opcode) {
                 // The program of a trigger has its own cursors.
                 case "Init" -> cursors.clear();
                 case "Transaction" -> {
@@ -289,6 +301,8 @@ final class Judge {
                     program.add(Effect.SETS_LAST_ROWID, (flags & FLAG_LAST_ROWID) != 0);
                     program.add(Effect.ASSIGNS_ROWID, rootOf(step) > 0 && (flags & FLAG_UPDATE) == 0);
                 }
+                case "Delete" -> program.add(Effect.DELETES_ROWS, rootOf(step) > 0);
+                case "SetCookie" -> program.add(Effect.NEEDS_RELOAD, true);
                 case "MustBeInt" -> program.add(Effect.ASSIGNS_ROWID, true);
                 case "MemMax" -> program.add(Effect.USES_AUTOINCREMENT, true);
                 case "FkCounter" -> program.add(Effect.DEFERS_KEYS, step.getInt("p1") != 0);
@@ -305,6 +319,10 @@ final class Judge {
                 case "VUpdate" -> {
                     program.effects.addAll(
                             List.of(Effect.WRITES_VIRTUAL_TABLE, Effect.ASSIGNS_ROWID, Effect.SETS_LAST_ROWID));
+                    // FTS5 takes its options through this column, and keeps them even after a rollback.
+                    program.add(
+                            Effect.NEEDS_RELOAD,
+                            sql.tokens().stream().anyMatch(token -> token.name().equals("rank")));
                     checkOnError(step.getInt("p5"));
                 }
                 case "Halt", "HaltIfNull" -> checkOnError(step.getInt("p2"));
@@ -352,6 +370,7 @@ final class Judge {
                 checkUse(table.get(), writes);
                 if (writes) {
                     program.writtenTables.add(table.get().name());
+                    program.add(Effect.NEEDS_RELOAD, table.get().name().startsWith("sqlite_stat"));
                 }
             }
         }
@@ -389,12 +408,10 @@ final class Judge {
             }
         }
 
-        /* A program names a virtual table only by its address. SQLite lists each pragma that has been used as a table. */
+        /* A program names a virtual table only by its address. */
         private void checkVirtualTables() throws SQLException {
-            for (String module : new TreeSet<>(link.texts("PRAGMA module_list"))) {
-                String name = module.toLowerCase(Locale.ROOT);
-                if (name.matches("dbstat|(pragma|sqlite)_.*")
-                        && !OF_SCHEMA.contains(name.replace("pragma_", ""))
+            for (String name : unlistedModules()) {
+                if (!link.texts("SELECT 1 FROM pragma_table_xinfo(?)", name).isEmpty()
                         && link.rows("EXPLAIN SELECT 1 FROM " + Sql.quoted(name)).stream()
                                 .anyMatch(step -> virtualTables.contains(step.get(5)))) {
                     throw differs(name);

@@ -40,7 +40,12 @@ final class Link implements AutoCloseable {
     private Link(String name) throws SQLException {
         connection = new SQLiteConfig().createConnection("jdbc:sqlite:" + name).unwrap(SQLiteConnection.class);
         connection.getConnectionConfig().setAutoCommit(false);
-        ProgressHandler.setHandler(connection, STEPS_PER_CHECK, new ProgressHandler() {
+        checkEvery(STEPS_PER_CHECK);
+    }
+
+    /** Sets after how many steps of a statement SQLite asks whether it must stop. */
+    void checkEvery(int steps) throws SQLException {
+        ProgressHandler.setHandler(connection, steps, new ProgressHandler() {
             @Override
             protected int progress() {
                 return mustStop.getAsBoolean() ? 1 : 0;

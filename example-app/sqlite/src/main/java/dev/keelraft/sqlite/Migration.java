@@ -16,7 +16,7 @@ import org.sqlite.core.Codes;
 
 /**
  * Runs the SQL of some versions in one transaction, as tools write it: with BEGIN and COMMIT, pragmas and temporary
- * tables. Foreign keys are on, and are checked at the end. They are off for a version that asks for that, cannot run with
+ * tables. Foreign keys are on: see {@link DeferredKeys}. They are off for a version that asks for that, cannot run with
  * them, or drops a table that has references, as in
  * <a href="https://sqlite.org/lang_altertable.html#otheralter">SQLite's way to rebuild a table</a>.
  *
@@ -27,23 +27,15 @@ final class Migration {
     /** These change no row, or do what the migration does anyway. */
     private static final Set<String> SKIPPED = Set.of("BEGIN", "COMMIT", "END", "VACUUM", "ANALYZE");
 
-    private static final Set<String> SKIPPED_PRAGMAS = Set.of(
-            "foreign_keys",
-            "foreign_key_check",
-            "defer_foreign_keys",
-            "journal_mode",
-            "synchronous",
-            "busy_timeout",
-            "cache_size",
-            "mmap_size",
-            "temp_store",
-            "page_size",
-            "encoding",
-            "auto_vacuum",
-            "optimize",
-            "wal_checkpoint",
-            "integrity_check",
-            "quick_check");
+    private static final Set<String> SKIPPED_PRAGMAS = Set.of("""
+            foreign_keys foreign_key_check defer_foreign_keys integrity_check quick_check cell_size_check encoding
+            journal_mode journal_size_limit wal_checkpoint wal_autocheckpoint synchronous fullfsync checkpoint_fullfsync
+            busy_timeout locking_mode cache_size default_cache_size cache_spill mmap_size temp_store threads page_size
+            soft_heap_limit shrink_memory auto_vacuum incremental_vacuum optimize analysis_limit""".split("\\s+"));
+
+    /** SQLite cannot drop this table, which would hide the real counters from the next version. */
+    private static final String DROP_TEMPORARY_COUNTERS =
+            "PRAGMA writable_schema = ON; DELETE FROM temp.sqlite_master WHERE name = 'sqlite_sequence'";
 
     private static final Set<String> EXECUTED_PRAGMAS = Set.of("user_version", "application_id", "legacy_alter_table");
 
@@ -107,7 +99,7 @@ final class Migration {
         return new Result(
                 failure.isEmpty() ? count : 0,
                 failure.map(cause -> "version " + (firstVersion + current) + " of the schema fails at " + statement
-                        + ": " + cause.getMessage()));
+                        + ": " + Advice.addTo(String.valueOf(cause.getMessage()))));
     }
 
     /* SQLite has foreign keys off by default, and some scripts depend on that. */
@@ -135,7 +127,7 @@ final class Migration {
                     .stream()
                     .anyMatch(parent -> parent.toLowerCase(Locale.ROOT).equals(dropped));
         }
-        return sql.setsForeignKeys() && !sql.switchesOn();
+        return sql.sets("foreign_keys") && !sql.switchesOn();
     }
 
     private Optional<Exception> attempt(int count, boolean enforcesKeys) throws SQLException {
@@ -151,7 +143,9 @@ final class Migration {
     /** Returns the session of the statement that has failed, or one without a failure. */
     private CommandSession runAll(int count, boolean enforcesKeys) throws SQLException {
         writer.begin(enforcesKeys);
-        link.run("PRAGMA defer_foreign_keys = ON");
+        needsKeysOff = false;
+        DeferredKeys keys = enforcesKeys && writer.follows(Rule.IMMEDIATE_KEYS) ? new DeferredKeys(writer) : null;
+        link.run("PRAGMA defer_foreign_keys = " + (keys == null));
         Budget.Limits limits = limits();
         for (current = 0; current < count; current++) {
             writer.clearCounters(false);
@@ -161,9 +155,8 @@ final class Migration {
                     needsKeysOff = enforcesKeys && needsKeysOff(sql);
 
                     CommandSession session = writer.newSession(limits, true);
-                    session.run(db -> execute(sql, db, missed));
-                    if (session.ambiguousFailure().isPresent()
-                            || session.refusal().isPresent()) {
+                    session.run(db -> execute(sql, db, missed, keys));
+                    if (hasFailed(session)) {
                         statement = '"'
                                 + sql.text()
                                         .substring(0, Math.min(sql.text().length(), MAX_QUOTED_CHARS))
@@ -175,12 +168,27 @@ final class Migration {
             } finally {
                 link.run("PRAGMA legacy_alter_table = OFF");
             }
-            link.run(dropsOf("temp", link));
-            writer.forgetSchema();
+            CommandSession end = writer.newSession(Budget.Limits.NONE, true);
+            end.run(db -> execute(Sql.first("COMMIT"), db, null, keys));
+            if (hasFailed(end)) {
+                statement = "its end";
+                return end;
+            }
+            // Temporary tables can refer to each other.
+            link.run("PRAGMA defer_foreign_keys = ON;" + dropsOf("temp", link) + "PRAGMA defer_foreign_keys = "
+                    + (keys == null));
+            if (writer.follows(Rule.FRESH_CONNECTION)) {
+                link.run(DROP_TEMPORARY_COUNTERS);
+            }
+            writer.reloadSchema();
         }
         CommandSession none = writer.newSession(limits, true);
         none.end();
         return none;
+    }
+
+    private static boolean hasFailed(CommandSession session) throws SQLException {
+        return session.ambiguousFailure().isPresent() || session.refusal().isPresent();
     }
 
     private Budget.Limits limits() throws SQLException {
@@ -194,18 +202,26 @@ final class Migration {
         return writer.limits.forData(rows, link.number("PRAGMA page_count") * link.number("PRAGMA page_size"));
     }
 
-    private byte[] execute(Sql sql, Connection db, @Nullable MissedActions missed) throws SQLException {
+    private byte[] execute(Sql sql, Connection db, @Nullable MissedActions missed, @Nullable DeferredKeys keys)
+            throws SQLException {
         if (needsKeysOff) {
             throw new SQLException("the statement needs foreign keys off");
         }
         String pragma = sql.at(0).is("PRAGMA") ? sql.pragma() : "";
+        boolean isSkipped = SKIPPED.contains(sql.verb()) || SKIPPED_PRAGMAS.contains(pragma);
         try {
+            if (isSkipped && writer.follows(Rule.PARSED_STATEMENTS)) {
+                sql.parse(link);
+            }
+            if (keys != null) {
+                keys.before(sql);
+            }
             if (missed != null) {
                 missed.before(sql);
             }
             if (EXECUTED_PRAGMAS.contains(pragma)) {
                 link.run(sql.text());
-            } else if (!SKIPPED.contains(sql.verb()) && !SKIPPED_PRAGMAS.contains(pragma)) {
+            } else if (!isSkipped) {
                 long rows = db.createStatement().executeLargeUpdate(sql.text());
                 if (sql.at(0).is("ROLLBACK")) {
                     writer.forgetSchema();

@@ -43,7 +43,7 @@ final class MissedActions {
     /** Notes each statement before it runs. */
     void before(Sql sql) throws SQLException {
         isCopied &= sql.changesRows();
-        if (sql.setsForeignKeys()) {
+        if (sql.sets("foreign_keys")) {
             hasAsked = !sql.switchesOn();
         }
         Optional<String> dropped = sql.droppedTable();

@@ -14,6 +14,10 @@ final class Program {
         /** It is an INSERT, for which JDBC has a generated key. */
         GENERATES_KEY,
         SETS_LAST_ROWID,
+        /** It can delete or replace a row, or change a key that other rows refer to. */
+        DELETES_ROWS,
+        /** It can change what a connection loads once: the schema, its statistics, or the options of a search index. */
+        NEEDS_RELOAD,
         /** It can give a row a rowid, which an ordinary UPDATE cannot. */
         ASSIGNS_ROWID,
 

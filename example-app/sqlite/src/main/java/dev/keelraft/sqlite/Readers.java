@@ -22,7 +22,7 @@ final class Readers {
 
         private Reader(Link link) {
             this.link = link;
-            this.statements = new Statements(link, Judge::ofQuery);
+            this.statements = new Statements(link, sql -> Judge.ofQuery(sql, link));
         }
 
         private void begin() throws SQLException {

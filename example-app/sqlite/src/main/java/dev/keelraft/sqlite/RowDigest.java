@@ -12,12 +12,14 @@ import java.nio.ByteBuffer;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.stream.Collectors;
+import org.sqlite.core.Codes;
 
 /**
  * Hashes the schema, and a part of the rows. Equal states have different pages, so only values count.
@@ -43,6 +45,9 @@ final class RowDigest {
             return column + collation;
         }
     }
+
+    /** A value that stays in SQLite's memory, and its offset among the other bytes of its row. */
+    private record Large(int column, int offset) {}
 
     private final Link link;
     private final Hash hash = new Hash();
@@ -142,17 +147,45 @@ final class RowDigest {
             bytes.reset();
             Values.write(name, values);
             values.writeInt(keys);
-            int positionBytes = 0;
+            List<Large> large = new ArrayList<>();
+            long largeBytes = 0;
+            long positionBytes = 0;
             for (int column = 1; column <= columns; column++) {
-                Values.write(row, column, values);
-                positionBytes = column == keys ? bytes.size() : positionBytes;
+                int omitted = encode(row, column);
+                if (omitted > 0) {
+                    large.add(new Large(column, bytes.size()));
+                    largeBytes += omitted;
+                }
+                positionBytes = column == keys ? bytes.size() + largeBytes : positionBytes;
             }
             byte[] encoded = bytes.toByteArray();
-            hash.add(encoded);
-            left -= encoded.length + (long) columns * BYTES_PER_VALUE;
+            hash.add(encoded.length + largeBytes);
+            int done = 0;
+            for (Large value : large) {
+                done += hash.addPart(ByteBuffer.wrap(encoded, done, value.offset - done));
+                Cells.read(row, value.column, hash::addPart);
+            }
+            hash.addPart(ByteBuffer.wrap(encoded, done, encoded.length - done));
+            left -= largeBytes + encoded.length + (long) columns * BYTES_PER_VALUE;
             if (left <= 0 && positionBytes <= MAX_POSITION_BYTES) {
-                next = Arrays.copyOf(encoded, positionBytes);
+                next = Arrays.copyOf(encoded, (int) positionBytes);
             }
         }
+    }
+
+    /** Appends a value to the bytes of its row. Returns how many bytes it has left out, because the value is large. */
+    private int encode(ResultSet row, int column) throws IOException, SQLException {
+        int type = Cells.type(row, column);
+        if (type != Codes.SQLITE_TEXT && type != Codes.SQLITE_BLOB) {
+            Values.write(row, column, values);
+            return 0;
+        }
+        int length = Cells.read(row, column, ByteBuffer::remaining);
+        Values.writeHead(type == Codes.SQLITE_TEXT, length, values);
+        if (length > MAX_POSITION_BYTES) {
+            return length;
+        }
+        values.write(length == 0 ? new byte[0] : row.getBytes(column));
+        return 0;
     }
 }

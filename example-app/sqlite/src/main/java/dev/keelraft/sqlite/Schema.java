@@ -1,5 +1,6 @@
 package dev.keelraft.sqlite;
 
+import dev.keelraft.host.internal.state.TimedEntry;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -20,6 +21,9 @@ final class Schema {
     private final int oldVersions;
     private boolean needsTimeAtFirst;
 
+    /** Why the newest rules refuse this SQL. A group may have run it under earlier ones. */
+    private final Optional<String> refusal;
+
     private Schema(List<String> texts) throws SQLException {
         this.texts = texts;
         this.fingerprints = new long[texts.size() + 1];
@@ -28,7 +32,12 @@ final class Schema {
         }
         this.oldVersions = OldRules.acceptedVersions(texts);
         try (Link memory = Link.inMemory()) {
-            createIn(memory);
+            refusal = run(memory, Rule.NEWEST_FORMAT);
+        }
+        if (refusal.isPresent()) {
+            try (Link memory = Link.inMemory()) {
+                createIn(memory);
+            }
         }
     }
 
@@ -47,22 +56,36 @@ final class Schema {
         return known;
     }
 
-    /** Runs all versions on an empty database. A version that release 0.4.0 has accepted may have run, and passes. */
+    /** Throws unless the newest rules accept all versions. */
+    void checkNewGroup() {
+        if (refusal.isPresent()) {
+            throw new IllegalArgumentException("invalid SQL for a new group: " + refusal.get());
+        }
+    }
+
+    /** Runs all versions on an empty database, under the newest rules that accept them. */
     void createIn(Link memory) throws SQLException {
+        Optional<String> failure = run(memory, refusal.isEmpty() ? Rule.NEWEST_FORMAT : TimedEntry.FORMAT);
+        if (failure.isPresent()) {
+            throw new IllegalArgumentException("invalid SQL: " + failure.get());
+        }
+    }
+
+    /* Under earlier rules, a version that release 0.4.0 has accepted may have run, and passes. */
+    private Optional<String> run(Link memory, int format) throws SQLException {
         memory.run(StoreFile.TABLES);
-        Writer writer = new Writer(memory, Budget.Limits.COMMAND, () -> 0);
+        Writer writer = new Writer(memory, format, Budget.Limits.COMMAND, () -> 0);
         writer.functions.useTime(Optional.of(TRIAL_TIME));
         for (int version = 1; version <= size(); version++) {
             Optional<String> failure = Migration.run(writer, version, between(version - 1, version))
                     .failure();
-            if (failure.isPresent() && isOld(version)) {
-                return;
-            } else if (failure.isPresent()) {
-                throw new IllegalArgumentException("invalid SQL: " + failure.get());
+            if (failure.isPresent()) {
+                return format < Rule.NEWEST_FORMAT && isOld(version) ? Optional.empty() : failure;
             }
             needsTimeAtFirst |= version == 1 && writer.functions.hasUsedTime();
             memory.run("COMMIT; BEGIN");
         }
+        return Optional.empty();
     }
 
     int size() {

@@ -1,6 +1,7 @@
 package dev.keelraft.sqlite;
 
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.LinkedHashSet;
@@ -102,6 +103,12 @@ abstract class Session {
     Optional<Long> keyOf(GuardedStatement statement) throws SQLException {
         return Optional.empty();
     }
+
+    /** Notes that a statement has no generated key. */
+    void dropKey(GuardedStatement statement) {}
+
+    /** Comes before the driver copies a value into the heap. */
+    void reads(ResultSet row, int column) throws SQLException {}
 
     /** Notes a rollback to a savepoint. */
     void rolledBack() throws SQLException {}

@@ -82,6 +82,22 @@ record Sql(String text, List<Sql.Token> tokens) {
         return tokens.size() > (at(2).is(".") ? 4 : 2);
     }
 
+    /** Lets SQLite parse a statement that it will not execute. A PRAGMA acts when it is parsed, so it loses its name. */
+    void parse(Link link) throws SQLException {
+        Token name = at(at(2).is(".") ? 3 : 1);
+        String harmless = at(0).is("PRAGMA")
+                ? text.substring(0, name.offset) + " keel_nothing " + text.substring(name.offset + name.text.length())
+                : text;
+        link.connection.prepareStatement(harmless).close();
+        if (at(0).is("VACUUM") && tokens.stream().anyMatch(token -> token.is("INTO"))) {
+            throw new SQLException("VACUUM INTO is not allowed: keel-sqlite manages the files. Take a backup instead");
+        }
+        if ((sets("foreign_keys") || sets("defer_foreign_keys"))
+                && !at(tokens.indexOf(name) + 2).name().matches("on|true|yes|1|off|false|no|0")) {
+            throw new SQLException("this value of PRAGMA " + pragma() + " is not allowed: write ON or OFF");
+        }
+    }
+
     /** Hashes the statement without its comments and spaces. */
     void addTo(Hash hash) {
         hash.add(tokens.size());
@@ -205,8 +221,8 @@ record Sql(String text, List<Sql.Token> tokens) {
         return List.of("INSERT", "REPLACE", "UPDATE", "DELETE", "WITH").contains(verb());
     }
 
-    boolean setsForeignKeys() {
-        return at(0).is("PRAGMA") && pragma().equals("foreign_keys") && hasArgument();
+    boolean sets(String name) {
+        return at(0).is("PRAGMA") && pragma().equals(name) && hasArgument();
     }
 
     Optional<String> droppedTable() {

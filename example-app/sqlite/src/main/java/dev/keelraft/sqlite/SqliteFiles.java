@@ -39,14 +39,12 @@ public final class SqliteFiles {
             }
             try (Link link = Link.to(copy)) {
                 check(link, known);
-                // Statistics steer queries, and a connection keeps those that it has loaded.
-                link.run("BEGIN; DROP TABLE IF EXISTS sqlite_stat1; DROP TABLE IF EXISTS sqlite_stat4; "
-                        + StoreFile.TABLES);
+                link.run("BEGIN; " + StoreFile.TABLES);
                 Facts.record(known, known.size(), link);
                 Facts.recordGate(Instant.EPOCH, link);
                 link.run("COMMIT");
             }
-            return StoreBackups.write(backup, group, known.size(), out -> Pages.write(copy, out));
+            return StoreBackups.write(backup, group, known.size(), out -> Pages.write(copy, true, out));
         } catch (SQLException e) {
             throw new IOException("cannot import " + database + ": " + e.getMessage(), e);
         } finally {
@@ -91,7 +89,8 @@ public final class SqliteFiles {
     }
 
     /**
-     * Turns a backup of any release into one file that {@code sqlite3} opens, without the tables of keel-sqlite.
+     * Turns a backup of any release into one file that {@code sqlite3} opens, without the tables of keel-sqlite
+     * and without free pages. Rows keep their rowids.
      *
      * @return the description of the backup
      * @throws IOException if the backup is damaged, or is not one of keel-sqlite
@@ -108,18 +107,22 @@ public final class SqliteFiles {
     }
 
     private static void export(InputStream snapshot, Path file) throws IOException {
+        Path whole = Pages.newCopy(file);
         try {
-            Pages.restore(snapshot, file);
-            try (Link link = Link.to(file)) {
+            Pages.restore(snapshot, whole);
+            try (Link link = Link.to(whole)) {
                 for (Catalog.Table table : new Catalog(link).tables()) {
                     if (table.kind() == Catalog.Kind.OWN) {
                         link.run("DROP TABLE " + table.name());
                     }
                 }
-                link.run("PRAGMA journal_mode = DELETE");
+                // Without INTO, it could change rowids.
+                link.run("VACUUM INTO '" + file.toAbsolutePath().toString().replace("'", "''") + "'");
             }
         } catch (SQLException e) {
             throw new IOException(e.getMessage(), e);
+        } finally {
+            StoreFile.delete(whole);
         }
     }
 

@@ -42,10 +42,10 @@ import java.util.regex.Pattern;
  * failed, as on a full disk, the group stops on this member, even if the command has caught the exception. The next
  * start executes the command again.
  *
- * <p>The connection is valid only during the call, and its statements are closed afterwards. SQL does what it does in
- * plain SQLite with foreign keys on, or is refused with its reason. {@code CURRENT_TIMESTAMP} and {@code 'now'} give the
- * time of the entry. Randomness, the local time zone, and SQL that would end the transaction are refused. Names that
- * begin with {@code keel_} are reserved.
+ * <p>The connection is valid only during the call, and its statements are closed afterwards. Each member runs the
+ * same SQL with foreign keys on. {@code CURRENT_TIMESTAMP} and {@code 'now'} give the time of the entry. Known causes of
+ * different results are refused, such as randomness and the local time zone, and a digest finds other differences. SQL
+ * that would end the transaction is refused too. Names that begin with {@code keel_} are reserved.
  *
  * <p><b>Keep all state in the database, and none in fields.</b> Reads run on other threads, concurrently with commands.
  *

@@ -113,8 +113,10 @@ final class StoreFile implements AutoCloseable {
         // The last connection would delete the log when it closes.
         try (Link old = link) {
             old.run("ROLLBACK");
+            long before = dataVersion;
             link = Link.to(path);
             configure();
+            checkUnchanged(old, before);
         }
     }
 
@@ -127,6 +129,10 @@ final class StoreFile implements AutoCloseable {
 
     private void begin() throws SQLException {
         link.step("BEGIN IMMEDIATE");
+        checkUnchanged(link, dataVersion);
+    }
+
+    private static void checkUnchanged(Link link, long dataVersion) throws SQLException {
         if (link.number("PRAGMA data_version") != dataVersion) {
             throw new SQLException("another program has written to the database: replace this member");
         }

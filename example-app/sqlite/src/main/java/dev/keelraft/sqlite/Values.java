@@ -36,6 +36,12 @@ final class Values {
         }
     }
 
+    /** Writes all that comes before the bytes of a text or blob. */
+    static void writeHead(boolean isText, int length, DataOutputStream out) throws IOException {
+        out.writeByte(isText ? TEXT : BLOB);
+        out.writeInt(length);
+    }
+
     static void writeObject(@Nullable Object value, DataOutputStream out) throws IOException {
         if (value == null) {
             out.writeByte(NULL);
@@ -86,7 +92,7 @@ final class Values {
         return new String(bytes(in), UTF_8);
     }
 
-    private static byte[] bytes(DataInputStream in) throws IOException {
+    static byte[] bytes(DataInputStream in) throws IOException {
         int length = in.readInt();
         byte[] bytes = in.readNBytes(Math.max(0, length));
         if (bytes.length != length) {

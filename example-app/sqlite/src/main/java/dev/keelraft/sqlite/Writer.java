@@ -16,7 +16,7 @@ import org.sqlite.SQLiteUpdateListener;
 import org.sqlite.core.Codes;
 import org.sqlite.core.DB;
 
-/** The connection that runs commands and migrations under the present rules. */
+/** The connection that runs commands and migrations after the gate, with the {@link Rule}s of one format. */
 final class Writer {
     /** The limit for a text, a blob or a row. */
     private static final int MAX_VALUE_BYTES = 256 << 20;
@@ -47,6 +47,7 @@ final class Writer {
     final LocalFunctions functions;
     final Budget.Limits limits;
 
+    private final int format;
     private final LongSupplier logBytes;
     private @Nullable Judge judge;
     private @Nullable CommandSession session;
@@ -61,17 +62,25 @@ final class Writer {
     };
 
     /** Takes a connection without a transaction, and begins one. */
-    Writer(Link link, Budget.Limits limits, LongSupplier logBytes) throws SQLException {
+    Writer(Link link, int format, Budget.Limits limits, LongSupplier logBytes) throws SQLException {
+        this.format = format;
         this.link = link;
         this.limits = limits;
         this.logBytes = logBytes;
         this.statements = new Statements(link, this::judge);
         this.functions = new LocalFunctions(link, this::spendCall);
         link.stopQueryingKeys();
+        if (follows(Rule.WHOLE_BUDGET)) {
+            link.checkEvery(Budget.STEPS_PER_COUNT);
+        }
         link.connection.setLimit(SQLiteLimits.SQLITE_LIMIT_LENGTH, MAX_VALUE_BYTES);
         listen();
         link.run(TEMPORARIES);
         begin(true);
+    }
+
+    boolean follows(Rule rule) {
+        return rule.holdsIn(format);
     }
 
     private void spendCall() {
@@ -113,7 +122,7 @@ final class Writer {
         BooleanSupplier counting = link.stopWhen(Link.NEVER);
         long changes = changes();
         try {
-            judge = judge == null ? new Judge(link, isMigrating) : judge;
+            judge = judge == null ? new Judge(link, isMigrating, format) : judge;
             return judge.of(sql);
         } finally {
             restoreChanges(changes);
@@ -141,13 +150,24 @@ final class Writer {
         statements.clear();
     }
 
+    /**
+     * Makes SQLite load the schema from the open transaction, as a restart would. SQLite then also forgets that the
+     * transaction has changed the schema, which would make each later rollback to a savepoint end all cursors.
+     */
+    void reloadSchema() throws SQLException {
+        forgetSchema();
+        if (follows(Rule.FRESH_CONNECTION)) {
+            link.run("PRAGMA writable_schema = RESET; SELECT 1 FROM sqlite_schema LIMIT 1");
+        }
+    }
+
     void setMigrating(boolean migrates) throws SQLException {
         isMigrating = migrates;
         forgetSchema();
     }
 
     CommandSession newSession(Budget.Limits allowed, boolean isExact) {
-        session = new CommandSession(this, new Budget(allowed, isExact, logBytes));
+        session = new CommandSession(this, new Budget(allowed, isExact, follows(Rule.WHOLE_BUDGET), logBytes));
         return session;
     }
 
@@ -193,7 +213,7 @@ final class Writer {
             link.run("ROLLBACK");
             isInTransaction = false;
         }
-        forgetSchema();
+        reloadSchema();
     }
 
     /**

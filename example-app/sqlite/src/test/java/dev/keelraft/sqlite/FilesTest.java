@@ -73,11 +73,12 @@ class FilesTest extends Stores {
                 "UPDATE t SET a = 2.0 WHERE a = 2",
                 "UPDATE keyed SET c = 1 WHERE b = 2",
                 "UPDATE boxes SET y = 3",
+                "UPDATE t SET a = printf('%9000d', 4) WHERE rowid = 3",
                 "UPDATE words SET a = 'other'"
             })
     void each_row_is_in_exactly_one_part_of_the_digest(String change) throws Exception {
         Store store = open(TABLE + """
-                ; INSERT INTO t VALUES (1), (2), (3);
+                ; INSERT INTO t VALUES (1), (2), (printf('%9000d', 3));
                 CREATE TABLE keyed (a, b, c, PRIMARY KEY (a COLLATE NOCASE, b DESC)) WITHOUT ROWID;
                 INSERT INTO keyed (a, b) VALUES ('a', 1), ('A', 2), ('a', 3), ('B', 1), (x'', 1), ('', 1), (0.5, 1);
                 CREATE VIRTUAL TABLE boxes USING rtree(id, x, y); INSERT INTO boxes VALUES (1, 1, 2);
@@ -88,6 +89,14 @@ class FilesTest extends Stores {
         assertThat(parts(store)).filteredOn(part -> !before.contains(part)).hasSize(1);
         store.run("CREATE INDEX i ON t (a)");
         assertThat(parts(store)).doesNotContainAnyElementsOf(before);
+    }
+
+    @Test
+    void the_digest_is_that_of_release_0_5_0() throws IOException {
+        assertThat(
+                        open("CREATE TABLE t AS VALUES (1, 0.5, NULL, '', x'', zeroblob(9000), 'é', printf('%9000d', 1), x'ff00')")
+                                .digest())
+                .isEqualTo(-502075339631162321L);
     }
 
     private static Set<Long> parts(Store store) throws Exception {
@@ -190,7 +199,7 @@ class FilesTest extends Stores {
         SqliteFiles.toDatabase(backup, root.resolve("copy.db"));
         try (Link copy = Link.to(root.resolve("copy.db"))) {
             assertThat(copy.texts("SELECT a FROM t UNION ALL SELECT name FROM sqlite_schema"))
-                    .containsExactly("old", "1", "t");
+                    .containsExactly("old", "1", "t", "sqlite_stat1", "sqlite_stat4");
         }
         if (root.getFileSystem().supportedFileAttributeViews().contains("posix")) {
             for (Path closed : List.of(backup, root.resolve("node/stores/1"), root.resolve("copy.db"))) {

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Instant;
@@ -29,7 +30,7 @@ import org.sqlite.Function;
 
 /**
  * Three members that execute the same entries, and plain SQLite as their judge. The members have different time zones.
- * The first one seldom commits, the second one restarts, and the third one serves reads and restores snapshots.
+ * Each commits, restarts and restores snapshots at points of its own, the first one most rarely.
  */
 final class Replicas implements AutoCloseable {
     /** The reasons for which keel-sqlite may refuse what plain SQLite does. */
@@ -78,7 +79,9 @@ final class Replicas implements AutoCloseable {
     }
 
     private static String forPlain(String sql) {
-        return sql.replace("CURRENT_TIMESTAMP", "(datetime('now'))")
+        // The judge never restarts, so it keeps the counters of temporary tables.
+        return sql.replace("UPDATE sqlite_sequence", "UPDATE main.sqlite_sequence")
+                .replace("CURRENT_TIMESTAMP", "(datetime('now'))")
                 .replace("unixepoch()", "unixepoch('now')")
                 .replace("'now'", "entry_time()");
     }
@@ -87,20 +90,25 @@ final class Replicas implements AutoCloseable {
     void disturb(Random dice) throws IOException {
         time = Store.NOON.plusMillis(dice.nextInt());
         int version = members.get(0).version();
-        switch (dice.nextInt(16)) {
-            case 0 -> {
-                members.get(1).save();
-                members.get(1).close();
-                members.set(1, open(members.get(1).directory, version));
+        for (int i = 0; i < members.size(); i++) {
+            Store member = members.get(i);
+            switch (dice.nextInt(i == 0 ? 128 : 32)) {
+                case 0 -> {
+                    member.save();
+                    member.close();
+                    members.set(i, open(member.directory, version));
+                }
+                case 1 -> {
+                    member.close();
+                    members.set(i, open(root.resolve("d" + directories++), version));
+                    members.get(i)
+                            .restore(new ByteArrayInputStream(
+                                    members.get(i == 1 ? 2 : 1).bytes()));
+                }
+                case 2, 3, 4, 5, 6, 7, 8 -> member.save();
+                case 9, 32, 33, 34, 35 -> member.run(Replicas::loseTransaction);
+                default -> {}
             }
-            case 1 -> {
-                members.get(2).close();
-                members.set(2, open(root.resolve("d" + directories++), version));
-                members.get(2).restore(new ByteArrayInputStream(members.get(1).bytes()));
-            }
-            case 2, 3, 4, 5, 6 -> members.get(1).save();
-            case 7 -> members.get(0).run(Replicas::loseTransaction);
-            default -> {}
         }
     }
 
@@ -149,7 +157,8 @@ final class Replicas implements AutoCloseable {
             return;
         }
         String expected;
-        inPlain("PRAGMA foreign_keys = ON; REPLACE INTO zero VALUES (0); DELETE FROM zero WHERE 0; BEGIN");
+        inPlain(
+                "PRAGMA writable_schema = RESET; PRAGMA foreign_keys = ON; REPLACE INTO zero VALUES (0); DELETE FROM zero WHERE 0; BEGIN");
         try {
             expected =
                     execute(plain, statements.stream().map(Replicas::forPlain).toList(), catches);
@@ -174,7 +183,9 @@ final class Replicas implements AutoCloseable {
                 results.add(
                         sql.endsWith("AS stamp")
                                 ? "" + statement.executeQuery().getTimestamp(1).getTime()
-                                : Store.rows(statement, sql));
+                                : sql.endsWith("AS walked")
+                                        ? walk(db, statement.executeQuery())
+                                        : Store.rows(statement, sql));
             } catch (SQLException e) {
                 if (!catches || REASON.matcher("" + e.getMessage()).find()) {
                     throw e;
@@ -185,9 +196,20 @@ final class Replicas implements AutoCloseable {
         return results.toString();
     }
 
+    /** Rolls back to a savepoint at each row of an open cursor. */
+    private static String walk(Connection db, ResultSet row) throws SQLException {
+        int rows = 0;
+        try (Statement statement = db.createStatement()) {
+            for (; row.next(); rows++) {
+                statement.executeUpdate("SAVEPOINT w; ROLLBACK TO w; RELEASE w");
+            }
+        }
+        return rows + " rows";
+    }
+
     /** Migrates with SQL that the code of no member has. Plain SQLite follows its documented procedure. */
     void migrate(String sql) throws IOException, SQLException {
-        String script = "PRAGMA foreign_keys = OFF; BEGIN; " + sql;
+        String script = "PRAGMA foreign_keys = " + sql.startsWith("/* keys */") + "; BEGIN; " + sql;
         byte[] plan = new Plan(members.get(0).hooks.fingerprint(1), List.of(script + "; COMMIT")).encode();
         String failure =
                 onAll(member -> member.follow(member.version() + 1, plan).orElse(""));
@@ -197,7 +219,8 @@ final class Replicas implements AutoCloseable {
         }
         boolean succeeds;
         try {
-            inPlain("REPLACE INTO zero VALUES (0); DELETE FROM zero WHERE 0; " + script);
+            inPlain("PRAGMA writable_schema = RESET; REPLACE INTO zero VALUES (0); DELETE FROM zero WHERE 0; "
+                    + script);
             succeeds =
                     execute(plain, List.of("PRAGMA foreign_key_check"), false).isEmpty();
         } catch (SQLException e) {
@@ -215,7 +238,7 @@ final class Replicas implements AutoCloseable {
         String tables = execute(plain, List.of(names), false);
         assertThat(onAll(member -> member.ask(names))).isEqualTo(tables);
         for (String table : tables.split(",", -1)) {
-            List<String> all = List.of("SELECT * FROM " + Sql.quoted(table));
+            List<String> all = List.of("SELECT * FROM main." + Sql.quoted(table));
             assertThat(onAll(member -> member.query(db -> execute(db, all, true))))
                     .as(table)
                     .isEqualTo(execute(plain, all, true));

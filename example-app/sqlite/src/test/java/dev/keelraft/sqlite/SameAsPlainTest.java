@@ -29,7 +29,7 @@ import net.jqwik.api.statistics.Statistics;
 import net.jqwik.api.statistics.StatisticsReport;
 import org.junit.jupiter.api.Test;
 
-/** The promise: any SQL does on each member what it does in plain SQLite, or is refused. No SQL stops a member. */
+/** The drawn SQL does on each member what it does in plain SQLite, or is refused. None of it stops a member. */
 class SameAsPlainTest {
     /** A grammar. Each rule has one choice for each line, and {name} stands for a choice of another rule. */
     private static final Map<String, String> RULES = Map.ofEntries(
@@ -65,6 +65,7 @@ class SameAsPlainTest {
                     REFERENCES p
                     REFERENCES p ON DELETE CASCADE ON UPDATE CASCADE
                     REFERENCES c ON DELETE SET NULL
+                    REFERENCES p ON DELETE RESTRICT
                     REFERENCES p DEFERRABLE INITIALLY DEFERRED"""),
             Map.entry("shape", """
                     (id INTEGER PRIMARY KEY, a {type}, b {key}, rollback {type})
@@ -104,6 +105,8 @@ class SameAsPlainTest {
                     DROP TABLE IF EXISTS copy{n}
                     DROP TRIGGER IF EXISTS t{n}
                     DROP VIEW IF EXISTS v{n}
+                    ALTER TABLE boxes RENAME TO boxes{n}
+                    CREATE VIRTUAL TABLE IF NOT EXISTS words USING {search}
                     REINDEX"""),
             Map.entry("statement", """
                     {write}
@@ -114,6 +117,8 @@ class SameAsPlainTest {
                     INSERT INTO {table} (id, a) VALUES ({n}, {value}) ON CONFLICT DO UPDATE SET rollback = excluded.a
                     /* ; COMMIT */ SELECT * FROM {table} -- random()
                     SELECT * FROM v1
+                    SELECT 1 FROM {table} AS walked
+                    UPDATE sqlite_sequence SET seq = {n}{n}
                     SELECT rowid FROM words WHERE words MATCH 'all'
                     SELECT {value}, :current_time, last_insert_rowid(), changes()
                     SELECT name, value FROM pragma_table_info('p'), json_each('[{n}]')
@@ -132,6 +137,8 @@ class SameAsPlainTest {
                     DELETE FROM 'keel_host'
                     DROP TABLE main."KEEL_facts"
                     DELETE FROM boxes_node
+                    DROP TABLE words
+                    DROP TABLE boxes
                     CREATE TABLE temp.p (a)
                     INSERT OR ROLLBACK INTO {table} (id) VALUES ({n})
                     INSERT OR IGNORE INTO {table} (id, a) VALUES (9223372036854775807, {n}), (NULL, {n})
@@ -142,6 +149,10 @@ class SameAsPlainTest {
             Map.entry("migration", """
                     {change}; {write}
                     {write}; {change}; {change}
+                    /* keys */ DELETE FROM {bare} WHERE id <= {n}; {write}
+                    /* keys */ REPLACE INTO p (id) SELECT id FROM p
+                    CREATE TEMP TABLE counted (id INTEGER PRIMARY KEY AUTOINCREMENT); DROP TABLE counted
+                    ANALYZE {write}
                     CREATE TEMP TABLE kept AS SELECT a FROM {bare}; INSERT INTO first SELECT a FROM kept; DROP TABLE kept
                     DROP VIEW IF EXISTS v1; CREATE TABLE next {shape}; INSERT INTO next (id, a, b) SELECT id, a, b FROM p; \
                     DROP TABLE p; ALTER TABLE next RENAME TO p"""));

@@ -212,6 +212,9 @@ public final class Groups {
         WalStorage storage = shared.wal.storage(id);
         boolean bootstraps = storage.isNew() && !joins;
         List<Long> founders = bootstraps ? foundersOf(members) : List.of();
+        if (bootstraps) {
+            source.bootstraps();
+        }
         AppliedState applied = openState(id, source, newest, storage);
         RaftConfig config = configOf(incarnation);
         RawNode node = storage.isNew()

@@ -60,6 +60,7 @@ public final class DiskStates implements StateSource {
     private final Executor background;
     private final AtomicLong lastNumber = new AtomicLong();
     private final OpenStores open = new OpenStores();
+    private volatile boolean bootstraps;
 
     /**
      * Opens nothing yet.
@@ -78,6 +79,11 @@ public final class DiskStates implements StateSource {
         this.owner = new Owner(cluster, group, self.member(), self.incarnation());
         this.directories = directories;
         this.background = background;
+    }
+
+    @Override
+    public void bootstraps() {
+        bootstraps = true;
     }
 
     /* The newest file is a checkpoint; or a whole snapshot, if the state has been on the heap so far; or none. */
@@ -288,6 +294,9 @@ public final class DiskStates implements StateSource {
             store = openStore(directory, directory);
             if (!store.machine.hostRows().isEmpty()) {
                 throw isElsewhere(directory, "is not empty");
+            }
+            if (bootstraps) {
+                StoreHooks.of(store.machine).ifPresent(StoreHooks::checkNewGroup);
             }
             DiskState made = stateOf(store, new HostRows(owner, data), number);
             made.fill(place, state);

@@ -78,6 +78,7 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
                 machine instanceof TimedStateMachine asking ? asking::useTime : hooks == null ? null : hooks::useTime;
         if (hooks != null) {
             hooks.attach(true);
+            hooks.useFormat(format);
         }
         if (machine instanceof VersionedStateMachine versioned) {
             versioned.useVersion(version);
@@ -259,6 +260,9 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
         }
         if (to == Proposal.OF_FORMAT && in.remaining() == Integer.BYTES) {
             format = Math.max(format, knownFormat(in.getInt()));
+            if (hooks != null) {
+                hooks.useFormat(format);
+            }
         } else if (hooks == null || !hooks.hasPassedGate()) {
             migrateTo(to);
         }

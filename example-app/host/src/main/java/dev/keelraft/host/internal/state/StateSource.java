@@ -32,6 +32,9 @@ public interface StateSource {
      */
     First open(Stored newest, SnapshotPoint point, SnapshotFiles files, Storage log) throws IOException;
 
+    /** Notes that this member is about to bootstrap the group. Comes before {@link #open}. */
+    default void bootstraps() {}
+
     /** Returns the source of a state of which the log has whole snapshots. */
     static StateSource ofSnapshots(Supplier<ReplicatedState> empty, Reader reader) {
         return (newest, point, files, log) -> {

@@ -26,7 +26,13 @@ public final class StoreBackups {
         SnapshotPoint point = new SnapshotPoint(0, group, 1, 1, ConfState.of(VOTERS));
         HostData empty = HostData.empty();
         HostData data = new HostData(
-                empty.sessions(), empty.clients(), empty.members(), version, TimedEntry.FORMAT, 0, MemberHistory.NONE);
+                empty.sessions(),
+                empty.clients(),
+                empty.members(),
+                version,
+                ReplicatedState.HISTORY_FORMAT,
+                0,
+                MemberHistory.NONE);
         return BackupFile.write(
                 file,
                 new BackupFile.Source(point, point.index(), true, Lineage.NONE),

@@ -72,6 +72,15 @@ public abstract class StoreHooks {
      */
     public abstract void attach(boolean hasGate);
 
+    /**
+     * Sets the format of the group, which decides the rules for SQL. Comes before the first {@code useVersion}, and
+     * between two commits when the format rises.
+     */
+    public abstract void useFormat(int format);
+
+    /** Throws an {@link IllegalArgumentException} if the schema passes only under the rules of an earlier release. */
+    public abstract void checkNewGroup();
+
     /** Returns whether the store has followed its first plan, with which its present rules and its digests begin. */
     public abstract boolean hasPassedGate();
 

@@ -1,0 +1,118 @@
+package dev.keelraft.sqlite;
+
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The functions and virtual tables that SQL may use. They are native code, and a crash in a command would end all
+ * members, again after each restart. So whatever else a driver has is refused, in queries too.
+ */
+final class Builtins {
+    /* The driver's mode, median and quartiles are missing: they recurse once for each rising value. */
+    private static final String FUNCTIONS = """
+            abs changes char coalesce concat concat_ws format glob hex if ifnull iif instr last_insert_rowid length like
+            likelihood likely lower ltrim max min nullif octet_length printf quote replace round rtrim sign sqlite_log
+            substr substring subtype trim typeof unhex unicode unistr unistr_quote unlikely upper zeroblob
+
+            current_date current_time current_timestamp date datetime julianday strftime time timediff unixepoch
+            random randomblob sqlite_compileoption_get sqlite_compileoption_used sqlite_source_id sqlite_version
+            total_changes
+
+            acos acosh asin asinh atan atan2 atanh ceil ceiling cos cosh degrees exp floor ln log log10 log2 mod pi pow
+            power radians sin sinh sqrt tan tanh trunc
+
+            avg count cume_dist dense_rank first_value group_concat lag last_value lead nth_value ntile percent_rank
+            percentile percentile_cont percentile_disc rank row_number string_agg sum total
+
+            -> ->> json json_array json_array_insert json_array_length json_error_position json_extract json_group_array
+            json_group_object json_insert json_object json_patch json_pretty json_quote json_remove json_replace json_set
+            json_type json_valid jsonb jsonb_array jsonb_array_insert jsonb_extract jsonb_group_array jsonb_group_object
+            jsonb_insert jsonb_object jsonb_patch jsonb_remove jsonb_replace jsonb_set
+
+            bm25 fts5_get_locale fts5_insttoken fts5_locale fts5_source_id highlight match matchinfo offsets optimize
+            rtreecheck rtreedepth rtreenode snippet
+
+            atn2 charindex cot coth difference leftstr padc padl padr proper replicate reverse rightstr square stdev
+            strfilter variance""";
+
+    private static final String MODULES =
+            "fts3 fts3tokenize fts4 fts4aux fts5 fts5vocab json_each json_tree jsonb_each jsonb_tree rtree rtree_i32";
+
+    private static final Set<String> CALLS = Set.of("Function", "PureFunc", "AggStep");
+    private static final Set<String> WITH_LENGTH = Set.of("replicate", "padl", "padr", "padc");
+
+    /** What the driver has beyond the list. The internal functions of ALTER TABLE are in neither. */
+    private static final Set<String> UNLISTED = unlisted();
+
+    private Builtins() {}
+
+    private static Set<String> unlisted() {
+        try (Link link = Link.inMemory()) {
+            Set<String> names = new HashSet<>(
+                    link.texts("SELECT name FROM pragma_function_list WHERE NOT (name = 'median' AND builtin)"));
+            names.removeAll(Set.of(FUNCTIONS.split("\\s+")));
+            return names;
+        } catch (SQLException e) {
+            throw new IllegalStateException("SQLite cannot list its functions: " + e.getMessage(), e);
+        }
+    }
+
+    /** Returns whether commands may use the virtual tables of a module. */
+    static boolean isListedModule(String name) {
+        return List.of(MODULES.split(" ")).contains(name);
+    }
+
+    /** Checks all calls of a query, also those in its views. */
+    static void checkCalls(Sql sql, Link link) throws SQLException {
+        try (PreparedStatement explain = link.connection.prepareStatement("EXPLAIN " + sql.text())) {
+            for (ResultSet step = explain.executeQuery(); step.next(); ) {
+                checkCall(step.getString("opcode"), step);
+            }
+        }
+    }
+
+    /** Checks one row of EXPLAIN. */
+    static void checkCall(String opcode, ResultSet step) throws SQLException {
+        if (CALLS.contains(opcode)) {
+            String call = step.getString("p4");
+            String name = call.substring(0, call.lastIndexOf('('));
+            Judge.checkReserved(name);
+            if (UNLISTED.contains(name)) {
+                throw new SQLException("the function " + name + " is not allowed: it is not known to be safe."
+                        + " Compute the value with other SQL, such as ORDER BY with LIMIT and OFFSET, or in Java");
+            }
+        }
+    }
+
+    /**
+     * Checks the functions of the driver that leave their memory for some arguments: for a result over 4 GiB, a negative
+     * length, or invalid UTF-8. The driver cannot replace them, so those arguments must be constants.
+     */
+    static void checkArguments(Sql sql, int format) throws SQLException {
+        for (int i = 0; i < sql.tokens().size(); i++) {
+            String name = sql.at(i + 1).is("(") ? sql.at(i).name() : "";
+            boolean isChecked = WITH_LENGTH.contains(name)
+                    || (Rule.LISTED_FUNCTIONS.holdsIn(format) && (name.equals("rightstr") || name.equals("strfilter")));
+            if (!isChecked || sql.at(i - 1).name().matches("into|table|exists|references")) {
+                continue;
+            }
+            int end = sql.closing(i + 1);
+            String last = sql.at(end - 2).is(",") ? sql.at(end - 1).text() : "";
+            boolean isUnitSmall = !name.equals("replicate")
+                    || (end == i + 5 && sql.at(i + 2).text().matches("'.{0,999}'"));
+            if (name.equals("strfilter")) {
+                if (!last.matches("'\\p{ASCII}*'")) {
+                    throw new SQLException(
+                            "strfilter is not allowed with a filter that is not a constant in ASCII: use replace");
+                }
+            } else if (!isUnitSmall || !last.matches("\\d{1,6}")) {
+                throw new SQLException(name + " is not allowed with a length that is not a small constant: use "
+                        + (name.equals("rightstr") ? "substr" : "printf"));
+            }
+        }
+    }
+}

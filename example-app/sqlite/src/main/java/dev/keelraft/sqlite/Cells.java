@@ -1,0 +1,80 @@
+package dev.keelraft.sqlite;
+
+import static java.util.Objects.requireNonNullElse;
+
+import java.lang.reflect.Method;
+import java.nio.ByteBuffer;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.sqlite.core.Codes;
+import org.sqlite.core.CoreStatement;
+import org.sqlite.core.DB;
+import org.sqlite.core.NativeDB;
+
+/** Looks at the texts and blobs of a result in SQLite's own memory, because one of them can be larger than the heap. */
+final class Cells {
+    /** The limit for a value that a command reads. The end of the heap would be another limit on each member. */
+    static final int MAX_READ_BYTES = 32 << 20;
+
+    /** The driver hides this method. Without it, the results are the same, but each value must fit into the heap. */
+    private static final @Nullable Method IN_PLACE = Stream.of(NativeDB.class.getDeclaredMethods())
+            .filter(method -> method.getName().equals("column_text_utf8") && method.trySetAccessible())
+            .findAny()
+            .orElse(null);
+
+    private Cells() {}
+
+    /** Returns the type of a value, as one of the {@link Codes}. */
+    static int type(ResultSet row, int column) throws SQLException {
+        return ((CoreStatement) row.getStatement())
+                .pointer.safeRunInt((db, pointer) -> db.column_type(pointer, column - 1));
+    }
+
+    /** Passes the bytes of a value to a function, which must not keep them. A blob then has the type of a text. */
+    static <T> T read(ResultSet row, int column, Function<ByteBuffer, T> reader) throws SQLException {
+        return ((CoreStatement) row.getStatement()).pointer.safeRun((db, pointer) -> {
+            try {
+                ByteBuffer bytes = IN_PLACE == null ? null : (ByteBuffer) IN_PLACE.invoke(db, pointer, column - 1);
+                return reader.apply(bytes != null ? bytes : ByteBuffer.wrap(copy(row, column)));
+            } catch (ReflectiveOperationException e) {
+                throw DB.newSQLException(Codes.SQLITE_NOMEM, "cannot read a value: " + e.getCause());
+            }
+        });
+    }
+
+    /** Returns the bytes of a text or blob, and otherwise 0. A value within the limit keeps its type. */
+    static int size(ResultSet row, int column) throws SQLException {
+        int type = type(row, column);
+        if (type != Codes.SQLITE_BLOB) {
+            return type == Codes.SQLITE_TEXT ? read(row, column, ByteBuffer::remaining) : 0;
+        }
+        try {
+            return copy(row, column).length;
+        } catch (OutOfMemoryError e) {
+            int size = read(row, column, ByteBuffer::remaining);
+            if (size <= MAX_READ_BYTES) {
+                throw e;
+            }
+            return size;
+        }
+    }
+
+    private static byte[] copy(ResultSet row, int column) throws SQLException {
+        try {
+            return requireNonNullElse(row.getBytes(column), new byte[0]);
+        } catch (SQLException e) {
+            if (isOutOfMemory(e)) {
+                throw new OutOfMemoryError("the value in column " + column + " does not fit into the heap");
+            }
+            throw e;
+        }
+    }
+
+    /** Returns whether the driver's native code has lacked memory. It reports that like a mistake of its caller. */
+    static boolean isOutOfMemory(SQLException failure) {
+        return "Out of memory".equals(failure.getMessage());
+    }
+}

@@ -1,0 +1,66 @@
+package dev.keelraft.sqlite;
+
+import dev.keelraft.sqlite.Program.Effect;
+import java.sql.SQLException;
+import java.util.Optional;
+
+/**
+ * Decides when a version that runs with foreign keys on defers them. That also switches RESTRICT off, and lets a DELETE
+ * cascade that another key forbids. So keys are deferred only where the text asks for it, and for an INSERT that deletes
+ * nothing: dumps fill their tables in any order.
+ */
+final class DeferredKeys {
+    private final Writer writer;
+    private boolean hasAsked;
+    private boolean areDeferred;
+
+    /** Whether SQLite has forgotten a violation, as it does when it stops deferring. */
+    private boolean needsFullCheck;
+
+    DeferredKeys(Writer writer) {
+        this.writer = writer;
+    }
+
+    /** Notes each statement before it runs. */
+    void before(Sql sql) throws SQLException {
+        if (sql.sets("defer_foreign_keys")) {
+            hasAsked = sql.switchesOn();
+        } else if (sql.at(0).is("COMMIT") || sql.at(0).is("END")) {
+            check();
+        } else if (sql.changesRows()) {
+            Program program = writer.statements.of(sql.text()).program;
+            // Older versions of SQLite have a second count for the keys that the schema defers.
+            defer(hasAsked
+                    || (program.has(Effect.GENERATES_KEY)
+                            && !program.has(Effect.DELETES_ROWS)
+                            && !program.has(Effect.DEFERS_KEYS)));
+        }
+    }
+
+    private void defer(boolean defers) throws SQLException {
+        if (defers != areDeferred) {
+            needsFullCheck |= areDeferred && isViolated();
+            areDeferred = defers;
+            writer.link.run("PRAGMA defer_foreign_keys = " + defers);
+        }
+    }
+
+    private boolean isViolated() throws SQLException {
+        long changes = writer.changes();
+        boolean isViolated = writer.violatedKey().isPresent();
+        writer.restoreChanges(changes);
+        return isViolated;
+    }
+
+    /** Does what a commit would do: stops deferring, and throws if a key is violated. */
+    void check() throws SQLException {
+        hasAsked = false;
+        defer(false);
+        Optional<Exception> violation =
+                needsFullCheck || isViolated() ? Migration.checkKeys(writer.link) : Optional.empty();
+        needsFullCheck = false;
+        if (violation.isPresent()) {
+            throw new SQLException(violation.get().getMessage());
+        }
+    }
+}

@@ -1,0 +1,39 @@
+package dev.keelraft.sqlite;
+
+import dev.keelraft.host.internal.state.ReplicatedState;
+
+/**
+ * A rule that changes what a member answers or sends. All members must begin it at one index, and must replay earlier
+ * entries without it. So each rule has the number of the host's format with which it begins.
+ */
+enum Rule {
+    /** No command or migration leaves anything in the connection that a restart would lose. */
+    FRESH_CONNECTION(6),
+    /** Only the functions that {@link Builtins} lists can run. */
+    LISTED_FUNCTIONS(6),
+    /** SQLite also parses the statements that it does not execute. */
+    PARSED_STATEMENTS(6),
+    /** Foreign keys act at each statement of a migration: see {@link DeferredKeys}. */
+    IMMEDIATE_KEYS(6),
+    /** The {@link Budget} covers short statements and temporary files. */
+    WHOLE_BUDGET(6),
+    /** A command cannot read a value over {@link Cells#MAX_READ_BYTES}. */
+    BOUNDED_VALUES(6),
+    /** A statement has only the generated key of its last execution, and none after a batch. */
+    OWN_KEYS(6),
+    /** A snapshot can leave out the free pages. */
+    SPARSE_SNAPSHOTS(6);
+
+    /** The format that has all rules. A store without a host follows it. */
+    static final int NEWEST_FORMAT = ReplicatedState.HISTORY_FORMAT;
+
+    private final int firstFormat;
+
+    Rule(int firstFormat) {
+        this.firstFormat = firstFormat;
+    }
+
+    boolean holdsIn(int format) {
+        return format >= firstFormat;
+    }
+}

@@ -1,0 +1,217 @@
+package dev.keelraft.sqlite;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Each {@link Rule}, and what an entry does before that rule begins. */
+class RulesTest extends Stores {
+    private static final String SCHEMA = """
+            CREATE TABLE roles (id INTEGER PRIMARY KEY AUTOINCREMENT);
+            CREATE TABLE users (role REFERENCES roles ON DELETE RESTRICT);
+            CREATE TABLE guests (role REFERENCES roles);
+            CREATE TABLE rights (role REFERENCES roles ON DELETE CASCADE);
+            CREATE TABLE late (role REFERENCES roles DEFERRABLE INITIALLY DEFERRED);
+            CREATE VIEW usual AS SELECT mode(role) FROM users;
+            CREATE VIRTUAL TABLE words USING fts5(a)""";
+
+    private interface Trial {
+        String run(Store store) throws IOException;
+    }
+
+    private Store filled(int format, String migration) throws IOException {
+        Store store = open(SCHEMA, migration);
+        store.hooks.useFormat(5);
+        store.run(db -> db.createStatement().executeUpdate("""
+                INSERT INTO roles VALUES (1), (2); INSERT INTO users VALUES (1); INSERT INTO guests VALUES (2);
+                INSERT INTO rights VALUES (1), (2); INSERT INTO words VALUES ('word')"""));
+        store.save();
+        store.hooks.useFormat(format);
+        return store;
+    }
+
+    private void check(String migration, Trial trial, String before, String after) throws IOException {
+        assertThat(trial.run(filled(5, migration))).as("in format 5").contains(before);
+        assertThat(trial.run(filled(6, migration))).as("in format 6").contains(after);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiterString = " -> ", quoteCharacter = '~', textBlock = """
+            SELECT 40 + lower_quartile(id) FROM roles -> 41 -> lower_quartile is not allowed
+            SELECT 'found', * FROM usual -> found|1 -> mode is not allowed
+            SELECT reverse('ab'), variance(id), strfilter('a1', '1') FROM roles -> ba|0.5|1 -> ba|0.5|1
+            SELECT rightstr('abc', -1) -> needs more memory -> use substr
+            SELECT strfilter('abc', lower('BC')) -> bc -> use replace
+            CREATE INDEX i ON users (keel_searched(role)) -> changed -> reserved
+            PRAGMA defer_foreign_keys = ON DELETE FROM users -> changed -> syntax error
+            PRAGMA defer_foreign_keys = -1 -> changed -> write ON or OFF
+            """)
+    void a_command_changes_its_result_only_with_the_format(String sql, String before, String after) throws IOException {
+        check("", store -> store.run(sql), before, after);
+    }
+
+    @Test
+    void a_query_calls_only_listed_functions_in_any_format() throws IOException {
+        Store store = filled(5, "");
+        assertThatThrownBy(() -> store.ask("SELECT * FROM usual")).hasMessageContaining("mode is not allowed");
+        assertThat(store.ask("SELECT typeof(random())")).isEqualTo("integer");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiterString = " -> ", quoteCharacter = '~', textBlock = """
+            BEGIN TRANSACTION DELETE FROM rights; COMMIT -> migrated -> syntax error
+            PRAGMA main.synchronous = OFF DELETE FROM rights -> migrated -> syntax error
+            ANALYZE nothing_here -> migrated -> no such table
+            VACUUM INTO 'copy.db' -> migrated -> Take a backup
+            PRAGMA wal_autocheckpoint = 1; PRAGMA journal_size_limit(1); ANALYZE roles; VACUUM -> migrated -> migrated
+            REPLACE INTO roles VALUES (1) -> migrated -> FOREIGN KEY
+            INSERT INTO roles VALUES (5); REPLACE INTO roles VALUES (1) -> migrated -> FOREIGN KEY
+            DELETE FROM roles WHERE id = 2; INSERT INTO roles VALUES (2) -> migrated -> defer_foreign_keys = ON
+            PRAGMA defer_foreign_keys = ON; REPLACE INTO roles VALUES (1) -> migrated -> migrated
+            BEGIN; PRAGMA defer_foreign_keys = ON; COMMIT; REPLACE INTO roles VALUES (1) -> migrated -> FOREIGN KEY
+            INSERT INTO users SELECT 7 FROM roles; DELETE FROM rights -> FOREIGN KEY -> refers to no row
+            INSERT INTO users VALUES (7); DELETE FROM rights; INSERT INTO roles VALUES (7) -> migrated -> migrated
+            INSERT INTO late VALUES (7); INSERT INTO users VALUES (7); INSERT INTO roles VALUES (7) -> migrated -> migrated
+            BEGIN; INSERT INTO late VALUES (7); COMMIT; INSERT INTO roles VALUES (7) -> migrated -> FOREIGN KEY
+            UPDATE rights SET role = randomblob(4) -> fill it with commands -> fill it with commands
+            """)
+    void a_migration_changes_its_result_only_with_the_format(String sql, String before, String after)
+            throws IOException {
+        check(sql, store -> store.raise(2).orElse("migrated"), before, after);
+    }
+
+    @Test
+    void the_advice_for_a_rebuilt_table_with_a_view_works() throws IOException {
+        String rebuild = "CREATE TABLE n (role); DROP TABLE users; ALTER TABLE n RENAME TO users";
+        String advice = "PRAGMA legacy_alter_table = ON";
+        assertThatThrownBy(() -> open(SCHEMA, rebuild)).hasMessageContaining(advice);
+        assertThat(filled(6, advice + "; " + rebuild).raise(2)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"CREATE TABLE t (a)", "DROP VIEW usual; nonsense", "ALTER TABLE words RENAME TO w"})
+    void a_rollback_ends_no_cursor_because_of_an_earlier_command(String earlier) throws IOException {
+        Trial walk = store -> {
+            store.run(db -> db.createStatement().executeUpdate(earlier));
+            return store.run(db -> {
+                List<Integer> seen = new ArrayList<>();
+                for (ResultSet row = db.createStatement().executeQuery("SELECT id FROM roles"); row.next(); ) {
+                    seen.add(row.getInt(1));
+                    db.rollback(db.setSavepoint());
+                }
+                return seen;
+            });
+        };
+        check("", walk, "SQLITE_ABORT", "[1, 2]");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiterString = " -> ", quoteCharacter = '~', textBlock = """
+            QUERY PLAN PRAGMA case_sensitive_like = ON -> SELECT 'a' LIKE 'A'
+            INSERT INTO words (words, rank) VALUES ('rank', 'bm25(9)'); nonsense -> SELECT rank FROM words('word')
+            """)
+    void a_refused_command_leaves_nothing_in_the_connection(String refused, String probe) throws IOException {
+        Trial trial = store -> {
+            String first = store.run(probe);
+            assertThat(store.run(db -> db.createStatement().executeUpdate(refused)))
+                    .contains("syntax error");
+            return store.run(probe).equals(first) ? "same" : "other";
+        };
+        check("", trial, "other", "same");
+    }
+
+    @Test
+    void temporary_counters_end_with_their_version_and_those_of_earlier_rules_with_the_format() throws IOException {
+        String temporary = "CREATE TEMP TABLE t (id INTEGER PRIMARY KEY AUTOINCREMENT)";
+        String counters = "SELECT seq FROM sqlite_sequence";
+        Store old = filled(5, temporary);
+        assertThat(old.raise(2)).isEmpty();
+        assertThat(old.run(counters)).contains("temporary table");
+        old.save();
+        old.hooks.useFormat(6);
+        assertThat(old.run(counters)).isEqualTo("2");
+
+        Store store = open(SCHEMA, temporary, "INSERT INTO sqlite_sequence VALUES ('roles', 9);" + temporary);
+        assertThat(store.raise(3)).isEmpty();
+        assertThat(store.run(counters)).isEqualTo("9");
+    }
+
+    @Test
+    void a_batch_has_no_generated_key() throws IOException {
+        SqliteStateMachine.Query<Boolean> batch = db -> {
+            PreparedStatement insert = db.prepareStatement("INSERT INTO roles VALUES (?)");
+            for (int id = 3; id < 5; id++) {
+                insert.setInt(1, id);
+                insert.addBatch();
+            }
+            insert.executeBatch();
+            return insert.getGeneratedKeys().next();
+        };
+        check("", store -> store.run(batch), "true", "false");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"zeroblob(?)", "printf('%*s', ?, '')"})
+    void a_command_reads_no_value_over_the_limit(String value) throws IOException {
+        for (int bytes : List.of(Cells.MAX_READ_BYTES, Cells.MAX_READ_BYTES + 1)) {
+            SqliteStateMachine.Query<String> read = db -> {
+                PreparedStatement select = db.prepareStatement("SELECT " + value + " AS v");
+                select.setInt(1, bytes);
+                return select.executeQuery().getObject("v").getClass().getSimpleName();
+            };
+            String type = value.startsWith("zero") ? "byte[]" : "String";
+            check("", store -> store.run(read), type, bytes > Cells.MAX_READ_BYTES ? "in parts with substr" : type);
+        }
+    }
+
+    @Test
+    void short_statements_count_for_the_limit() throws IOException {
+        SqliteStateMachine.Query<String> loop = db -> {
+            Statement statement = db.createStatement();
+            for (int i = 0; i < 2_000; i++) {
+                statement.execute("WITH n(i) AS (SELECT 1 UNION ALL SELECT i FROM n LIMIT 300) SELECT sum(i) FROM n");
+            }
+            return "done";
+        };
+        check("", store -> store.run(loop), "done", "too long");
+    }
+
+    @Test
+    void the_files_of_a_sort_count_for_the_limit() throws IOException {
+        Store store = open(new Budget.Limits(Long.MAX_VALUE / 8, Long.MAX_VALUE / 8, 1 << 20), false, SCHEMA);
+        assumeTrue(TemporaryFiles.writtenByThread() > 0, "the system does not show temporary files");
+        assertThat(store.run("WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 1000000)"
+                                + " SELECT 1 FROM n WHERE i > 0 ORDER BY printf('%200d', -i)")
+                        .contains("written too much"))
+                .isTrue();
+    }
+
+    @Test
+    void a_snapshot_leaves_out_the_free_pages() throws IOException {
+        Trial trial = store -> {
+            store.run(
+                    "CREATE TABLE t AS WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 100) SELECT i, printf('%90000d', i) FROM n");
+            store.run("DELETE FROM t WHERE i % 30 <> 0");
+            byte[] snapshot = store.bytes();
+            Store restored = open(SCHEMA);
+            restored.restore(new ByteArrayInputStream(snapshot));
+            assertThat(restored.digest()).isEqualTo(store.digest());
+            assertThat(restored.run("INSERT INTO t SELECT * FROM t")).isEqualTo("changed 3");
+            assertThat(restored.ask("PRAGMA integrity_check")).isEqualTo("ok");
+            return snapshot.length / 1_000_000 + " MB";
+        };
+        check("", trial, "9 MB", "0 MB");
+    }
+}
