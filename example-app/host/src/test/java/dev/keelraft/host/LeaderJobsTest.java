@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.host.fixtures.Diary;
+import dev.keelraft.host.fixtures.LogLines;
 import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.fixtures.Scripted;
 import dev.keelraft.host.fixtures.TcpMembers;
 import dev.keelraft.host.fixtures.VirtualMembers;
+import dev.keelraft.host.internal.group.LeaderWork;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
@@ -24,6 +26,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.logging.Level;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -173,7 +176,8 @@ class LeaderJobsTest {
     void the_end_of_a_term_interrupts_the_job_and_the_next_run_waits_for_it(@TempDir Path directory) throws Exception {
         BlockingQueue<String> events = new LinkedBlockingQueue<>();
         Semaphore mayReturn = new Semaphore(0);
-        try (TcpMembers real = new TcpMembers(directory)) {
+        try (TcpMembers real = new TcpMembers(directory);
+                LogLines log = new LogLines(LeaderWork.class, Level.WARNING)) {
             List<RaftGroup<Scripted>> groups = real.startThree();
             var unused = groups.get(0).whileLeading(lead -> {
                 events.add("begins");
@@ -189,6 +193,7 @@ class LeaderJobsTest {
             letLead(groups, 1);
             TcpMembers.write(groups.get(0));
 
+            Await.that("a warning", () -> log.count("no member runs the leader's job") > 0);
             mayReturn.release(Integer.MAX_VALUE);
 
             letLead(groups, 1);

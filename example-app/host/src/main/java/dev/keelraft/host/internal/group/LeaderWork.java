@@ -7,6 +7,7 @@ import dev.keelraft.host.Leadership;
 import dev.keelraft.host.RequestFailedException;
 import dev.keelraft.host.RequestFailure;
 import dev.keelraft.host.internal.guard.RequestValidator;
+import dev.keelraft.host.internal.guard.Watchdog;
 import dev.keelraft.host.internal.member.GroupContext;
 import dev.keelraft.host.internal.threads.Worker;
 import java.lang.System.Logger;
@@ -39,7 +40,9 @@ public final class LeaderWork implements AutoCloseable {
     private volatile @Nullable Term term;
 
     private volatile boolean isClosed;
-    private boolean isRunning;
+
+    /** The term of the run that has not returned; null if there is none. */
+    private @Nullable Term running;
 
     /** Whether the job has yet to run in this term, and after how many ticks. */
     private boolean isDue;
@@ -73,8 +76,12 @@ public final class LeaderWork implements AutoCloseable {
             term = present;
             isDue = true;
             pauseTicks = 0;
+            Term earlier = running;
+            if (earlier != null) {
+                context.scheduler().runAfter(context.timing().electionNanos(), () -> earlier.reportIfBlocks(leading));
+            }
         }
-        if (present != null && isDue && !isRunning && pauseTicks == 0) {
+        if (present != null && isDue && running == null && pauseTicks == 0) {
             begin(present);
         }
     }
@@ -82,7 +89,7 @@ public final class LeaderWork implements AutoCloseable {
     private void begin(Term present) {
         try {
             threads.execute(() -> run(present));
-            isRunning = true;
+            running = present;
             isDue = false;
         } catch (RejectedExecutionException e) {
             // The host is about to stop.
@@ -112,7 +119,7 @@ public final class LeaderWork implements AutoCloseable {
     }
 
     private void returned(Term from, boolean runsAgain) {
-        isRunning = false;
+        running = null;
         if (runsAgain && from == term) {
             isDue = true;
             pauseTicks = context.timing().electionTicks();
@@ -151,12 +158,15 @@ public final class LeaderWork implements AutoCloseable {
         /** The thread that is in the job. Belongs to the monitor of this object. */
         private @Nullable Thread runner;
 
+        private @Nullable Worker worker;
+
         Term(long number) {
             this.number = number;
         }
 
         synchronized boolean enter() {
             runner = Thread.currentThread();
+            worker = Worker.current();
             return !isOver();
         }
 
@@ -164,6 +174,20 @@ public final class LeaderWork implements AutoCloseable {
         synchronized void leave() {
             runner = null;
             Thread.interrupted();
+        }
+
+        synchronized void reportIfBlocks(long next) {
+            Term present = term;
+            if (runner != null && present != null && present.number == next) {
+                LOG.log(
+                        Level.WARNING,
+                        "group " + context.group() + ": no member runs the leader's job in term " + next
+                                + ", because its run of term " + number + " has not returned after an interrupt."
+                                + " Transfer the leadership or restart this member, and give the blocked call a timeout",
+                        Watchdog.stackOf(runner));
+                // From now on the watchdog counts the thread, and notifies the listener if it stays stuck.
+                requireNonNull(worker).works();
+            }
         }
 
         void end() {
