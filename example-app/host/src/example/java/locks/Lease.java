@@ -3,6 +3,7 @@ package locks;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.keelraft.host.RequestFailedException;
+import dev.keelraft.host.RequestFailure;
 import dev.keelraft.host.tcp.RemoteGroup;
 import java.time.Duration;
 import java.util.UUID;
@@ -11,6 +12,8 @@ import java.util.concurrent.ExecutionException;
 
 /** One acquisition of a lock of {@link Locks}. A claim that cannot be released expires by itself. */
 public final class Lease implements AutoCloseable {
+    private static final long RETRY_MILLIS = 100;
+
     private final RemoteGroup locks;
     private final String name;
     private final Duration duration;
@@ -71,17 +74,34 @@ public final class Lease implements AutoCloseable {
         return !token.equals(Locks.WAITING) && isHeld();
     }
 
-    /** Extends the lease, and returns whether it is held; false is final. Call it about three times in each duration. */
+    /**
+     * Extends the lease, and returns whether the group has confirmed that; false is final. Call it about three times in
+     * each duration.
+     */
     public boolean renew() throws InterruptedException {
-        long end = nextEnd();
-        try {
-            boolean isRenewed = isHeld()
-                    && token.equals(new String(propose(untilEnd(), "renew").get(), UTF_8));
-            endNanos = isRenewed && isHeld() ? end : System.nanoTime();
-        } catch (ExecutionException e) {
-            // The lease keeps its end.
+        while (isHeld()) {
+            long end = nextEnd();
+            try {
+                boolean isRenewed =
+                        token.equals(new String(propose(untilEnd(), "renew").get(), UTF_8));
+                endNanos = isRenewed && isHeld() ? end : System.nanoTime();
+                return isHeld();
+            } catch (ExecutionException e) {
+                if (isTransient(e)) {
+                    Thread.sleep(RETRY_MILLIS);
+                } else {
+                    // A restored cluster refuses this client, and may have given the lock to another one.
+                    endNanos = System.nanoTime();
+                }
+            }
         }
-        return isHeld();
+        return false;
+    }
+
+    /* The client itself repeats a command after the other failures that can pass. */
+    private static boolean isTransient(ExecutionException thrown) {
+        return thrown.getCause() instanceof RequestFailedException e
+                && (e.failure() == RequestFailure.SESSION_EXPIRED || e.failure() == RequestFailure.TOO_MANY_REQUESTS);
     }
 
     private RemoteGroup untilEnd() {

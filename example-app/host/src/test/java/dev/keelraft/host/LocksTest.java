@@ -199,6 +199,31 @@ class LocksTest {
         }
     }
 
+    @Test
+    @LongRun
+    void a_lease_ends_when_another_cluster_has_the_address_as_after_a_restore() throws Exception {
+        String address = "127.0.0.1:" + FreePorts.find(1).get(0);
+        try (LocalNetwork network = new LocalNetwork();
+                RaftHost host = open(network, 1);
+                RaftHost restored = RaftHost.open(
+                        directory.resolve("restored"), CLUSTER + 1, 2, network.of(2), HostOptions.defaults());
+                RaftClient client = RaftClient.connect(CLUSTER, List.of(address), TcpOptions.defaults())) {
+            RaftGroup<Locks> group = host.group(1, Locks::new, Map.of(1L, "a"));
+            group.whileLeading(Locks.job(group));
+            Lease lease;
+            try (ClientPort port = ClientPort.open(host, address, TcpOptions.defaults())) {
+                port.serve(group, Locks::query);
+                lease = Lease.acquire(client.group(1), "x", Duration.ofDays(1));
+            }
+            try (ClientPort port = ClientPort.open(restored, address, TcpOptions.defaults())) {
+                port.serve(restored.group(1, Locks::new, Map.of(2L, "b")), Locks::query);
+                assertThatThrownBy(client.group(1).read(bytes("a x"))::join).hasMessageContaining("all members refuse");
+
+                assertThat(List.of(lease.renew(), lease.isHeld())).containsOnly(false);
+            }
+        }
+    }
+
     private RaftHost open(LocalNetwork network, long member) throws IOException {
         return RaftHost.open(
                 directory.resolve("data" + member),
