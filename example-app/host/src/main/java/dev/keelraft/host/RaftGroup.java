@@ -293,12 +293,13 @@ public final class RaftGroup<M extends StateMachine> {
 
     /**
      * Waits until the result of a query differs from the one that the caller knows, and returns the new result. The result is
-     * linearizable, like that of {@link #read}. The wait continues through failovers and partitions. It misses no lasting change, but
+     * linearizable, like that of {@link #read}. The wait continues through failovers. It misses no lasting change, but
      * can miss a result that a later command replaces. Cancel the future to stop waiting.
      *
-     * <p>The {@linkplain #withTimeout timeout} is no failure: the future then completes with one last read, changed or not. The first
-     * and the last read can fail like any other, and each can take {@link HostOptions#requestTimeout}. A member keeps up to 65,536
-     * waits for each group. The {@link HostListener} is notified only of those that fail.
+     * <p>The {@linkplain #withTimeout timeout} is no failure: the future then completes with one last read, changed or not. The wait
+     * fails where a read would, for instance on a member that is cut off: the member tries a read every two seconds. Each read can
+     * take {@link HostOptions#requestTimeout}. A member keeps up to 65,536 waits for each group. The {@link HostListener} is
+     * notified only of those that fail.
      *
      * @param query see {@link #read}. It runs again after commands, so it must depend only on the state machine
      * @param known compared by {@link java.util.Objects#deepEquals}, so results need {@code equals}, or must be arrays. May be null

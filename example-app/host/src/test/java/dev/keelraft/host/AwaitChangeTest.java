@@ -15,7 +15,6 @@ import dev.keelraft.testkit.Dice;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -104,15 +103,17 @@ class AwaitChangeTest {
     }
 
     @Test
-    void a_wait_continues_through_a_partition_and_is_woken_by_a_snapshot() {
+    void a_wait_continues_through_a_pause_and_a_failover_and_is_woken_by_a_snapshot() {
         CompletableFuture<Integer> wait = waiting(await(leader, 0));
         members.network.isolate(leader);
+        members.pause(leader, DAY.toMillis());
         members.network.run(10_000);
         for (int i = 0; i < 30; i++) {
             members.write(follower, "x".repeat(500));
         }
         waiting(wait);
         members.network.heal();
+        members.pause(leader, 0);
         assertThat(members.answer(wait)).isPositive();
         assertThat(members.group(leader).installedSnapshots()).isPositive();
     }
@@ -169,67 +170,18 @@ class AwaitChangeTest {
         assertThat(members.answer(last)).isEqualTo(1);
     }
 
-    @Test
-    void costly_waiters_get_a_small_part_of_a_busy_group_and_none_starves() {
-        members.answer(members.group(leader).remove(follower));
-        members.answer(members.group(leader).remove(6 - leader - follower));
-        List<CompletableFuture<Boolean>> waits = Stream.generate(() -> members.group(leader)
-                        .awaitChange(
-                                diary -> {
-                                    members.spend(leader, 100_000);
-                                    return count(diary) > 1_000;
-                                },
-                                false))
-                .limit(200)
-                .toList();
-        waiting(waits.get(0));
-        queries = 0;
-        for (int i = 0; i < 1_000; i++) {
-            members.write(leader, "");
-            members.network.run(1);
-        }
-        assertThat(queries).as("queries of 0.1 ms in a second").isBetween(200, 600);
-        members.write(leader, "");
-        members.network.run(60);
-        assertThat(waits).as("soon after the last command").allMatch(CompletableFuture::isDone);
-    }
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_wait_fails_where_a_read_does(boolean hearsLeader) {
+        CompletableFuture<Integer> wait = waiting(await(follower, 0));
+        members.network.drop(
+                message -> message.to() == follower && (!hearsLeader || message.type() == MessageType.APPEND));
+        members.write(leader, "a");
+        members.network.run(8_000);
 
-    @Test
-    void the_groups_of_a_thread_share_that_part_in_turns() throws IOException {
-        List<RaftGroup<Diary>> groups = new ArrayList<>();
-        int[] runs = new int[5];
-        for (int i = 0; i < runs.length; i++) {
-            int own = i;
-            groups.add(members.host(leader)
-                    .group(
-                            2 + i,
-                            Diary::new,
-                            Map.of(leader, VirtualHosts.upTo(3).get(leader))));
-            for (int waits = 0; waits < 500; waits++) {
-                groups.get(i)
-                        .awaitChange(
-                                diary -> {
-                                    members.spend(leader, 100_000);
-                                    runs[own]++;
-                                    return 0;
-                                },
-                                0);
-            }
-            members.network.run(3_000);
-        }
-        Arrays.fill(runs, 0);
-
-        groups.forEach(group -> group.propose(new byte[1]));
-        for (int i = 0; i < 1_000; i++) {
-            members.answer(groups.get(0).propose(new byte[1]));
-            members.network.run(1);
-        }
-
-        assertThat(Arrays.stream(runs)).as("queries of 0.1 ms in a second").allMatch(each -> each > 50 && each < 150);
-        CompletableFuture<Integer> outdated = groups.get(1).awaitChange(diary -> runs[1], -1);
-        assertThat(members.answer(outdated))
-                .as("a new wait does not queue behind the pass")
-                .isLessThan(200);
+        assertThat(wait).isDone();
+        assertThat(members.failure(wait))
+                .isEqualTo(members.failure(members.group(follower).read(this::count)));
     }
 
     @ParameterizedTest
@@ -262,6 +214,7 @@ class AwaitChangeTest {
     void a_group_with_waiters_quiesces_and_runs_no_query() throws IOException {
         serve(follower, 1 << 20);
         CompletableFuture<Integer> local = await(leader, 0);
+        CompletableFuture<Integer> cutOff = await(follower, 0);
         CompletableFuture<byte[]> remote = awaitRemotely();
         CompletableFuture<Integer> timed =
                 members.group(follower).withTimeout(Duration.ofSeconds(90)).awaitChange(this::count, 0);
@@ -286,6 +239,7 @@ class AwaitChangeTest {
         members.write(leader, "a");
         assertThat(members.answer(local)).isEqualTo(1);
         assertThat(members.answer(remote)).containsExactly(1);
+        assertThat(members.failure(cutOff)).isEqualTo(RequestFailure.NO_LEADER);
     }
 
     @ParameterizedTest

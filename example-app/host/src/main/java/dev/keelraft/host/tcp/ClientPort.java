@@ -60,7 +60,6 @@ public final class ClientPort implements AutoCloseable {
         this.places = new Semaphore(maxClients);
         this.port = new Port(context, address, this::admit);
         port.start();
-        network.repeat(service::checkWaits, Service.CHECK_MILLIS);
     }
 
     /**

@@ -70,7 +70,8 @@ public final class RemoteGroup {
 
     /**
      * Waits until the result of a query differs from the one that the caller knows, like {@link dev.keelraft.host.RaftGroup#awaitChange}. The wait
-     * moves to another member if its member fails or falls behind. Cancel the future to stop waiting.
+     * moves to another member if its member fails or falls behind. It fails if all members refuse this client.
+     * Cancel the future to stop waiting.
      *
      * <p>At the timeout, the future completes with one last {@link #read}, changed or not, which may take five more seconds. A client keeps up to
      * 16,384 waits, in addition to its other requests. It polls a port before release 0.5.0, up to ten times a second.
@@ -79,10 +80,7 @@ public final class RemoteGroup {
      * @since 0.5.0
      */
     public CompletableFuture<byte[]> awaitChange(byte[] query, byte @Nullable [] known) {
-        if (known == null) {
-            return read(query);
-        }
-        long bytes = (long) requireNonNull(query, "query").length + known.length;
+        long bytes = (long) requireNonNull(query, "query").length + (known == null ? 0 : known.length);
         return ifFits(bytes, answer -> calls.awaitChange(id, query, known, timeout, answer));
     }
 

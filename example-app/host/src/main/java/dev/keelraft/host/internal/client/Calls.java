@@ -228,7 +228,7 @@ public final class Calls {
 
     /** Adds a read that waits for a change. Copies both arrays. */
     public void awaitChange(
-            long group, byte[] query, byte[] known, Duration timeout, CompletableFuture<byte[]> future) {
+            long group, byte[] query, byte @Nullable [] known, Duration timeout, CompletableFuture<byte[]> future) {
         Waits.Wait wait = new Waits.Wait(group, query, known, future);
         locked(() -> {
             if (isStopped) {
@@ -422,8 +422,9 @@ public final class Calls {
             waits.tick(now);
             boolean isRefused = !calls.isEmpty() && wire.isRefused();
             for (Call call : List.copyOf(calls.values())) {
-                boolean isOver =
-                        call.deadlineNanos - now <= 0 || call.future.isDone() || (isRefused && call.copies == 0);
+                // Only a command that has left may have had an effect, and so keeps waiting for its result.
+                boolean isHopeless = isRefused && (call.copies == 0 || !call.isCommand());
+                boolean isOver = call.deadlineNanos - now <= 0 || call.future.isDone() || isHopeless;
                 if (isOver && call != call.group.opening) {
                     end(call, whyLate(call));
                 }
@@ -485,6 +486,10 @@ public final class Calls {
     }
 
     private RequestFailedException whyLate(Call call) {
+        if (wire.isRefused() && !call.isCommand()) {
+            return new RequestFailedException(
+                    RequestFailure.NOT_READY, "all members refuse this client" + wire.troubles());
+        }
         Call opening = call.group.opening;
         RequestFailedException last =
                 call.lastFailure == null && opening != null ? opening.lastFailure : call.lastFailure;

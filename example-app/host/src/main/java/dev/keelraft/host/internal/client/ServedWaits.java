@@ -1,24 +1,17 @@
 package dev.keelraft.host.internal.client;
 
-import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.host.RequestFailedException;
 import dev.keelraft.host.RequestFailure;
-import dev.keelraft.host.internal.loop.GroupHandle;
 import java.time.Duration;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/**
- * The reads at one port that wait for a change. A client cannot tell an idle group from a member that has fallen behind, so this class checks the
- * member, and sends its clients away. Any thread; futures complete outside of the lock.
- */
+/** The reads at one port that wait for a change. Any thread; futures complete outside of the lock. */
 final class ServedWaits {
     /** The client cancels a wait at its timeout. An overloaded port may refuse that request, so each wait also ends by itself. */
     static final Duration MAX_WAIT = Duration.ofMinutes(10);
@@ -27,7 +20,6 @@ final class ServedWaits {
 
     private final long maxBytes;
     private final Map<ServedReads, Map<Long, CompletableFuture<?>>> byConnection = new LinkedHashMap<>();
-    private final Map<GroupHandle, Set<CompletableFuture<?>>> byGroup = new LinkedHashMap<>();
     private int count;
     private long bytes;
 
@@ -37,7 +29,7 @@ final class ServedWaits {
 
     /** Begins a wait, unless there are too many, or an earlier copy of the request waits. */
     synchronized CompletableFuture<byte[]> add(
-            ServedReads connection, Request request, GroupHandle group, Supplier<CompletableFuture<byte[]>> begin) {
+            ServedReads connection, Request request, Supplier<CompletableFuture<byte[]>> begin) {
         long id = request.id();
         int size = request.bytes();
         if (count == MAX_WAITS || bytes + size > maxBytes || waitsOf(connection).containsKey(id)) {
@@ -47,8 +39,7 @@ final class ServedWaits {
         count++;
         bytes += size;
         byConnection.computeIfAbsent(connection, any -> new LinkedHashMap<>()).put(id, wait);
-        byGroup.computeIfAbsent(group, any -> new LinkedHashSet<>()).add(wait);
-        var unused = wait.whenComplete((any, failure) -> remove(connection, id, group, size));
+        var unused = wait.whenComplete((any, failure) -> remove(connection, id, size));
         return wait;
     }
 
@@ -56,29 +47,15 @@ final class ServedWaits {
         return byConnection.getOrDefault(connection, Map.of());
     }
 
-    @SuppressWarnings("CollectionUndefinedEquality") // Futures are equal only to themselves.
-    private synchronized void remove(ServedReads connection, long id, GroupHandle group, int size) {
+    private synchronized void remove(ServedReads connection, long id, int size) {
         count--;
         bytes -= size;
-        requireNonNull(byGroup.get(group)).remove(waitsOf(connection).remove(id));
-        byGroup.remove(group, Set.of());
+        var unused = waitsOf(connection).remove(id);
         byConnection.remove(connection, Map.of());
     }
 
     static boolean isOverload(Throwable thrown) {
         return thrown instanceof RequestFailedException failed && failed.failure() == RequestFailure.TOO_MANY_REQUESTS;
-    }
-
-    /** Fails the waits at each group that this member does not keep up with, so that their clients try another member. */
-    void check() {
-        for (GroupHandle group : copyOf(() -> byGroup.keySet().stream())) {
-            var unused = group.confirmCurrent().whenComplete((any, failure) -> {
-                if (failure != null && !isOverload(failure)) {
-                    copyOf(() -> byGroup.getOrDefault(group, Set.of()).stream())
-                            .forEach(wait -> wait.completeExceptionally(failure));
-                }
-            });
-        }
     }
 
     void cancel(ServedReads connection, long id) {
@@ -90,7 +67,7 @@ final class ServedWaits {
     }
 
     void close() {
-        end(() -> byGroup.values().stream().flatMap(Set::stream));
+        end(() -> byConnection.values().stream().flatMap(waits -> waits.values().stream()));
     }
 
     private void end(Supplier<Stream<CompletableFuture<?>>> waits) {

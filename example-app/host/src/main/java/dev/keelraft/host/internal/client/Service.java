@@ -8,6 +8,7 @@ import dev.keelraft.host.StateMachine;
 import dev.keelraft.host.internal.loop.GroupAccess;
 import dev.keelraft.host.internal.loop.GroupHandle;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
@@ -22,9 +23,6 @@ import java.util.function.Function;
  * Answers the requests of clients at one member. It remembers no client: the sessions are in the groups. Any thread.
  */
 public final class Service {
-    /** How often to call {@link #checkWaits}. A group must be able to quiesce in between. */
-    public static final long CHECK_MILLIS = 2_000;
-
     private record Served<M extends StateMachine>(
             RaftGroup<M> group, BiFunction<M, byte[], byte[]> queries, CompletableFuture<Boolean> withdrawn) {
         CompletableFuture<byte[]> run(Request request, ServedReads reads) {
@@ -59,8 +57,8 @@ public final class Service {
                     : Arrays.copyOfRange(request.data(), read.data().length, request.data().length);
             Function<M, byte[]> query = state -> query(state, read.data().clone());
             GroupHandle handle = GroupAccess.parts().handleOf(group);
-            return waits.add(
-                            reads, request, handle, () -> handle.awaitChange(query, known, ServedWaits.MAX_WAIT, begun))
+            Duration timeout = known == null ? Duration.ZERO : ServedWaits.MAX_WAIT;
+            return waits.add(reads, request, () -> handle.awaitChange(query, known, timeout, begun))
                     .exceptionallyCompose(thrown ->
                             ServedWaits.isOverload(thrown) ? run(read, reads) : CompletableFuture.failedFuture(thrown));
         }
@@ -102,11 +100,6 @@ public final class Service {
     /** Ends the waits of a connection that has ended. */
     public void forget(ServedReads connection) {
         waits.cancelAll(connection);
-    }
-
-    /** See {@link ServedWaits#check}. */
-    public void checkWaits() {
-        waits.check();
     }
 
     /** Gives a request its answer, now or later, and exactly once. {@link Answer#WAITING} can come before that. */

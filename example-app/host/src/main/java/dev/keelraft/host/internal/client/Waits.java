@@ -22,6 +22,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The reads of one client that wait for a change. Belongs to the lock of {@link Calls}.
@@ -60,6 +61,7 @@ final class Waits {
         private final byte[] data;
 
         private final int queryBytes;
+        private final boolean knowsResult;
         private final CompletableFuture<byte[]> future;
 
         private long number;
@@ -70,14 +72,21 @@ final class Waits {
         /** Where a member waits; empty until one has said so. */
         private OptionalInt connection = OptionalInt.empty();
 
-        Wait(long group, byte[] query, byte[] known, CompletableFuture<byte[]> future) {
+        Wait(long group, byte[] query, byte @Nullable [] known, CompletableFuture<byte[]> future) {
             this.group = group;
-            this.data = ByteBuffer.allocate(query.length + known.length)
-                    .put(query)
-                    .put(known)
-                    .array();
+            this.knowsResult = known != null;
+            this.data = known == null
+                    ? query.clone()
+                    : ByteBuffer.allocate(query.length + known.length)
+                            .put(query)
+                            .put(known)
+                            .array();
             this.queryBytes = query.length;
             this.future = future;
+        }
+
+        private boolean takesAnyResult() {
+            return isLastRead || !knowsResult;
         }
     }
 
@@ -154,16 +163,15 @@ final class Waits {
     }
 
     private void begin(Wait wait) {
-        long leftNanos = wait.deadlineNanos - clock.nanos();
-        wait.attempt = wait.isLastRead
+        long leftNanos = wait.deadlineNanos - clock.nanos() + (wait.isLastRead ? 0 : LAST_READ_NANOS);
+        wait.attempt = wait.takesAnyResult()
                 ? requests.begin(
                         wait.group,
                         Request.Kind.AWAIT,
                         Request.NOTHING_KNOWN,
                         Arrays.copyOf(wait.data, wait.queryBytes),
                         leftNanos)
-                : requests.begin(
-                        wait.group, Request.Kind.AWAIT, wait.queryBytes, wait.data, leftNanos + LAST_READ_NANOS);
+                : requests.begin(wait.group, Request.Kind.AWAIT, wait.queryBytes, wait.data, leftNanos);
         byAttempt.put(wait.attempt, wait);
     }
 
@@ -197,7 +205,8 @@ final class Waits {
 
     private void take(Wait wait, byte[] result) {
         forgetAttempt(wait);
-        if (wait.isLastRead || !Arrays.equals(result, 0, result.length, wait.data, wait.queryBytes, wait.data.length)) {
+        if (wait.takesAnyResult()
+                || !Arrays.equals(result, 0, result.length, wait.data, wait.queryBytes, wait.data.length)) {
             remove(wait);
             requests.later(() -> wait.future.complete(result));
         } else {

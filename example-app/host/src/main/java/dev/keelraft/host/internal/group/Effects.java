@@ -135,6 +135,7 @@ final class Effects implements Applier.Group {
     @Override
     public void applied(Ready ready, int commands) {
         context.host().listener().applied(context.group(), commands);
+        context.loop().applied(commands);
         context.node().applied(ready);
         context.storage().trim(context.node().safeCompactIndex());
         members.applied();

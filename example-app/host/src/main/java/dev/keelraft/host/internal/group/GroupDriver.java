@@ -482,9 +482,7 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
         if (hasCommitted && view.leads()) {
             committed(ready);
         }
-        if (!ready.entries().isEmpty()) {
-            context.loop().noteEntries();
-        }
+
         if (storing.store(ready)) {
             confirm(ready);
         }
@@ -565,9 +563,6 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
     }
 
     private void apply() {
-        if (!applier.isEmpty()) {
-            context.loop().noteEntries();
-        }
         serveReads();
         applier.run();
         serveReads();

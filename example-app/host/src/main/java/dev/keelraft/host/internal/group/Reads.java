@@ -109,8 +109,8 @@ public final class Reads {
     }
 
     /** Returns the reads that wait for a change. They do not count as work of the group. */
-    public Waiters waiters(GroupContext group) {
-        waiters = waiters == null ? new Waiters(group) : waiters;
+    public Waiters waiters(GroupContext group, Waiters.Barrier barrier) {
+        waiters = waiters == null ? new Waiters(group, barrier) : waiters;
         return waiters;
     }
 

@@ -2,298 +2,268 @@ package dev.keelraft.host.internal.group;
 
 import dev.keelraft.host.RequestFailedException;
 import dev.keelraft.host.RequestFailure;
+import dev.keelraft.host.internal.group.WaiterQueue.Waiter;
 import dev.keelraft.host.internal.guard.RequestValidator;
 import dev.keelraft.host.internal.member.GroupContext;
 import dev.keelraft.host.internal.member.WaiterShare;
-import dev.keelraft.host.internal.state.AppliedState;
 import dev.keelraft.host.internal.state.ReplicatedState;
 import dev.keelraft.host.internal.threads.Worker;
-import java.util.ArrayDeque;
-import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Objects;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads of one group that wait until the result of their query changes. After the state has changed, a <i>pass</i> repeats
- * each query, in slices that {@link WaiterShare} allows. Waiters need no ticks, so the group can quiesce. Belongs to the loop thread;
- * the monitor guards the collections, because any thread can cancel a waiter.
+ * The reads of one group that wait until the result of their query changes. After the state has changed, a <i>pass</i>
+ * repeats each query, in slices that {@link WaiterShare} offers. Waiters need no ticks, so the group can quiesce.
+ * Belongs to the loop thread.
  *
- * <p>A waiter arrives after its read index is applied. Each later state was the newest committed one at some moment of the call, so
- * each result is linearizable without another question to the leader.
+ * <p>A waiter arrives after its read index is applied. Each later state was the newest committed one at some moment of
+ * the call, so each result is linearizable without another question to the leader. But a member that is cut off looks
+ * like an idle group. So this class tries a read now and then, and the waiters fail if that read fails.
  */
-public final class Waiters {
+public final class Waiters implements WaiterShare.Group {
     /** A store with views runs its slices on other threads. So many slow queries hold up the other waiters. */
     private static final int MAX_SLICES = 4;
 
-    /** A timer cannot be cancelled, so none is set further ahead. */
-    private static final long MAX_TIMER_NANOS = TimeUnit.MINUTES.toNanos(1);
+    /** How often a read checks this member. The group must be able to quiesce in between. */
+    private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    private static final class Waiter<T> {
-        final long number;
-        final long deadlineNanos;
-        final ReplicatedState.Query<T> query;
-        final @Nullable Object known;
-        final CompletableFuture<T> answer;
-        final Runnable atDeadline;
+    /** How long a last query waits for the share of a busy thread. */
+    private static final long MAX_LAST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-        boolean isRunning;
-        /** Whether a later pass has skipped this waiter, because its query was still running. */
-        boolean isSkipped;
-
-        Waiter(
-                long number,
-                long deadlineNanos,
-                ReplicatedState.Query<T> query,
-                @Nullable Object known,
-                CompletableFuture<T> answer,
-                Runnable atDeadline) {
-            this.number = number;
-            this.deadlineNanos = deadlineNanos;
-            this.query = query;
-            this.known = known;
-            this.answer = answer;
-            this.atDeadline = atDeadline;
-        }
+    /** A linearizable read without a query. */
+    public interface Barrier {
+        /** Returns a future that completes on the loop thread when this member has all committed entries. */
+        CompletableFuture<?> catchUp(boolean wakesGroup);
     }
 
     private final GroupContext context;
+    private final Barrier barrier;
     private final WaiterShare share;
-
-    private final TreeSet<Waiter<?>> all = new TreeSet<>((a, b) -> a.deadlineNanos == b.deadlineNanos
-            ? Long.compare(a.number, b.number)
-            : Long.signum(a.deadlineNanos - b.deadlineNanos));
-    /** The waiters that must run even if the state does not change. They alternate with those of the pass. */
-    private final Set<Waiter<?>> owed = new LinkedHashSet<>();
-
-    private final ArrayDeque<Waiter<?>> pass = new ArrayDeque<>(1);
+    private final WaiterQueue queue = new WaiterQueue();
     private long count;
-    private boolean isOwedNext;
-    /** Whether the share has granted a slice that has not run yet. */
+
+    /** Whether no command is half executed. */
+    private boolean isStateFree;
+
+    /** Whether a slice of busy time waits until the state is free and committed. */
     private boolean isGranted;
 
-    /** The last index at which the state was seen committed, and that index when the pass began. */
+    /** The last index at which the state was seen committed. */
     private long visibleIndex;
 
-    private long passIndex;
     /** How many slices are on other threads, and when the last one left. */
     private int slicesAway;
 
     private long leftNanos;
     private long timerNanos;
+    private long checkNanos;
+    private long lastCommitNanos;
 
-    Waiters(GroupContext context) {
+    Waiters(GroupContext context, Barrier barrier) {
         this.context = context;
-        this.timerNanos = context.host().clock().nanos();
-        this.share = context.loop().waiterShare(timerNanos);
+        this.barrier = barrier;
+        this.share = context.loop().openWaiterShare(context.host().clock());
+        this.timerNanos = now();
     }
 
-    /**
-     * Adds a waiter, which leaves when its future completes. Fails it if there are too many.
-     *
-     * @param atDeadline must see to it that the future completes
-     */
+    /** Adds a waiter, which leaves when its future completes. Fails it if there are too many. */
     public <T> void add(
-            ReplicatedState.Query<T> query,
-            @Nullable Object known,
-            long deadlineNanos,
-            CompletableFuture<T> answer,
-            Runnable atDeadline) {
-        Waiter<T> waiter = new Waiter<>(count++, deadlineNanos, query, known, answer, atDeadline);
-        if (admit(waiter)) {
-            var unused = answer.whenComplete((any, failure) -> remove(waiter));
-        } else {
+            ReplicatedState.Query<T> query, @Nullable Object known, long deadlineNanos, CompletableFuture<T> answer) {
+        if (queue.size() >= Reads.MAX_WAITING) {
             answer.completeExceptionally(new RequestFailedException(
                     RequestFailure.TOO_MANY_REQUESTS, Reads.MAX_WAITING + " reads wait for a change of this group"));
+            return;
         }
+        Waiter<T> waiter = new Waiter<>(count++, deadlineNanos, query, known, answer, false);
+        enqueue(deadlineNanos - now() > 0 ? waiter : asLast(waiter));
     }
 
-    private synchronized boolean admit(Waiter<?> waiter) {
-        if (all.size() >= Reads.MAX_WAITING) {
-            return false;
-        }
-        all.add(waiter);
-        owed.add(waiter);
-        share.count(1);
-        return true;
+    private <T> Waiter<T> asLast(Waiter<T> waiter) {
+        long deadline = now() + Math.min(MAX_LAST_NANOS, requestNanos() / 4);
+        return new Waiter<>(count++, deadline, waiter.query, null, waiter.answer, true);
     }
 
-    private synchronized void remove(Waiter<?> waiter) {
-        share.count(all.remove(waiter) ? -1 : 0);
-        owed.remove(waiter);
-    }
-
-    private synchronized @Nullable Waiter<?> first() {
-        return all.isEmpty() ? null : all.first();
+    private void enqueue(Waiter<?> waiter) {
+        // The waiter has just passed a barrier.
+        checkNanos = now() + CHECK_NANOS;
+        queue.add(waiter);
+        var unused = waiter.answer.whenComplete((any, failure) -> queue.remove(waiter));
     }
 
     /**
-     * Ends the waits whose time is over, and runs a slice if one is due.
+     * Ends the waits whose time is over, and asks for a slice if a query is due.
      *
-     * @param isStateFree whether no command is half executed
+     * @param isFree whether no command is half executed, until the next call
      */
-    void proceed(boolean isStateFree) {
-        if (first() == null) {
-            clearPass();
+    void proceed(boolean isFree) {
+        isStateFree = isFree;
+        if (queue.size() == 0) {
+            isGranted = false;
             return;
         }
         context.refusal().ifPresent(reason -> stop(new RequestFailedException(RequestFailure.NOT_READY, reason)));
         long now = now();
-        Waiter<?> first;
-        while ((first = first()) != null && first.deadlineNanos - now <= 0) {
-            remove(first);
-            first.atDeadline.run();
+        readLast(queue.removeTimedOut(now));
+        if (now - checkNanos >= 0) {
+            checkNanos = now + CHECK_NANOS;
+            check();
         }
-        if (first == null) {
-            clearPass();
-            return;
-        }
-        turnAfter(first.deadlineNanos - now, now);
-        requestSlice(now);
-        if (isStateFree && context.applied().state().isPresent()) {
-            sliceIfGranted(context.applied(), now);
-        }
-    }
-
-    private void requestSlice(long now) {
-        if (isGranted || !hasWork(context.applied().index())) {
-            share.leave(context.scheduler());
-            return;
-        }
-        long pause = share.request(context.scheduler(), now);
-        isGranted = pause <= 0;
-        if (!isGranted) {
-            turnAfter(pause, now);
-        }
-    }
-
-    private void turnAfter(long nanos, long now) {
-        long delay = Math.min(nanos, MAX_TIMER_NANOS);
-        if (timerNanos - now <= 0 || timerNanos - now > delay) {
-            timerNanos = now + delay;
-            context.scheduler().runAfter(delay, () -> {});
-        }
-    }
-
-    private void sliceIfGranted(AppliedState applied, long now) {
-        ReplicatedState state = applied.state();
-        visibleIndex = state.isCommitted() ? applied.index() : visibleIndex;
-        if (!isGranted || !hasWork(applied.index()) || slicesAway == MAX_SLICES) {
-            return;
-        }
-        long pause = slicesAway == 0 ? 0 : leftNanos + context.timing().tickNanos() - now;
-        if (pause > 0) {
-            turnAfter(pause, now);
-            return;
-        }
-        boolean isDrained = applied.index() == context.storage().lastIndex();
-        long freeNanos = share.freeNanos(isDrained);
-        // A store with more entries to come keeps its transaction open, until the next tick at the latest.
-        if (isDrained && !hasWork(visibleIndex)) {
-            state.commit();
-            visibleIndex = applied.index();
-        }
-        if (state.hooks().isPresent() && continuePass()) {
-            isGranted = false;
-            sendSliceAway(now, freeNanos);
-        } else if (state.isCommitted() && continuePass()) {
-            isGranted = false;
-            runSlice();
-            if (hasWork(visibleIndex)) {
-                context.scheduler().requestTurn();
+        turnAt(queue.nextDeadline(checkNanos), now);
+        if (canQuery()) {
+            visibleIndex = state().isCommitted() ? context.applied().index() : visibleIndex;
+            if (isGranted) {
+                isGranted = !slice(false);
             }
+            requestSlice();
         }
-        share.spend(now() - now - freeNanos, now);
     }
 
-    private synchronized boolean hasWork(long index) {
-        return index != passIndex || !pass.isEmpty() || !owed.isEmpty();
-    }
-
-    /** Begins the next pass if the last one is over. Returns whether a query is due. */
-    private synchronized boolean continuePass() {
-        if (pass.isEmpty() && passIndex != visibleIndex) {
-            all.stream().filter(waiter -> !owed.contains(waiter)).forEach(pass::add);
-            passIndex = visibleIndex;
+    /* Many waits can end at once, so their last queries run in slices too. */
+    private void readLast(List<Waiter<?>> timedOut) {
+        if (!timedOut.isEmpty()) {
+            var unused = barrier.catchUp(true).whenComplete((any, failure) -> {
+                for (Waiter<?> waiter : timedOut) {
+                    if (failure == null) {
+                        enqueue(asLast(waiter));
+                    } else {
+                        waiter.answer.completeExceptionally(failure);
+                    }
+                }
+            });
         }
-        return hasWork(passIndex);
     }
 
-    private synchronized void clearPass() {
-        pass.clear();
-        share.leave(context.scheduler());
+    private void check() {
+        var unused = barrier.catchUp(false).whenComplete((any, thrown) -> {
+            if (thrown instanceof RequestFailedException why && why.failure() != RequestFailure.TOO_MANY_REQUESTS) {
+                stop(why);
+            }
+        });
     }
 
-    private void sendSliceAway(long now, long freeNanos) {
+    private void turnAt(long nanos, long now) {
+        if (timerNanos - now <= 0 || timerNanos - nanos > 0) {
+            timerNanos = nanos;
+            context.scheduler().runAfter(nanos - now, () -> {});
+        }
+    }
+
+    private boolean canQuery() {
+        return isStateFree && state().isPresent() && context.refusal().isEmpty();
+    }
+
+    private void requestSlice() {
+        if (!queue.hasWork(context.applied().index()) || slicesAway == MAX_SLICES) {
+            return;
+        }
+        if (awaitsSlice()) {
+            turnAt(leftNanos + context.timing().tickNanos(), now());
+        } else {
+            share.request(this, queue.hasOverdue());
+        }
+    }
+
+    /* Only a slow slice gets another one beside it. */
+    private boolean awaitsSlice() {
+        return slicesAway == MAX_SLICES
+                || (slicesAway > 0 && now() - leftNanos < context.timing().tickNanos());
+    }
+
+    @Override
+    public void offer(boolean isIdleTime) {
+        context.scheduler().guard(() -> {
+            if (canQuery() && slice(isIdleTime)) {
+                isGranted = false;
+                requestSlice();
+            } else {
+                isGranted |= share.hasCredit() || queue.hasOverdue();
+            }
+        });
+    }
+
+    /** Runs the next queries, if any are due. Returns false if they must wait for a commit. */
+    private boolean slice(boolean isIdleTime) {
+        if (awaitsSlice() || !queue.hasWork(context.applied().index())) {
+            return true;
+        }
+        long begin = now();
+        long stepNanos = 0;
+        boolean hasViews = state().hooks().isPresent();
+        if (!state().isCommitted() && !(hasViews && queue.hasWork(visibleIndex))) {
+            // A busy store keeps its transaction open, until the next tick at the latest.
+            if (!isIdleTime
+                    && !queue.hasOverdue()
+                    && context.applied().index() < context.storage().lastIndex()) {
+                return false;
+            }
+            state().commit();
+            stepNanos = Math.min(lastCommitNanos, now() - begin);
+            lastCommitNanos = now() - begin;
+        }
+        visibleIndex = state().isCommitted() ? context.applied().index() : visibleIndex;
+        queue.continuePass(visibleIndex);
+        if (hasViews) {
+            sendSliceAway(isIdleTime);
+        } else {
+            share.expectSteps(Math.max(stepNanos, runQueries(isIdleTime)));
+        }
+        share.spend(isIdleTime ? 0 : now() - begin);
+        return true;
+    }
+
+    private void sendSliceAway(boolean isIdleTime) {
+        long left = now();
         slicesAway++;
-        leftNanos = now;
-        turnAfter(context.timing().tickNanos(), now);
+        leftNanos = left;
         context.host().queries().execute(() -> {
-            long nanos = runSlice();
+            long begin = now();
+            runQueries(false);
+            long nanos = now() - begin;
             context.loop().inbox().add(() -> {
                 slicesAway--;
-                leftNanos -= leftNanos == now ? context.timing().tickNanos() : 0;
-                share.spend(nanos - freeNanos, now());
+                leftNanos -= leftNanos == left ? context.timing().tickNanos() : 0;
+                share.spend(isIdleTime ? 0 : nanos);
                 context.scheduler().requestTurn();
             });
         });
     }
 
-    /** Returns how long the slice has taken, with the callbacks of its answers. */
-    private long runSlice() {
+    /** Runs one slice. Returns how long its slowest query usually takes. */
+    private long runQueries(boolean yields) {
         long begin = now();
         long now = begin;
-        for (Waiter<?> waiter; now - begin < WaiterShare.SLICE_NANOS && (waiter = next()) != null; now = now()) {
-            finish(waiter, waiter.answer.isDone() || run(waiter, now));
+        long longest = 0;
+        for (Waiter<?> waiter; now - begin < WaiterShare.SLICE_NANOS && (waiter = queue.next()) != null; ) {
+            boolean hasRun = waiter.answer.isDone() || run(waiter, now);
+            long nanos = now() - now;
+            now += nanos;
+            // One slow run may have been a pause of the thread.
+            longest = Math.max(longest, Math.min(nanos, waiter.lastRunNanos));
+            waiter.lastRunNanos = nanos;
+            queue.finish(waiter, hasRun);
+            if (yields && !context.loop().inbox().isEmpty()) {
+                break;
+            }
         }
-        return now - begin;
-    }
-
-    private synchronized @Nullable Waiter<?> next() {
-        Waiter<?> waiter;
-        while ((waiter = poll()) != null && waiter.isRunning) {
-            waiter.isSkipped = true;
-        }
-        if (waiter != null) {
-            waiter.isRunning = true;
-            waiter.isSkipped = false;
-        }
-        return waiter;
-    }
-
-    private @Nullable Waiter<?> poll() {
-        isOwedNext = !isOwedNext;
-        if (owed.isEmpty() || !(isOwedNext || pass.isEmpty())) {
-            return pass.poll();
-        }
-        Waiter<?> waiter = owed.iterator().next();
-        owed.remove(waiter);
-        return waiter;
-    }
-
-    private synchronized void finish(Waiter<?> waiter, boolean hasRun) {
-        waiter.isRunning = false;
-        if ((waiter.isSkipped || !hasRun) && all.contains(waiter)) {
-            owed.add(waiter);
-        }
+        return longest;
     }
 
     /** Returns false if a snapshot has replaced the store under the query. */
     private <T> boolean run(Waiter<T> waiter, long begin) {
-        ReplicatedState state = context.applied().state();
+        ReplicatedState state = state();
         Worker.clearInterrupt();
         try {
             T result = state.hooks().isPresent()
                     ? state.query(waiter.query, () -> waiter.answer.isDone() || isTooLong(begin))
                     : waiter.query.run(state.view(), context.applied().commandIndex());
-            if (!Objects.deepEquals(result, waiter.known)) {
+            if (waiter.isLast || !Objects.deepEquals(result, waiter.known)) {
                 waiter.answer.complete(result);
             }
         } catch (Throwable thrown) {
-            if (!state.equals(context.applied().state())) {
+            if (!state.equals(state())) {
                 return false;
             }
             waiter.answer.completeExceptionally(
@@ -306,7 +276,15 @@ public final class Waiters {
     }
 
     private boolean isTooLong(long begin) {
-        return now() - begin >= RequestValidator.nanosOf(context.host().requestTimeout());
+        return now() - begin >= requestNanos();
+    }
+
+    private long requestNanos() {
+        return RequestValidator.nanosOf(context.host().requestTimeout());
+    }
+
+    private ReplicatedState state() {
+        return context.applied().state();
     }
 
     private long now() {
@@ -315,10 +293,6 @@ public final class Waiters {
 
     /** Fails all waiters. */
     void stop(RequestFailedException why) {
-        for (Waiter<?> waiter; (waiter = first()) != null; ) {
-            remove(waiter);
-            waiter.answer.completeExceptionally(why);
-        }
-        clearPass();
+        queue.all().forEach(waiter -> waiter.answer.completeExceptionally(why));
     }
 }

@@ -171,16 +171,8 @@ public final class GroupHandle {
         long deadline = validator.deadline(timeout);
         CompletableFuture<T> answer = validator.lastingFuture(
                 (deadline - firstDeadline > 0 ? deadline : firstDeadline) + RequestValidator.nanosOf(perRead));
-        Runnable late = () -> answer.completeExceptionally(new RequestFailedException(
-                RequestFailure.TOO_MANY_REQUESTS, "the queries of other waits have left no time for the last read"));
-        // Many waits can end at once, so the last query waits for a slice too. Every result differs from a new object.
-        Runnable lastRead = () -> {
-            long last = validator.deadline(perRead);
-            group.serve(() -> driver.reads()
-                    .add(last, onState(answer, state -> waiters().add(query, new Object(), last, answer, late))));
-        };
         CompletableFuture<Object> first = onState(answer, state -> {
-            waiters().add(query, known, deadline, answer, lastRead);
+            waiters().add(query, known, deadline, answer);
             if (!answer.isDone()) {
                 begun.run();
             }
@@ -190,15 +182,19 @@ public final class GroupHandle {
     }
 
     private Waiters waiters() {
-        return driver.reads().waiters(driver.context());
+        return driver.reads().waiters(driver.context(), this::catchUp);
     }
 
-    /** Returns a future that fails if this member does not keep up with the group, so that its waiters would miss changes. */
-    public CompletableFuture<?> confirmCurrent() {
-        long deadline = validator.deadline(driver.context().host().requestTimeout());
-        CompletableFuture<Object> answer = validator.future(deadline);
-        group.confirmCurrent(deadline, answer);
-        return answer;
+    /* A quiescent group with a leader keeps up. */
+    private CompletableFuture<?> catchUp(boolean wakesGroup) {
+        CompletableFuture<Object> read = new CompletableFuture<>();
+        if (!wakesGroup && driver.quiescence().isQuiescent() && driver.view().hasLeader()) {
+            read.complete(true);
+        } else {
+            long deadline = validator.deadline(driver.context().host().requestTimeout());
+            group.serve(() -> driver.reads().add(deadline, read));
+        }
+        return read;
     }
 
     /** Begins a backup, unless this member refuses clients. Aborts it if the state is found to differ meanwhile. */

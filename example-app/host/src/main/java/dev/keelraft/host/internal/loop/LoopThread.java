@@ -3,6 +3,7 @@ package dev.keelraft.host.internal.loop;
 import dev.keelraft.host.internal.disk.DiskSpace;
 import dev.keelraft.host.internal.member.HostParts;
 import dev.keelraft.host.internal.member.LoopParts;
+import dev.keelraft.host.internal.member.WaiterShare;
 import dev.keelraft.host.internal.quiescence.Quiescence;
 import dev.keelraft.host.internal.quiescence.Recoveries;
 import dev.keelraft.host.internal.state.Applier;
@@ -160,7 +161,22 @@ public final class LoopThread {
      * counts, and a member that is busy does not believe that its leader is gone.
      */
     public void turn(long nowNanos) {
-        parts.beginTurn();
+        WaiterShare waiters = parts.waiterShare();
+        if (waiters == null) {
+            work(nowNanos);
+            return;
+        }
+        waiters.beginTurn(isIdle());
+        boolean hasWork = !isIdle();
+        work(nowNanos);
+        waiters.endTurn(hasWork);
+    }
+
+    private boolean isIdle() {
+        return inbox.isEmpty() && !isDue();
+    }
+
+    private void work(long nowNanos) {
         for (int i = 0; i < BEGINNINGS_PER_TURN && canBegin(); i++) {
             arrived.remove().begin();
         }
@@ -194,6 +210,8 @@ public final class LoopThread {
     /** Returns when the next turn is due if no task arrives, by the {@link Clock}. */
     public long nextTurn() {
         long next = groups.recoveries().pauses() && nextBatch - nextTick < 0 ? nextBatch : nextTick;
+        WaiterShare waiters = parts.waiterShare();
+        next = waiters == null ? next : waiters.nextTurn(next);
         return timers.isEmpty() || next - timers.element().dueNanos < 0 ? next : timers.element().dueNanos;
     }
 

@@ -160,17 +160,6 @@ public final class ScheduledGroup implements Scheduler {
         inspect(answer, () -> serveEvenIfEnded(() -> driver.surveys().take(answer::complete)));
     }
 
-    /** Completes a future if this member keeps up with the group. A quiescent group with a leader does, and does not wake. Any thread. */
-    void confirmCurrent(long deadlineNanos, CompletableFuture<Object> answer) {
-        inspect(answer, () -> {
-            if (driver.quiescence().isQuiescent() && driver.view().hasLeader()) {
-                answer.complete(true);
-            } else {
-                submit(answer, 0, () -> driver.reads().add(deadlineNanos, answer));
-            }
-        });
-    }
-
     private void inspect(CompletableFuture<?> answer, Runnable task) {
         offer(Inbox.Task.of(task, () -> answer.completeExceptionally(driver.stopped())), 0, answer);
     }

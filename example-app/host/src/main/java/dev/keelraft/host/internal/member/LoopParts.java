@@ -2,6 +2,7 @@ package dev.keelraft.host.internal.member;
 
 import dev.keelraft.host.GroupMember;
 import dev.keelraft.host.internal.disk.DiskSpace;
+import dev.keelraft.host.internal.threads.Clock;
 import dev.keelraft.host.internal.threads.Inbox;
 import java.util.List;
 import java.util.function.IntSupplier;
@@ -62,21 +63,21 @@ public final class LoopParts {
         return members.isEmpty() ? members : lastMembers;
     }
 
-    public WaiterShare waiterShare(long now) {
-        waiterShare = waiterShare == null ? new WaiterShare(now) : waiterShare;
+    /** Returns the share of the waiters, and begins to measure the load of the thread. */
+    public WaiterShare openWaiterShare(Clock clock) {
+        waiterShare = waiterShare == null ? new WaiterShare(clock) : waiterShare;
         return waiterShare;
     }
 
-    /** Notes that a group stores or applies entries. */
-    public void noteEntries() {
-        if (waiterShare != null) {
-            waiterShare.noteEntries();
-        }
+    /** Returns null until the first wait for a change, so that other hosts pay nothing. */
+    public @Nullable WaiterShare waiterShare() {
+        return waiterShare;
     }
 
-    public void beginTurn() {
+    /** Notes that a group has applied commands. */
+    public void applied(int commands) {
         if (waiterShare != null) {
-            waiterShare.beginTurn();
+            waiterShare.applied(commands);
         }
     }
 }

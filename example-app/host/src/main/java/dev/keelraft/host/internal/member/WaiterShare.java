@@ -1,13 +1,13 @@
 package dev.keelraft.host.internal.member;
 
+import dev.keelraft.host.internal.threads.Clock;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Decides when the reads that wait for a change may run on a loop thread: at once while its groups have no new entries, and otherwise for a small part of the
- * time, group after group. So many waiters delay each other, and not the commands. Belongs to that thread.
+ * Decides when the reads that wait for a change may run on a loop thread. They get its idle time, and a small share of
+ * its busy time, group after group. So many waiters delay each other, and not the commands. Belongs to that thread.
  */
 public final class WaiterShare {
     /** How long queries may run before other work gets its turn. */
@@ -16,86 +16,130 @@ public final class WaiterShare {
     /** The waiters of a busy thread get one part of the time in so many. */
     private static final int PARTS = 25;
 
-    private static final int FEW_WAITERS = 16;
+    /** One slow query, or a pause of the JVM, uses up the share for no longer than this. */
+    private static final long MAX_DEBT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** A thread is no longer busy after so long without an entry. */
-    private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+    /** What a command counts for the other threads that it needs. Waiters would compete with them for processors. */
+    private static final long COMMAND_NANOS = TimeUnit.MICROSECONDS.toNanos(40);
 
-    /** One slow query, or a pause of the JVM, delays the waiters no longer than this. */
-    private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** Work that is so far ahead of the clock is full load, and no longer a burst. */
+    private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    /** When the time that the waiters have spent is paid off. In the past, it is a credit of up to one slice. */
+    private static final long MAX_LOAD_NANOS = 4 * BURST_NANOS;
+
+    /** A query up to this length fits into any pause. */
+    private static final long SHORT_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
+
+    /** After so long without work, any query may begin. */
+    private static final long MAX_QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+    /** The waiters of one group. */
+    public interface Group {
+        /**
+         * Offers a slice. The group must {@link #request} the next one.
+         *
+         * @param isIdleTime whether the slice is free. It must then end when other work arrives
+         */
+        void offer(boolean isIdleTime);
+    }
+
+    private final Clock clock;
+    private final Set<Group> line = new LinkedHashSet<>();
+
+    /** The groups with waits past their timeouts. They get a slice in each turn, even beyond the share. */
+    private final Set<Group> overdue = new LinkedHashSet<>();
+
+    /** When the busy time that the waiters have spent is paid off. In the past, it is a credit of up to one slice. */
     private long paidNanos;
 
-    /** The groups that wait for a slice. Only the first one needs a timer. */
-    private final Set<Scheduler> line = new LinkedHashSet<>();
+    /** Advances with the other work, faster than the clock if that takes two thirds of the time. */
+    private long loadNanos;
 
-    private final AtomicInteger waiters = new AtomicInteger();
-    private boolean hasNewEntries;
-    private long quietNanos;
-    /** What the waiters have spent in this turn of the thread. Between two turns, commands and ticks arrive. */
+    /** When the other work of this turn has begun, and when the last work has ended. */
     private long turnNanos;
 
-    WaiterShare(long now) {
-        paidNanos = now - PARTS * SLICE_NANOS;
-        quietNanos = now;
+    private long workedNanos;
+    private long quietNanos;
+
+    WaiterShare(Clock clock) {
+        this.clock = clock;
+        turnNanos = clock.nanos();
+        workedNanos = turnNanos;
+        loadNanos = turnNanos;
+        paidNanos = turnNanos - PARTS * SLICE_NANOS;
     }
 
-    void beginTurn() {
-        turnNanos = 0;
+    /** Asks for one slice. */
+    public void request(Group group, boolean isOverdue) {
+        (isOverdue ? overdue : line).add(group);
     }
 
-    void noteEntries() {
-        hasNewEntries = true;
-    }
-
-    /** Counts the waiters that come and go. Any thread. */
-    public void count(int change) {
-        waiters.addAndGet(change);
-    }
-
-    /** Asks for a slice. Returns zero or less if it is granted. Otherwise the group must ask again after that time or in its next turn, or {@link #leave}. */
-    public long request(Scheduler group, long now) {
-        if (hasNewEntries) {
-            hasNewEntries = false;
-            quietNanos = now + QUIET_NANOS;
-        }
-        boolean hasTimeForAll = now - paidNanos > PARTS * SLICE_NANOS / 2;
-        long pause = hasTimeForAll || isNext(group) ? pauseNanos(now) : Long.MAX_VALUE;
-        pause = turnNanos < SLICE_NANOS ? pause : Math.max(pause, 1);
-        if (pause > 0) {
-            line.add(group);
-        } else {
-            leave(group);
-        }
-        return pause;
-    }
-
-    private long pauseNanos(long now) {
-        return Math.min(paidNanos - now, quietNanos - now);
-    }
-
-    private boolean isNext(Scheduler group) {
-        return line.isEmpty() || line.iterator().next().equals(group);
-    }
-
-    public void leave(Scheduler group) {
-        if (line.remove(group) && !line.isEmpty()) {
-            line.iterator().next().requestTurn();
+    /** Offers the slices that are due, before the other work of a turn. */
+    public void beginTurn(boolean isThreadIdle) {
+        long begin = clock.nanos();
+        turnNanos = begin;
+        boolean isIdleTime = isThreadIdle && begin - idleFromNanos() >= 0;
+        for (int left = overdue.size() + line.size(); left > 0 && turnNanos - begin < SLICE_NANOS; left--) {
+            if (overdue.isEmpty() && !isIdleTime && !hasCredit()) {
+                return;
+            }
+            Set<Group> from = overdue.isEmpty() ? line : overdue;
+            Group next = from.iterator().next();
+            from.remove(next);
+            next.offer(isIdleTime);
+            turnNanos = clock.nanos();
         }
     }
 
-    /** Returns how much of a slice does not count: a few short queries while no entry waits cost no more than reads would. */
-    public long freeNanos(boolean isLogApplied) {
-        return isLogApplied && waiters.get() <= FEW_WAITERS ? SLICE_NANOS : 0;
+    /** Counts the other work of a turn. */
+    public void endTurn(boolean hasWorked) {
+        long now = clock.nanos();
+        loadNanos = earlier(later(loadNanos, turnNanos) + (now - turnNanos) * 3 / 2, now + MAX_LOAD_NANOS);
+        workedNanos = hasWorked ? now : workedNanos;
     }
 
-    /** Notes time that the waiters have spent. Time that only a quiet thread has allowed is free. */
-    public void spend(long nanos, long now) {
-        turnNanos += Math.max(0, nanos);
-        if (nanos > 0 && (paidNanos - now <= 0 || quietNanos - now > 0)) {
-            paidNanos =
-                    now + Math.min(Math.max(paidNanos - now, -PARTS * SLICE_NANOS) + PARTS * nanos, MAX_PAUSE_NANOS);
+    /** Counts commands that this turn has applied. */
+    public void applied(int commands) {
+        loadNanos = later(loadNanos, turnNanos) + commands * COMMAND_NANOS;
+    }
+
+    /** Returns when the next turn is due, given when other work needs one. */
+    public long nextTurn(long otherNanos) {
+        if (!overdue.isEmpty()) {
+            return turnNanos;
         }
+        return line.isEmpty() ? otherNanos : earlier(otherNanos, earlier(paidNanos, idleFromNanos()));
+    }
+
+    /* At full load the thread still has short pauses, while it waits for the disk and the network. */
+    private long idleFromNanos() {
+        return later(loadNanos - BURST_NANOS, workedNanos + quietNanos);
+    }
+
+    /** Returns whether the share of busy time allows a slice. */
+    public boolean hasCredit() {
+        return clock.nanos() - paidNanos >= 0;
+    }
+
+    /** Counts busy time that the waiters have spent. */
+    public void spend(long nanos) {
+        long now = clock.nanos();
+        paidNanos = earlier(later(paidNanos, now - PARTS * SLICE_NANOS) + PARTS * nanos, now + MAX_DEBT_NANOS);
+    }
+
+    /**
+     * Notes the longest step of a slice. A query cannot be interrupted, so a slow one waits until the thread has been
+     * idle for as long as it takes. Otherwise it would delay each stage of each command.
+     */
+    public void expectSteps(long nanos) {
+        quietNanos = Math.min(nanos - SHORT_NANOS, MAX_QUIET_NANOS);
+    }
+
+    private static long earlier(long a, long b) {
+        return a - b < 0 ? a : b;
+    }
+
+    private static long later(long a, long b) {
+        return a - b < 0 ? b : a;
     }
 }

@@ -146,6 +146,11 @@ public final class Inbox {
         return item.task;
     }
 
+    /** Returns whether no task waits. */
+    public boolean isEmpty() {
+        return queue.isEmpty();
+    }
+
     /** Sleeps on the loop thread until there is a task, or the time is over. It may return early. */
     public void await(long nanos) {
         owner = Thread.currentThread();

@@ -457,6 +457,29 @@ class CallsTest {
         assertThatThrownBy(read::join).hasMessageEndingWith("all members refuse this client; the troubles");
     }
 
+    @Test
+    void a_wait_that_has_left_fails_when_all_members_refuse_the_client() {
+        CompletableFuture<byte[]> wait = new CompletableFuture<>();
+        calls.awaitChange(1, new byte[1], new byte[1], Duration.ofDays(1), wait);
+        assertThat(sent).hasSize(1);
+        Arrays.fill(members, 0);
+        isRefused = true;
+
+        pass(100);
+
+        assertThat(failureOf(wait)).isEqualTo(RequestFailure.NOT_READY);
+    }
+
+    @Test
+    void waits_that_know_no_result_leave_room_for_other_requests() {
+        CompletableFuture<byte[]> anyWait = new CompletableFuture<>();
+        for (int i = 0; i <= Calls.MAX_CALLS; i++) {
+            calls.awaitChange(1, new byte[0], null, Duration.ofDays(1), anyWait);
+        }
+
+        assertThat(List.of(anyWait, add(Request.Kind.READ, 1))).noneMatch(CompletableFuture::isDone);
+    }
+
     private Sent read() {
         var unused = add(Request.Kind.READ, 1);
         return sent.removeLast();
