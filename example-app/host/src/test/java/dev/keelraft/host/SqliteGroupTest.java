@@ -13,10 +13,12 @@ import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.fixtures.RealFiles;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.host.internal.member.GroupContext;
+import dev.keelraft.host.internal.state.DiskStates;
 import dev.keelraft.sqlite.SqliteStateMachine;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -140,6 +142,31 @@ class SqliteGroupTest {
         pass(5);
         assertThat(ask(3, "SELECT count(*) FROM users WHERE mail - " + before + " BETWEEN 0 AND 2"))
                 .isEqualTo("4");
+    }
+
+    @Test
+    void a_wrapper_has_the_time_and_is_told_once_what_it_loses() throws IOException {
+        try (LogLines warnings = new LogLines(DiskStates.class, Level.WARNING)) {
+            start(1, USERS);
+            assertThat(warnings.messages).isEmpty();
+            Path real = Files.createDirectories(files.next());
+            DiskStateMachine.Opener<DiskStateMachine> opener = simulated -> {
+                NumberFile.readOrWrite(simulated, 0);
+                Sql store = new Sql(real, USERS);
+                return (DiskStateMachine) Proxy.newProxyInstance(
+                        Sql.class.getClassLoader(),
+                        SqliteStateMachine.class.getInterfaces(),
+                        (proxy, method, arguments) -> method.invoke(store, arguments));
+            };
+
+            RaftGroup<?> group = hosts.host(1).groupOnDisk(GROUP + 1, opener, upTo(1));
+
+            assertThat(warnings.count("wraps a SqliteStateMachine", "a migration that fails"))
+                    .isOne();
+            assertThat(hosts.answer(group.propose("INSERT INTO users VALUES (CURRENT_DATE)".getBytes(UTF_8))))
+                    .asString(UTF_8)
+                    .isEqualTo("ok");
+        }
     }
 
     @Test

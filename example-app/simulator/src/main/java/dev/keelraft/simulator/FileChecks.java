@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Checks the promises of a store by looking at its files: nothing gets into them without the host's rows, a commit of
@@ -62,7 +63,8 @@ final class FileChecks<M extends StateMachine> {
 
     private void check(List<byte[]> commands, List<byte[]> others) throws IOException {
         Path directory = root.resolve("store");
-        M machine = service.open(directory, 1);
+        Unhosted<M> store = new Unhosted<>(service, directory, 1, false);
+        M machine = store.machine;
         try {
             commit(machine, () -> {});
             Service.run("sync", ((DiskStateMachine) machine)::sync);
@@ -73,9 +75,9 @@ final class FileChecks<M extends StateMachine> {
                                 + " is empty. Keep all data in the directory that the opener gets");
             }
             for (byte[] command : commands) {
-                check(machine, directory, command);
+                check(store, directory, command);
             }
-            others.forEach(command -> service.apply(machine, states.size(), command));
+            others.forEach(command -> apply(store, command));
         } finally {
             service.close(machine);
         }
@@ -84,11 +86,12 @@ final class FileChecks<M extends StateMachine> {
         }
     }
 
-    private void check(M machine, Path directory, byte[] command) throws IOException {
+    private void check(Unhosted<M> store, Path directory, byte[] command) throws IOException {
+        M machine = store.machine;
         String of = "the effect of " + Problem.textOf(command);
         Service.run("sync", ((DiskStateMachine) machine)::sync);
         Image before = Image.of(directory);
-        service.apply(machine, states.size(), command);
+        apply(store, command);
         if (isWrong(Image.of(directory))) {
             throw new Problem(
                     "apply commits", of + " is in the files without the host's rows: turn automatic commits off");
@@ -124,6 +127,11 @@ final class FileChecks<M extends StateMachine> {
         }
     }
 
+    private void apply(Unhosted<M> store, byte[] command) {
+        store.useTime(Optional.of(Service.START));
+        service.apply(store.machine, states.size(), command);
+    }
+
     private void commit(M machine, Runnable atRows) {
         Service.run(
                 "commit", () -> ((DiskStateMachine) machine).commit(new Rows(Rows.withCount(states.size()), atRows)));
@@ -150,7 +158,7 @@ final class FileChecks<M extends StateMachine> {
         Path directory = root.resolve("crashed");
         files.writeTo(directory);
         try {
-            M machine = service.open(directory, 1);
+            M machine = new Unhosted<>(service, directory, 1, false).machine;
             try {
                 byte[] row = Problem.unless("hostRows", ((DiskStateMachine) machine)::hostRows)
                         .get(Rows.COUNT);

@@ -3,6 +3,7 @@ package dev.keelraft.simulator;
 import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.Storage;
+import dev.keelraft.host.HostListener;
 import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.MemberRemovedException;
 import dev.keelraft.host.RaftGroup;
@@ -112,6 +113,17 @@ final class Member<M extends StateMachine> {
         HostOptions options = HostOptions.builder()
                 .snapshotLogBytes(SNAPSHOT_LOG_BYTES)
                 .requestTimeout(Duration.ofSeconds(2))
+                .holdBackNewFormats(run.beginsWithoutTime && !hasNewCode)
+                .compareStatesEvery(Duration.ofSeconds(3))
+                .listener(new HostListener() {
+                    @Override
+                    public void statesDiffer(long group, long index, long other) {
+                        run.found(
+                                new Problem(
+                                        "states differ", "the members " + id + " and " + other + " have other rows"),
+                                id);
+                    }
+                })
                 .turnedByHand(turns::wakeUp)
                 .simulated(() -> TimeUnit.MILLISECONDS.toNanos(clockMillis()), new Dice(run.dice.nextLong()))
                 .build();
@@ -172,10 +184,14 @@ final class Member<M extends StateMachine> {
 
     private WatchedStore<M> open(Path store) {
         try {
-            stores.add(
-                    needsTime()
-                            ? new WatchedStore.TimedStore<>(run, this, store)
-                            : new WatchedStore<>(run, this, store));
+            if (run.reference.hasHooks() && run.reference.hasOwnDigest()) {
+                stores.add(new WatchedStore.DigestingStore<>(run, this, store));
+            } else {
+                stores.add(
+                        needsTime()
+                                ? new WatchedStore.TimedStore<>(run, this, store)
+                                : new WatchedStore<>(run, this, store));
+            }
             return stores.get(stores.size() - 1);
         } catch (Problem problem) {
             run.found(problem, id);

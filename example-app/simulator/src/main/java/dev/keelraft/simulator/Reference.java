@@ -2,18 +2,17 @@ package dev.keelraft.simulator;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.keelraft.host.DigestingStateMachine;
 import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.host.StateMachine;
-import dev.keelraft.host.TimedStateMachine;
-import dev.keelraft.host.VersionedStateMachine;
 import dev.keelraft.host.internal.state.StoreHooks;
-import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -30,18 +29,21 @@ final class Reference<M extends StateMachine> implements AutoCloseable {
     private static final int SNAPSHOT_EVERY = 8;
 
     /**
-     * A command, or the step to the next version.
+     * A command or a migration, as a member has met it.
      *
+     * @param index 0 for a migration
      * @param version after it
-     * @param state after it
+     * @param effect executes it on another state machine, and returns the answer
      */
-    private record Event(
-            long index, Optional<byte[]> command, Optional<Instant> time, int version, byte[] answer, Object state) {}
+    record Step(long index, String text, Optional<Instant> time, int version, Function<StateMachine, byte[]> effect) {}
+
+    /** A step, with its answer and the state after it. */
+    private record Event(Step step, byte[] answer, Object state) {}
 
     private final Service<M> service;
     private final Path directory;
-    private final M original;
-    private @Nullable M restored;
+    private final Unhosted<M> original;
+    private @Nullable Unhosted<M> restored;
 
     /** The first one stands for the empty state. */
     private final List<Event> events = new ArrayList<>();
@@ -51,28 +53,37 @@ final class Reference<M extends StateMachine> implements AutoCloseable {
     Reference(Service<M> service, Path directory) {
         this.service = service;
         this.directory = directory;
-        this.original = service.open(directory.resolve("original"), 1);
+        this.original = new Unhosted<>(service, directory.resolve("original"), 1, true);
     }
 
     /** Looks at the empty state. */
     void begin() {
-        restored = service.open(directory.resolve("empty"), 1);
-        if (restored == original) {
+        restored = new Unhosted<>(service, directory.resolve("empty"), 1, true);
+        if (restored.machine == original.machine) {
             throw new Problem("the same state machine is made twice", "each call must make a new one");
         }
         closeRestored();
-        service.commit(original, 0);
-        service.checkInvariants(original, "in the empty state");
-        events.add(new Event(0, Optional.empty(), Optional.empty(), 1, new byte[0], service.stateOf(original)));
-        writer = service.snapshot(original);
+        service.commit(original.machine, 0);
+        service.checkInvariants(original.machine, "in the empty state");
+        Step none = new Step(0, "", Optional.empty(), 1, machine -> new byte[0]);
+        events.add(new Event(none, new byte[0], service.stateOf(original.machine)));
+        writer = service.snapshot(original.machine);
     }
 
     boolean satisfies(Predicate<M> condition) {
-        return condition.test(original);
+        return condition.test(original.machine);
     }
 
     boolean needsTime() {
-        return original instanceof TimedStateMachine || StoreHooks.of(original).isPresent();
+        return original.needsTime();
+    }
+
+    boolean hasHooks() {
+        return StoreHooks.of(original.machine).isPresent();
+    }
+
+    boolean hasOwnDigest() {
+        return original.machine instanceof DigestingStateMachine;
     }
 
     /** Returns how many commands and steps of the version the group has executed. */
@@ -81,44 +92,37 @@ final class Reference<M extends StateMachine> implements AutoCloseable {
     }
 
     /**
-     * Executes a command, or with none the step to a version, unless another member has got here before.
+     * Executes a step, unless another member has got here before.
      *
      * @param count how many the member has executed with this one
      */
-    void execute(int count, long index, Optional<byte[]> command, Optional<Instant> time, int version, String who) {
+    void execute(int count, Step step, String who) {
         if (count == events.size()) {
-            add(index, command, time, version);
-        } else if (count > events.size() || events.get(count).index != index) {
+            add(step);
+        } else if (count > events.size() || events.get(count).step.index != step.index) {
             throw new Problem(
                     "a member executes other commands than the rest",
-                    who + " has entry " + index + " as its command " + count);
+                    who + " has entry " + step.index + " as its command " + count);
         }
     }
 
-    private void add(long index, Optional<byte[]> command, Optional<Instant> time, int version) {
-        byte[] answer = execute(original, index, command, time, version);
-        service.commit(original, events.size());
-        events.add(new Event(index, command, time, version, answer, service.stateOf(original)));
-        service.checkInvariants(original, after(size()));
+    private void add(Step step) {
+        byte[] answer = execute(original, step);
+        service.commit(original.machine, events.size());
+        events.add(new Event(step, answer, service.stateOf(original.machine)));
+        service.checkInvariants(original.machine, after(size()));
         if (restored != null) {
             follow(restored, size());
         }
         if (size() % SNAPSHOT_EVERY == 0) {
             restore(size() - SNAPSHOT_EVERY);
-            writer = service.snapshot(original);
+            writer = service.snapshot(original.machine);
         }
     }
 
-    private byte[] execute(M machine, long index, Optional<byte[]> command, Optional<Instant> time, int version) {
-        Service.useTime(machine, time);
-        if (command.isPresent()) {
-            return service.apply(machine, index, command.get());
-        }
-        Service.run("migrateTo", () -> {
-            ((VersionedStateMachine) machine).migrateTo(version);
-            ((VersionedStateMachine) machine).useVersion(version);
-        });
-        return new byte[0];
+    private byte[] execute(Unhosted<M> on, Step step) {
+        on.useTime(step.time);
+        return step.effect.apply(on.machine);
     }
 
     /** Checks the last snapshot too. */
@@ -131,9 +135,11 @@ final class Reference<M extends StateMachine> implements AutoCloseable {
         writer = null;
         byte[] snapshot = service.bytesOf(late);
         closeRestored();
-        M machine = service.open(directory.resolve("restored-" + count + "-" + size()), events.get(count).version);
-        restored = machine;
-        Service.run("restore", () -> machine.restore(new ByteArrayInputStream(snapshot)));
+        Unhosted<M> copy = new Unhosted<>(
+                service, directory.resolve("restored-" + count + "-" + size()), events.get(count).step.version, true);
+        restored = copy;
+        copy.restore(snapshot, events.get(count).step.time);
+        M machine = copy.machine;
         service.commit(machine, count);
         Object state = service.stateOf(machine);
         if (!state.equals(events.get(count).state)) {
@@ -143,14 +149,15 @@ final class Reference<M extends StateMachine> implements AutoCloseable {
                     "it was taken " + after(count) + ", and written " + after(size()) + ". " + both(count, state));
         }
         for (int next = count + 1; next <= size(); next++) {
-            follow(machine, next);
+            follow(copy, next);
         }
     }
 
-    private void follow(M machine, int count) {
+    private void follow(Unhosted<M> copy, int count) {
+        M machine = copy.machine;
         String who = "a state machine that was restored from a snapshot";
         Event event = events.get(count);
-        checkAnswer(count, execute(machine, event.index, event.command, event.time, event.version), who);
+        checkAnswer(count, execute(copy, event.step), who);
         service.commit(machine, count);
         checkState(count, machine, "states differ", who);
     }
@@ -160,7 +167,7 @@ final class Reference<M extends StateMachine> implements AutoCloseable {
         if (!Arrays.equals(answer, event.answer)) {
             throw new Problem(
                     "answers differ",
-                    who + " answers " + Problem.textOf(event.command.orElseThrow()) + " with " + Problem.textOf(answer)
+                    who + " answers " + event.step.text + " with " + Problem.textOf(answer)
                             + ", and one that has executed the same commands answers " + Problem.textOf(event.answer));
         }
     }
@@ -182,17 +189,14 @@ final class Reference<M extends StateMachine> implements AutoCloseable {
 
     private String after(int count) {
         Event event = events.get(count);
-        return count == 0
-                ? "before the first command"
-                : "after command " + count + ", "
-                        + event.command.map(Problem::textOf).orElse("the step to version " + event.version);
+        return count == 0 ? "before the first command" : "after command " + count + ", " + event.step.text;
     }
 
     private void closeRestored() {
-        M old = restored;
+        Unhosted<M> old = restored;
         restored = null;
-        if (old != null && old != original) {
-            service.close(old);
+        if (old != null && old.machine != original.machine) {
+            service.close(old.machine);
         }
     }
 
@@ -202,6 +206,6 @@ final class Reference<M extends StateMachine> implements AutoCloseable {
             Service.run("release", writer::release);
         }
         closeRestored();
-        service.close(original);
+        service.close(original.machine);
     }
 }

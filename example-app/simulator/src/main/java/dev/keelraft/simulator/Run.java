@@ -3,6 +3,7 @@ package dev.keelraft.simulator;
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.StateMachine;
 import dev.keelraft.model.Message;
+import dev.keelraft.simulator.internal.ObservedHooks.Use;
 import dev.keelraft.simulator.internal.VirtualNetwork;
 import dev.keelraft.testkit.Dice;
 import dev.keelraft.testkit.RunPage;
@@ -11,9 +12,11 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -52,6 +55,11 @@ final class Run<M extends StateMachine> {
     final Reference<M> reference;
     final Clients clients = new Clients(this);
     final int maxCommandBytes;
+    final Set<Use> uses = EnumSet.noneOf(Use.class);
+
+    /** Whether only the new code needs the time. The commands before the upgrade then have none. */
+    boolean beginsWithoutTime;
+
     int restarts;
     int snapshots;
 
@@ -120,6 +128,8 @@ final class Run<M extends StateMachine> {
 
     private void steps(Story story) throws IOException {
         reference.begin();
+        beginsWithoutTime = reference.needsTime()
+                && service.old().filter(old -> !needsTime(old)).isPresent();
         boolean hasNewCode = dice.nextBoolean() && service.old().isEmpty();
         while (members.size() < MEMBERS) {
             members.add(newMember(hasNewCode));
@@ -135,7 +145,28 @@ final class Run<M extends StateMachine> {
             requireService(broken);
         }
         service.jobs().goals().forEach(this::requireGoal);
+        if (reference.hasHooks() && !beginsWithoutTime) {
+            requireRealPath();
+        }
         reference.end();
+    }
+
+    private boolean needsTime(Service<StateMachine> code) {
+        Unhosted<StateMachine> trial = new Unhosted<>(code, root.resolve("old"), 1, false);
+        code.close(trial.machine);
+        return trial.needsTime();
+    }
+
+    /* A run that bypasses the host's code for keel-sqlite would prove little. */
+    private void requireRealPath() {
+        Set<Use> expected = EnumSet.of(Use.TIME, Use.PLAN, Use.QUERY);
+        if (!reference.hasOwnDigest()) {
+            expected.add(Use.DIGEST);
+        }
+        if (!runUntil(PATIENCE_MILLIS, () -> uses.containsAll(expected))) {
+            throw new Problem(
+                    "the hosts do not treat the store as keel-sqlite", "they have used " + uses + " of " + expected);
+        }
     }
 
     private void requireGoal(String name, Predicate<M> holds) {
@@ -260,7 +291,7 @@ final class Run<M extends StateMachine> {
                 rule,
                 "a read at " + member,
                 mostMillis,
-                () -> member.group().orElseThrow().read(watched -> watched.count));
+                () -> member.group().orElseThrow().read(Watched::query));
         if (count < executed) {
             throw new Problem("a read misses commands", member + " has " + count + " of " + executed);
         }

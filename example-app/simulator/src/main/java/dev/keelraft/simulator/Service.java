@@ -7,8 +7,6 @@ import dev.keelraft.host.DigestingStateMachine;
 import dev.keelraft.host.DiskStateMachine;
 import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.host.StateMachine;
-import dev.keelraft.host.TimedStateMachine;
-import dev.keelraft.host.VersionedStateMachine;
 import dev.keelraft.host.internal.state.StoreHooks;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -78,24 +76,6 @@ record Service<M extends StateMachine>(
         if (!isOnDisk && machine instanceof DiskStateMachine) {
             close(machine);
             throw new Problem("the state machine is on the disk", "use GroupSimulation.onDisk");
-        }
-        StoreHooks.of(machine).ifPresent(hooks -> hooks.attach(false));
-        useTime(machine, Optional.of(START));
-        return machine;
-    }
-
-    static void useTime(StateMachine machine, Optional<Instant> time) {
-        StoreHooks.of(machine).ifPresent(hooks -> hooks.useTime(time));
-        if (machine instanceof TimedStateMachine timed) {
-            run("useTime", () -> timed.useTime(time));
-        }
-    }
-
-    /** Opens a state machine that no host runs, and tells it a version. */
-    M open(Path directory, int version) {
-        M machine = open(directory);
-        if (machine instanceof VersionedStateMachine versioned) {
-            run("useVersion", () -> versioned.useVersion(version));
         }
         return machine;
     }

@@ -14,6 +14,7 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * The state machine of the user, as a simulated member runs it: each answer and each state is compared with the
@@ -57,6 +58,10 @@ class Watched<M extends StateMachine> implements VersionedStateMachine {
         current.ifPresent(state -> run.reference.checkState(count, state, rule, who));
     }
 
+    final void checkInvariants(String where) {
+        current.ifPresent(state -> run.service.checkInvariants(state, where));
+    }
+
     /** Runs something for the host, which would only log what it throws. */
     final <T> T watch(String what, Problem.Code<T> code) {
         try {
@@ -78,7 +83,7 @@ class Watched<M extends StateMachine> implements VersionedStateMachine {
     public byte[] apply(long index, byte[] numbered) {
         byte[] answer = watch("apply", () -> {
             byte[] command = Clients.commandOf(numbered);
-            run.reference.execute(++count, index, Optional.of(command), time, version, member.toString());
+            step(index, Problem.textOf(command), version, other -> run.service.apply(other, index, command));
             byte[] own = run.service.apply(machine, index, command);
             run.reference.checkAnswer(count, own, member.toString());
             run.clients.executed(numbered, count, own);
@@ -91,10 +96,22 @@ class Watched<M extends StateMachine> implements VersionedStateMachine {
         return answer;
     }
 
+    /** Counts a command or a migration, and shows it to the reference. */
+    final void step(long index, String text, int versionAfter, Function<StateMachine, byte[]> effect) {
+        run.reference.execute(++count, new Reference.Step(index, text, time, versionAfter, effect), member.toString());
+    }
+
+    /** Returns how many commands a query sees. */
+    int query() {
+        return count;
+    }
+
     /** See {@link TimedStateMachine#useTime}. */
-    public final void useTime(Optional<Instant> next) {
+    public void useTime(Optional<Instant> next) {
         time = next;
-        watchAction("useTime", () -> Service.useTime(machine, next));
+        if (machine instanceof TimedStateMachine timed) {
+            watchAction("useTime", () -> timed.useTime(next));
+        }
     }
 
     /** The state has changed. */
@@ -151,7 +168,11 @@ class Watched<M extends StateMachine> implements VersionedStateMachine {
     @Override
     public void migrateTo(int next) {
         watchAction("migrateTo", () -> {
-            run.reference.execute(++count, 0, Optional.empty(), time, next, member.toString());
+            step(0, "the step to version " + next, next, other -> {
+                ((VersionedStateMachine) other).migrateTo(next);
+                ((VersionedStateMachine) other).useVersion(next);
+                return new byte[0];
+            });
             ((VersionedStateMachine) machine).migrateTo(next);
         });
     }

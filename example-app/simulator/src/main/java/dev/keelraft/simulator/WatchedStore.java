@@ -1,11 +1,18 @@
 package dev.keelraft.simulator;
 
+import dev.keelraft.host.DigestingStateMachine;
 import dev.keelraft.host.DiskStateMachine;
 import dev.keelraft.host.StateMachine;
 import dev.keelraft.host.TimedStateMachine;
+import dev.keelraft.host.VersionedStateMachine;
+import dev.keelraft.host.internal.state.StoreHooks;
+import dev.keelraft.simulator.internal.ObservedHooks;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -19,12 +26,55 @@ class WatchedStore<M extends StateMachine> extends Watched<M> implements DiskSta
     record Remains(Path directory, Image files, int synced) {}
 
     /** See {@link Watched.Timed}. */
-    static final class TimedStore<M extends StateMachine> extends WatchedStore<M> implements TimedStateMachine {
+    static class TimedStore<M extends StateMachine> extends WatchedStore<M> implements TimedStateMachine {
         TimedStore(Run<M> run, Member<M> member, Path directory) {
             super(run, member, directory);
         }
     }
 
+    /** The host compares no rows of a store with its own digest. The reference compares that digest. */
+    static final class DigestingStore<M extends StateMachine> extends TimedStore<M> implements DigestingStateMachine {
+        DigestingStore(Run<M> run, Member<M> member, Path directory) {
+            super(run, member, directory);
+        }
+
+        @Override
+        public long digest() {
+            return count;
+        }
+    }
+
+    /** A plan is a step like a command. It may fail, but then must fail alike everywhere. */
+    private final class Plans extends ObservedHooks {
+        Plans(StoreHooks own) {
+            super(own, run.uses);
+        }
+
+        @Override
+        public Reached follow(int version, byte[] plan) {
+            return watch("a migration", () -> {
+                Reached own = super.follow(version, plan);
+                step(0, "the step to version " + version, own.version(), other -> {
+                    Reached reached = StoreHooks.of(other).orElseThrow().follow(version, plan);
+                    ((VersionedStateMachine) other).useVersion(reached.version());
+                    return answerOf(reached);
+                });
+                run.reference.checkAnswer(count, answerOf(own), member.toString());
+                changed();
+                return own;
+            });
+        }
+
+        private static byte[] answerOf(Reached reached) {
+            return ("version " + reached.version() + " " + reached.failure()).getBytes(StandardCharsets.UTF_8);
+        }
+    }
+
+    static {
+        StoreHooks.register(WatchedStore.class, watched -> ((WatchedStore<?>) watched).hooks.orElse(null));
+    }
+
+    private final Optional<StoreHooks> hooks;
     private final DiskStateMachine store;
     private final Path directory;
     private int committed;
@@ -42,6 +92,23 @@ class WatchedStore<M extends StateMachine> extends Watched<M> implements DiskSta
         this.store = (DiskStateMachine) machine;
         this.directory = directory;
         this.earlier = Image.of(directory);
+        this.hooks = StoreHooks.of(machine).map(Plans::new);
+    }
+
+    @Override
+    public void useTime(Optional<Instant> next) {
+        hooks.ifPresent(own -> own.useTime(next));
+        super.useTime(next);
+    }
+
+    /* With hooks, a query runs in a view of the last commit, while later commands may be executed already. */
+    @Override
+    int query() {
+        if (hooks.isEmpty()) {
+            return count;
+        }
+        watchAction("a query", () -> checkInvariants("in a query at " + member));
+        return committed;
     }
 
     private void moment() {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.host.SnapshotWriter;
+import dev.keelraft.host.StateMachine;
 import dev.keelraft.host.TimedStateMachine;
 import java.io.IOException;
 import java.io.InputStream;
@@ -65,5 +66,47 @@ class ClocksTest {
                                         < Duration.ofHours(1).toMillis())
                         .run(1))
                 .hasMessageContaining("the time rises");
+    }
+
+    /** Keeps the sum of all times in its state, so that any further call shows. */
+    private static class Sum implements StateMachine {
+        long millis;
+
+        @Override
+        public byte[] apply(long index, byte[] command) {
+            return command;
+        }
+
+        @Override
+        public SnapshotWriter snapshot() {
+            byte[] state = ByteBuffer.allocate(Long.BYTES).putLong(millis).array();
+            return out -> out.write(state);
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            millis = ByteBuffer.wrap(in.readAllBytes()).getLong();
+        }
+    }
+
+    private static final class TimedSum extends Sum implements TimedStateMachine {
+        Instant last = Instant.EPOCH;
+
+        @Override
+        public void useTime(Optional<Instant> time) {
+            last = time.orElseThrow();
+            millis += last.toEpochMilli();
+        }
+    }
+
+    @Test
+    void members_and_reference_get_the_same_calls_and_only_an_upgrade_has_commands_without_a_time(@TempDir Path pages) {
+        GroupSimulation<TimedSum> simulation = GroupSimulation.of(TimedSum::new)
+                .commands(random -> new byte[1])
+                .comparing(sum -> sum.millis + " at " + sum.last)
+                .pagesIn(pages);
+
+        assertThat(simulation.run(1).snapshots()).isPositive();
+        assertThatThrownBy(() -> simulation.upgradingFrom(Sum::new).run(1)).hasMessageContaining("useTime has failed");
     }
 }

@@ -130,8 +130,11 @@ final class Database {
         format = next;
         if (changesRules && old == null) {
             run("begin new rules", () -> {
-                commit();
-                reconnect();
+                // A wrapper may have closed this store, and opened another one.
+                if (!link().connection.isClosed()) {
+                    commit();
+                    reconnect();
+                }
             });
         }
     }

@@ -152,8 +152,13 @@ final class Hooks extends StoreHooks {
 
         @Override
         public Digest digest(byte[] from) throws IOException {
+            return digest(from, RowDigest.PART_BYTES);
+        }
+
+        @Override
+        public Digest digest(byte[] from, long partBytes) throws IOException {
             try {
-                return RowDigest.of(reader.link, from, RowDigest.PART_BYTES);
+                return RowDigest.of(reader.link, from, partBytes);
             } catch (SQLException e) {
                 throw database.failure("compute the digest", e);
             }

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import dev.keelraft.host.GroupStatus;
 import dev.keelraft.host.ToolRequests;
 import dev.keelraft.host.fixtures.RealFiles;
+import dev.keelraft.host.fixtures.SqlitePath;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.model.Message;
 import dev.keelraft.simulator.internal.VirtualNetwork;
@@ -55,7 +56,7 @@ final class AvailabilityRun {
     final RealFiles files = new RealFiles();
 
     /** Whether the groups on the disk are in keel-sqlite. */
-    final boolean usesSqlite;
+    final SqlitePath sqlite;
 
     /** Whether the operator sends the requests of keel-tool, where it has one, and does not call the API. */
     final boolean usesTool;
@@ -82,7 +83,15 @@ final class AvailabilityRun {
         // The leader of an old release does not know that a member has no state, and a founder no older history.
         themes.removeIf(theme -> theme == Theme.OLD_RELEASE && (has(Theme.LOST_STORES) || has(Theme.SOLE_FOUNDER)));
         snapshotLogBytes = any(List.of(300, 1_500, 1 << 20));
-        usesSqlite = seed % 5 == 0 && !has(Theme.MANY_GROUPS) && !has(Theme.DIFFERENCE);
+        sqlite = SqlitePath.of(seed);
+        if (sqlite != SqlitePath.NONE) {
+            // Many databases are slow, and a difference is planted in the ledger's own digest. Migrations need new
+            // code.
+            themes.removeAll(EnumSet.of(Theme.MANY_GROUPS, Theme.DIFFERENCE));
+            if (allowed.contains(Theme.OLD_CODE)) {
+                themes.add(Theme.OLD_CODE);
+            }
+        }
         usesTool = seed % 3 == 0;
         clients = new Clients(this);
         faults = new Faults(this);
@@ -112,7 +121,10 @@ final class AvailabilityRun {
         for (long group = 1; group <= count; group++) {
             histories.put(
                     group,
-                    new History(group, (group == 1 && has(Theme.LOST_STORES)) || dice.nextBoolean(), this::fail));
+                    new History(
+                            group,
+                            (group == 1 && (has(Theme.LOST_STORES) || sqlite != SqlitePath.NONE)) || dice.nextBoolean(),
+                            this::fail));
         }
         int size = has(Theme.SOLE_FOUNDER) ? 1 : any(List.of(3, 3, 3, 3, 4, 5));
         List<Server> founders = Stream.generate(this::newServer).limit(size).toList();

@@ -4,6 +4,7 @@ import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RequestFailedException;
 import dev.keelraft.host.RequestFailure;
 import dev.keelraft.host.fixtures.RemoteClient;
+import dev.keelraft.host.fixtures.SqlitePath;
 import dev.keelraft.host.internal.client.Request;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -35,6 +36,9 @@ final class Clients {
         if (!isPaused) {
             History history = run.any(run.histories());
             Server server = run.any(run.servers());
+            if (run.sqlite == SqlitePath.DIRECT && history.isOnDisk) {
+                queryBesideCommands(server, history);
+            }
             var unused = switch (run.dice.nextInt(8)) {
                 case 0 -> writeRemotely(history);
                 case 1 -> readRemotely(history);
@@ -44,6 +48,21 @@ final class Clients {
             };
         }
         run.network.in(run.dice.between(10, 200), this::work);
+    }
+
+    /* A host runs one of these in each turn. So it can execute a command while the later ones wait for their thread. */
+    private void queryBesideCommands(Server server, History history) {
+        int epoch = history.epoch;
+        run.network.in(run.dice.between(0, 20), () -> {
+            for (int i = 0; i < 3; i++) {
+                var unused = at(server, history, group -> group.readLocal(0, Ledger::query))
+                        .thenAccept(read -> {
+                            if (epoch == history.epoch && !server.isOutsideOfHistory) {
+                                history.seen(numberIn(read.value()), read.index());
+                            }
+                        });
+            }
+        });
     }
 
     CompletableFuture<?> write(Server server, History history) {

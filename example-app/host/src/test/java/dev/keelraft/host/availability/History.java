@@ -90,6 +90,17 @@ final class History {
         answered = Math.max(answered, position + 1);
     }
 
+    /** Checks that a query has seen exactly the commands up to its index. */
+    void seen(int count, long index) {
+        boolean hasMore =
+                count > 0 && count <= commands.size() && indexes.getOrDefault(commands.get(count - 1), 0L) > index;
+        boolean hasFewer =
+                count < commands.size() && indexes.getOrDefault(commands.get(count), Long.MAX_VALUE) <= index;
+        if (hasMore || hasFewer) {
+            problems.accept("a query has a wrong index: " + count + " commands at " + index + " of group " + group);
+        }
+    }
+
     /** Notes that a command has failed without an effect. */
     void refused(int command) {
         refused.add(command);

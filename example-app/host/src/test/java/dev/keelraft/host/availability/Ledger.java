@@ -9,7 +9,19 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /** Counts commands, which are numbers, and shows each to the {@link History} of its group. */
-class Ledger implements DigestingStateMachine, VersionedStateMachine {
+class Ledger implements VersionedStateMachine {
+    /** A digest of its own would replace that of keel-sqlite, so not each ledger declares one. */
+    static class Digesting extends Ledger implements DigestingStateMachine {
+        Digesting(Server server, History history) {
+            super(server, history);
+        }
+
+        @Override
+        public long digest() {
+            return contents();
+        }
+    }
+
     final Server server;
     final History history;
     int count;
@@ -55,8 +67,7 @@ class Ledger implements DigestingStateMachine, VersionedStateMachine {
         return Arrays.copyOf(bytesOf(number), Integer.BYTES + (isForbidden ? 1 : 0));
     }
 
-    @Override
-    public long digest() {
+    final int contents() {
         return isWrong ? ~count : count;
     }
 
@@ -74,7 +85,7 @@ class Ledger implements DigestingStateMachine, VersionedStateMachine {
 
     @Override
     public SnapshotWriter snapshot() {
-        byte[] copy = bytesOf((int) digest());
+        byte[] copy = bytesOf(contents());
         return out -> out.write(copy);
     }
 

@@ -12,7 +12,7 @@ import java.util.TreeMap;
  * A {@link Ledger} in a store. Its directory has only the number of its contents, which are on the heap. So a run is
  * fast, and a full disk fails no sync: a store is lost only when the story says so.
  */
-final class LedgerStore extends Ledger implements DiskStateMachine {
+final class LedgerStore extends Ledger.Digesting implements DiskStateMachine {
     private record Commit(int count, boolean isWrong, Map<Integer, byte[]> rows) {}
 
     /** What a store keeps when its process ends. */

@@ -8,6 +8,7 @@ import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.MemberRemovedException;
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RaftHost;
+import dev.keelraft.host.fixtures.SqlitePath;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.host.internal.client.Service;
 import dev.keelraft.host.internal.disk.StoreDirectories;
@@ -119,7 +120,7 @@ final class Server {
                 .snapshotLogBytes(run.snapshotLogBytes)
                 .raiseVersionOnRequest(run.has(Theme.OLD_CODE) && id % 4 == 0)
                 .holdBackNewFormats(run.has(Theme.OLD_RELEASE))
-                .compareStatesEvery(Duration.ofSeconds(3))
+                .compareStatesEvery(Duration.ofMillis(run.sqlite == SqlitePath.DIRECT ? 500 : 3_000))
                 .requestTimeout(Duration.ofSeconds(2))
                 .onNewGroup(group -> soon(0, () -> startGroup(group)))
                 .listener(new HostListener() {
@@ -185,14 +186,11 @@ final class Server {
     private RaftGroup<? extends Ledger> open(History history, Start start) throws IOException {
         long group = history.group;
         if (history.isOnDisk) {
-            return run.usesSqlite
-                    ? onDisk(
-                            group,
-                            start,
-                            directory -> new SqliteLedger(this, history, run.files.database(id, directory, false)))
+            return run.sqlite != SqlitePath.NONE
+                    ? onDisk(group, start, directory -> new SqliteLedger(run, this, history, directory))
                     : onDisk(group, start, directory -> new LedgerStore(this, history, directory));
         }
-        Supplier<Ledger> machines = () -> new Ledger(this, history);
+        Supplier<Ledger> machines = () -> new Ledger.Digesting(this, history);
         return start.founds
                 ? host().group(group, machines, start.members)
                 : host().join(group, machines, start.members);

@@ -3,22 +3,47 @@ package dev.keelraft.host.availability;
 import dev.keelraft.host.DiskStateMachine;
 import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.host.fixtures.SqliteCount;
+import dev.keelraft.host.internal.state.StoreHooks;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Path;
 import java.util.Map;
 
 /** A {@link Ledger} whose count is in keel-sqlite. */
 final class SqliteLedger extends Ledger implements DiskStateMachine {
+    static {
+        StoreHooks.register(SqliteLedger.class, ledger -> ledger.database.hooks.orElse(null));
+    }
+
+    private final AvailabilityRun run;
     private final SqliteCount database;
 
-    SqliteLedger(Server server, History history, SqliteCount database) {
+    SqliteLedger(AvailabilityRun run, Server server, History history, Path directory) throws IOException {
         super(server, history);
-        this.database = database;
+        this.run = run;
+        this.database = run.files.database(server.id, directory, false, run.sqlite);
+    }
+
+    @Override
+    byte[] query() {
+        int seen = database.get("commands");
+        if (seen > 0) {
+            requirePrepared();
+        }
+        return bytesOf(seen);
+    }
+
+    private void requirePrepared() {
+        run.require(
+                database.isPrepared() || run.has(Theme.OLD_RELEASE),
+                "a store lacks its time or its gate",
+                () -> server + " in " + history);
     }
 
     @Override
     public byte[] apply(long index, byte[] command) {
-        count = database.add(index) - 1;
+        requirePrepared();
+        count = database.add(index, !run.has(Theme.OLD_RELEASE)) - 1;
         return super.apply(index, command);
     }
 
@@ -26,7 +51,13 @@ final class SqliteLedger extends Ledger implements DiskStateMachine {
     public void useVersion(int version) {
         super.useVersion(version);
         database.useVersion(version);
-        count = database.get("commands");
+        if (database.hasSchema()) {
+            count = database.get("commands");
+            run.require(
+                    database.get("migrations") == version - 1,
+                    "a store has another version than its host",
+                    () -> server + " in " + history);
+        }
     }
 
     @Override

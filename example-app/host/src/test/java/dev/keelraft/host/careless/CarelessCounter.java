@@ -16,7 +16,7 @@ import java.util.Queue;
 import java.util.Set;
 
 /** Counts commands, reports each one to the {@link History}, and has the habits of its run. */
-class CarelessCounter implements DigestingStateMachine, VersionedStateMachine {
+class CarelessCounter implements VersionedStateMachine {
     /** A command of this length gets null as its answer. */
     static final int SILENT_BYTES = Long.BYTES + 1;
 
@@ -55,6 +55,19 @@ class CarelessCounter implements DigestingStateMachine, VersionedStateMachine {
             if (!traps.isEmpty()) {
                 traps.remove().run();
             }
+        }
+    }
+
+    /** A digest of its own would replace that of keel-sqlite, so not each counter declares one. */
+    static class Digesting extends CarelessCounter implements DigestingStateMachine {
+        Digesting(History history, Set<Mistake> habits, Traps traps) {
+            super(history, habits, traps);
+        }
+
+        @Override
+        public long digest() {
+            Traps.spring(traps.inDigest);
+            return 10L * count + migrations;
         }
     }
 
@@ -120,12 +133,6 @@ class CarelessCounter implements DigestingStateMachine, VersionedStateMachine {
             count = in.readInt();
             migrations = in.readInt();
         }
-    }
-
-    @Override
-    public long digest() {
-        Traps.spring(traps.inDigest);
-        return 10L * count + migrations;
     }
 
     @Override

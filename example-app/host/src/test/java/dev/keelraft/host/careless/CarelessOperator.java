@@ -3,6 +3,7 @@ package dev.keelraft.host.careless;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.RaftGroup;
+import dev.keelraft.host.fixtures.SqlitePath;
 import dev.keelraft.testkit.Dice;
 import dev.keelraft.testkit.SimulatedDisk;
 import dev.keelraft.wal.OpenLog;
@@ -233,7 +234,7 @@ final class CarelessOperator {
         SimulatedDisk copy = member.disk().copy();
         settle();
         // The files of SQLite are not on the simulated disk, so the copy has none.
-        member.storeMistake = Optional.of(Mistake.DELETES_STORE).filter(any -> run.usesSqlite);
+        member.storeMistake = Optional.of(Mistake.DELETES_STORE).filter(any -> run.sqlite != SqlitePath.NONE);
         forget(member, copy);
         replace(member);
     }

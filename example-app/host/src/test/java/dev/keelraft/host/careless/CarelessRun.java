@@ -3,6 +3,7 @@ package dev.keelraft.host.careless;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.fixtures.RealFiles;
+import dev.keelraft.host.fixtures.SqlitePath;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.simulator.internal.Turns;
 import dev.keelraft.simulator.internal.VirtualNetwork;
@@ -34,7 +35,7 @@ final class CarelessRun {
     final VirtualNetwork network;
     final Set<Mistake> mistakes;
     final boolean requiresAllFounders;
-    final boolean usesSqlite;
+    final SqlitePath sqlite;
     final RealFiles files = new RealFiles();
     final Map<Long, VirtualMember> members = new TreeMap<>();
     final CarelessClients clients;
@@ -66,7 +67,7 @@ final class CarelessRun {
         mistakes = EnumSet.of(possible.get(dice.nextInt(possible.size())));
         possible.stream().filter(any -> dice.nextBoolean()).forEach(mistakes::add);
         requiresAllFounders = dice.chance(250);
-        usesSqlite = seed % 5 == 0;
+        sqlite = SqlitePath.of(seed);
         clients = new CarelessClients(this);
     }
 

@@ -3,6 +3,7 @@ package dev.keelraft.host.careless;
 import dev.keelraft.host.DiskStateMachine;
 import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.host.fixtures.SqliteCount;
+import dev.keelraft.host.internal.state.StoreHooks;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -10,6 +11,10 @@ import java.util.Map;
 
 /** A {@link CarelessCounter} in keel-sqlite, which also tries SQL that it must not use. */
 final class CarelessSql extends CarelessCounter implements DiskStateMachine {
+    static {
+        StoreHooks.register(CarelessSql.class, sql -> sql.database.hooks.orElse(null));
+    }
+
     private final SqliteCount database;
 
     private CarelessSql(CarelessRun run, long group, Traps traps, SqliteCount database) {
@@ -21,7 +26,8 @@ final class CarelessSql extends CarelessCounter implements DiskStateMachine {
     static CarelessSql open(CarelessRun run, VirtualMember member, long group, Path directory) throws IOException {
         Traps.spring(member.traps(group).inOpener);
         try {
-            return new CarelessSql(run, group, member.traps(group), run.files.database(member.id, directory, true));
+            return new CarelessSql(
+                    run, group, member.traps(group), run.files.database(member.id, directory, true, run.sqlite));
         } catch (IOException e) {
             throw new IOException("careless: the store has no answer to a full disk", e);
         }
@@ -34,12 +40,15 @@ final class CarelessSql extends CarelessCounter implements DiskStateMachine {
 
     @Override
     long count() {
-        return database.get("commands");
+        int seen = database.get("commands");
+        history.require(seen == 0 || database.isPrepared(), "a query lacks the time of the last command");
+        return seen;
     }
 
     @Override
     public byte[] apply(long index, byte[] command) {
-        count = database.add(index) - 1;
+        history.require(database.isPrepared(), "a command lacks its time or the gate");
+        count = database.add(index, true) - 1;
         return super.apply(index, command);
     }
 
@@ -47,7 +56,9 @@ final class CarelessSql extends CarelessCounter implements DiskStateMachine {
     public void useVersion(int next) {
         super.useVersion(next);
         database.useVersion(next);
-        load();
+        if (database.hasSchema()) {
+            load();
+        }
     }
 
     @Override

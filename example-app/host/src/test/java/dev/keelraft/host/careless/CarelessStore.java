@@ -21,7 +21,7 @@ import java.util.zip.CRC32C;
  * A {@link CarelessCounter} on the disk that loses power with the log. Each commit is a new file with a checksum; the
  * newest whole one counts.
  */
-final class CarelessStore extends CarelessCounter implements DiskStateMachine {
+final class CarelessStore extends CarelessCounter.Digesting implements DiskStateMachine {
     private final Path directory;
     private final TreeMap<Integer, byte[]> rows = new TreeMap<>();
     private byte[] committed = new byte[0];

@@ -3,7 +3,9 @@ package dev.keelraft.host.careless;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.fixtures.QuietHosts;
+import dev.keelraft.host.fixtures.SqlitePath;
 import dev.keelraft.testsupport.LongRun;
+import dev.keelraft.testsupport.Runs;
 import dev.keelraft.testsupport.Sampled;
 import dev.keelraft.testsupport.Seeds;
 import java.util.List;
@@ -28,14 +30,23 @@ class CarelessUserTest {
     void a_mistake_costs_at_most_its_own_group_on_its_own_member() {
         Seeds seeds = Seeds.of(10, 50);
         LongAdder mistakes = new LongAdder();
-        seeds.forEach(seed -> mistakes.add(new CarelessRun(seed, MISTAKES).run().size() - 1));
-        System.out.println("CarelessUserTest: " + seeds + ", " + mistakes + " single mistakes");
+        SqlitePath.Coverage coverage = new SqlitePath.Coverage();
+        Seeds.Run one = seed -> {
+            CarelessRun run = new CarelessRun(seed, MISTAKES);
+            mistakes.add(run.run().size() - 1);
+            coverage.add(run.files.uses);
+        };
+        seeds.forEach(one);
+        System.out.println("CarelessUserTest: " + seeds + ", " + mistakes + " single mistakes; " + coverage);
+        if (Runs.hasFixedSeeds() && MISTAKES.size() == Mistake.values().length) {
+            coverage.complete(one);
+        }
     }
 
     @Test
     @LongRun
     void the_same_seed_gives_the_same_run() {
-        for (long seed = 1; seed <= 3; seed++) {
+        for (long seed = 3; seed <= 5; seed++) {
             assertThat(new CarelessRun(seed, MISTAKES).run()).isEqualTo(new CarelessRun(seed, MISTAKES).run());
         }
     }

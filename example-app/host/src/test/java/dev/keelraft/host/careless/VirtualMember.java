@@ -8,6 +8,7 @@ import dev.keelraft.host.HostListener;
 import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RaftHost;
+import dev.keelraft.host.fixtures.SqlitePath;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.host.internal.client.Service;
 import dev.keelraft.host.internal.disk.StoreDirectories;
@@ -167,14 +168,15 @@ final class VirtualMember {
 
     /** Starts a group. A failure of the user's own code goes to the caller, who tries again. */
     void startGroup(long group, Map<Long, String> members, boolean joins) {
-        Supplier<CarelessCounter> machines = () -> new CarelessCounter(run.history(group), run.mistakes, traps(group));
+        Supplier<CarelessCounter> machines =
+                () -> new CarelessCounter.Digesting(run.history(group), run.mistakes, traps(group));
 
         Map<Long, String> given = new HashMap<>(members);
         try {
             if (group == ON_DISK) {
                 groups.put(
                         group,
-                        run.usesSqlite
+                        run.sqlite != SqlitePath.NONE
                                 ? startOnDisk(directory -> CarelessSql.open(run, this, group, directory), given, joins)
                                 : startOnDisk(
                                         directory -> new CarelessStore(

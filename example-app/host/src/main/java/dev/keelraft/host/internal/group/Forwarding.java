@@ -60,8 +60,7 @@ final class Forwarding implements Writes.Proposer, Reads.Question {
 
     @Override
     public void propose(byte[] untimed, Writes.Answer answer) {
-        byte[] data =
-                writesTime() ? TimedEntry.stamp(untimed, context.host().clock().epochMillis()) : untimed;
+        byte[] data = withTime(untimed);
         if (view.leader() == NodeId.NONE) {
             answer.attempted(Writes.Attempt.NOT_ACCEPTED);
         } else if (view.leads()) {
@@ -69,6 +68,11 @@ final class Forwarding implements Writes.Proposer, Reads.Question {
         } else {
             forward(data, answer);
         }
+    }
+
+    /** Adds the time of this member to an entry that needs one, and has none. */
+    byte[] withTime(byte[] data) {
+        return writesTime() ? TimedEntry.stamp(data, context.host().clock().epochMillis()) : data;
     }
 
     private boolean writesTime() {

@@ -358,13 +358,14 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
     /** Proposes for a member that takes this one for the leader. */
     public ProposalResult propose(byte[] data) {
         // Such a leader refuses the commands of its own clients too.
-        if (context.disk().isFull() || context.isClaimed()) {
+        if (context.disk().isFull() || context.isClaimed() || (versions != null && versions.preparesNewGroup())) {
             return new ProposalResult(ProposalResult.Outcome.NO_LEADER, 0, 0, NodeId.NONE);
         }
         if (view.leads() && data.length > 0 && forwarding.fallsBehind()) {
             return new ProposalResult(ProposalResult.Outcome.LOG_FULL, 0, 0, context.member());
         }
-        ProposalResult result = node().propose(data);
+        // A member that is behind, or has older code, does not know that the time has begun.
+        ProposalResult result = node().propose(forwarding.withTime(data));
         if (result.isAccepted()) {
             // A client of that member waits.
             node().announceCommit(result.index());
@@ -483,6 +484,9 @@ public final class GroupDriver implements GroupLog.Listener, QuiescibleGroup.Wor
             committed(ready);
         }
 
+        if (applied.state().needsTime()) {
+            context.loop().clockSkew().check(ready.entries(), context, view);
+        }
         if (storing.store(ready)) {
             confirm(ready);
         }

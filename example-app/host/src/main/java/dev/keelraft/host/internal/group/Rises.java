@@ -116,7 +116,7 @@ final class Rises {
             return Optional.of("the SQL of version " + version
                     + " needs release 0.5.0 on all members, without holdBackNewFormats");
         }
-        // keel-simulator wraps keel-sqlite, which needs a commit between two versions.
+        // The state machine may wrap keel-sqlite, which needs a commit between two versions.
         int next = hooks.isEmpty() && applied.state().needsTime() ? applied.version() + 1 : version;
         proposer.propose(
                 Proposal.encodeRise(next, view.members(), applied.members().keySet()), attempt -> {});

@@ -7,6 +7,7 @@ import dev.keelraft.host.internal.protocol.DigestProbe;
 import dev.keelraft.host.internal.protocol.Report;
 import dev.keelraft.host.internal.state.PlannedRise;
 import dev.keelraft.host.internal.state.ReplicatedState;
+import dev.keelraft.host.internal.state.TimedEntry;
 import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,9 @@ final class Versions {
 
     /** A migration that has failed holds up commands each time, so the pause doubles up to so many times. */
     private static final int MAX_DOUBLINGS = 10;
+
+    /** For how many election timeouts a new group waits for the report of a member that has started. */
+    private static final int SILENT_TIMEOUTS = 2;
 
     private final GroupContext context;
     private final GroupView view;
@@ -52,6 +56,14 @@ final class Versions {
     /** For how many more ticks with a leader the requests of a new group wait for its first version. */
     private int firstTicks;
 
+    /** For how many ticks this leader has prepared a new group, and whether the members have made that impossible. */
+    private int preparingTicks;
+
+    private boolean cannotPrepare;
+
+    /** Whether the group was still new when its state was last free. */
+    private boolean isUnused;
+
     /** Why the version does not rise, as the log has said last. */
     private String logged = "";
 
@@ -74,6 +86,7 @@ final class Versions {
         boolean hasHadLeader = context.storage().term(context.storage().lastIndex()) > 1;
         this.firstTicks = !hasHadLeader && isNew() ? context.timing().electionTicks() : 0;
         this.wasNew = firstTicks > 0;
+        this.isUnused = isNew();
     }
 
     /*
@@ -90,12 +103,21 @@ final class Versions {
 
     /** Returns whether commands and reads wait, because the group is new and is about to get its newest version. */
     boolean holdsRequests() {
-        return firstTicks > 0;
+        return firstTicks > 0 || preparesNewGroup();
+    }
+
+    /**
+     * Returns whether this leader takes no command of any member yet. The first command must have the time and the
+     * present rules, however long their entries take.
+     */
+    boolean preparesNewGroup() {
+        return preparationsLeft > 0 && !cannotPrepare && view.leads() && isUnused;
     }
 
     /** Lets a tick pass. */
     void tick() {
-        if (firstTicks > 0 && view.hasLeader()) {
+        preparingTicks = preparesNewGroup() ? preparingTicks + 1 : 0;
+        if (firstTicks > 0 && view.hasLeader() && preparingTicks == 0) {
             firstTicks--;
         }
     }
@@ -111,7 +133,8 @@ final class Versions {
             log("the state machine has version " + loggedVersion);
         }
         followRises(state);
-        if (firstTicks > 0 && !isNew()) {
+        isUnused = isUnused && isNew();
+        if (!isUnused) {
             firstTicks = 0;
         }
         if ((state.highestVersion() <= state.version() && preparationsLeft == 0)
@@ -122,7 +145,7 @@ final class Versions {
         }
         long now = context.host().clock().nanos();
         long election = context.timing().election().toNanos();
-        if (now - nextRoundNanos >= 0) {
+        if (now - (preparesNewGroup() ? endNanos : nextRoundNanos) >= 0) {
             nextRoundNanos = now + PAUSE_TIMEOUTS * election;
             endNanos = now + election;
             hasProbed = false;
@@ -135,6 +158,7 @@ final class Versions {
     /** Gives the next of several entries a whole round: see {@link Rises}. */
     private void beginNextStep() {
         nextRoundNanos = context.host().clock().nanos();
+        endNanos = nextRoundNanos;
         firstTicks = firstTicks == 0 ? 0 : context.timing().electionTicks();
     }
 
@@ -164,14 +188,36 @@ final class Versions {
             return false;
         }
         boolean hasWaited = endNanos - now < context.timing().electionNanos() / 2;
-        Optional<String> obstacle = rises.prepare(askAll(), member -> wasNew && hasWaited && hasNeverStarted(member));
+        Map<Long, Report> answers = askAll();
+        Optional<String> obstacle = rises.prepare(
+                answers, member -> (wasNew && hasWaited && hasNeverStarted(member)) || staysSilent(member));
+        cannotPrepare = obstacle.isPresent() && (cannotPrepare || isLasting(answers));
         if (obstacle.isPresent()
                 && endNanos - now <= context.timing().tickNanos()
                 && !obstacle.get().equals(loggedObstacle)) {
             loggedObstacle = obstacle.get();
-            log("the state machine keeps the rules of release 0.4.0: " + loggedObstacle);
+            log((preparesNewGroup()
+                            ? "the new group takes no commands yet: "
+                            : "the state machine keeps the rules of release 0.4.0: ")
+                    + loggedObstacle);
         }
         return obstacle.isEmpty();
+    }
+
+    /** Returns whether waiting for more reports cannot remove an obstacle. */
+    private boolean isLasting(Map<Long, Report> answers) {
+        boolean isOpposed = answers.values().stream().anyMatch(report -> !report.agreesToFormat(TimedEntry.FORMAT))
+                || view.members().stream().anyMatch(member -> reports.neverReports(member.id(), Reports.Need.VOTES));
+        return answers.size() >= view.members().size() - 1
+                || (isOpposed && context.applied().format() < TimedEntry.FORMAT);
+    }
+
+    /* A leader that still replays its log cannot know whether the group is new. */
+    private boolean staysSilent(long member) {
+        return preparesNewGroup()
+                && preparingTicks >= SILENT_TIMEOUTS * context.timing().electionTicks()
+                && context.applied().term() == view.leaderTerm()
+                && !reports.neverReports(member, Reports.Need.VOTES);
     }
 
     /* A founder that never starts must not keep the time from a new group. */

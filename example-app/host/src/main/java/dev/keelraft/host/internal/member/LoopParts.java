@@ -14,6 +14,7 @@ public final class LoopParts {
     private final DiskSpace disk;
     private final IntSupplier groups;
     private final int manyGroups;
+    private final ClockSkew clockSkew = new ClockSkew();
     private List<GroupMember> lastMembers = List.of();
     /** Null until the first wait for a change. */
     private @Nullable WaiterShare waiterShare;
@@ -34,6 +35,10 @@ public final class LoopParts {
     /** Returns where other threads leave tasks for this one. */
     public Inbox inbox() {
         return inbox;
+    }
+
+    public ClockSkew clockSkew() {
+        return clockSkew;
     }
 
     public DiskSpace disk() {

@@ -74,7 +74,7 @@ final class DiskState extends MachineState {
     private final List<ReplicatedState> replaced = new ArrayList<>();
 
     DiskState(DiskStates siblings, Self self, OpenStore store, HostRows rows, long number) {
-        super(store.machine, rows.data(), self);
+        super(store.machine, store.wrapped(), rows.data(), self);
         this.siblings = siblings;
         this.store = store;
         this.rows = rows;
@@ -83,6 +83,9 @@ final class DiskState extends MachineState {
         this.committedIndex = index + extraIndexes();
         this.term = rows.place().term();
         this.confState = rows.place().confState();
+        if (rows.areStored()) {
+            time.remind();
+        }
     }
 
     OpenStore store() {
@@ -103,7 +106,9 @@ final class DiskState extends MachineState {
     void fill(Snapshot place, Optional<InputStream> state) throws IOException {
         store.use(() -> {
             if (state.isPresent()) {
-                machine.restore(store.untilClosing(state.get()));
+                store.restore(state.get());
+                tellWrappedStores();
+                time.remind();
             }
             index = place.index();
             term = place.term();

@@ -22,12 +22,14 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -58,6 +60,7 @@ public final class DiskStates implements StateSource {
     private final Owner owner;
     private final StoreDirectories directories;
     private final Executor background;
+    private final AtomicBoolean hasWarnedOfWrapper = new AtomicBoolean();
     private final AtomicLong lastNumber = new AtomicLong();
     private final OpenStores open = new OpenStores();
     private volatile boolean bootstraps;
@@ -233,7 +236,7 @@ public final class DiskStates implements StateSource {
         OpenStore store = openStore(directory, directory);
         try {
             Map<Integer, byte[]> stored =
-                    requireNonNull(store.machine.hostRows(), "DiskStateMachine.hostRows has returned null");
+                    requireNonNull(store.hostRows(), "DiskStateMachine.hostRows has returned null");
             HostRows rows;
             try {
                 rows = stored.isEmpty() ? new HostRows(owner, HostData.empty()) : HostRows.read(stored);
@@ -292,7 +295,7 @@ public final class DiskStates implements StateSource {
         OpenStore store = null;
         try {
             store = openStore(directory, directory);
-            if (!store.machine.hostRows().isEmpty()) {
+            if (!store.hostRows().isEmpty()) {
                 throw isElsewhere(directory, "is not empty");
             }
             if (bootstraps) {
@@ -320,12 +323,14 @@ public final class DiskStates implements StateSource {
 
     /** Opens the store in a directory. It stands for the store in another one only if that is damaged or lost. */
     private OpenStore openStore(Path directory, Path standsFor) throws IOException {
-        DiskStateMachine machine = requireNonNull(opener.open(directory), "the opener of the store has returned null");
+        List<StoreHooks> made = new ArrayList<>();
+        DiskStateMachine machine = requireNonNull(
+                StoreHooks.collect(made, () -> opener.open(directory)), "the opener of the store has returned null");
         if (open.has(machine)) {
             throw new IllegalStateException(
                     "the opener of the store has returned the same object again: it must make a new one at each call");
         }
-        OpenStore store = new OpenStore(machine, standsFor);
+        OpenStore store = new OpenStore(machine, made, standsFor);
         if (machine instanceof SplittableStateMachine) {
             store.close();
             throw new IllegalArgumentException(
@@ -336,6 +341,15 @@ public final class DiskStates implements StateSource {
 
     /* From here on, the end of the group can close the store. */
     private DiskState stateOf(OpenStore store, HostRows rows, long number) throws IOException {
+        // A wrapper may have fields and migrations of its own, which views and plans would bypass.
+        if (!store.wrapped().isEmpty() && !hasWarnedOfWrapper.getAndSet(true)) {
+            LOG.log(
+                    Level.WARNING,
+                    "group " + owner.group + ": " + store.machine.getClass().getName()
+                            + " wraps a SqliteStateMachine. So a migration that fails stops the group on all members,"
+                            + " queries hold up commands, and the members compare neither their rows nor their migrations."
+                            + " Extend SqliteStateMachine instead, and stop all members before you start that code");
+        }
         DiskState state = new DiskState(this, self, store, rows, number);
         open.add(store);
         return state;

@@ -12,6 +12,7 @@ import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -65,8 +66,10 @@ public final class HeapState extends MachineState {
     private final Maker maker;
 
     private HeapState(StateMachine machine, HostData data, Maker maker) {
-        super(machine, data, maker.self);
+        super(machine, List.of(), data, maker.self);
         this.maker = maker;
+        // Before a restore, so that the snapshot replaces what this call does to the state.
+        time.remind();
     }
 
     /**
@@ -102,7 +105,8 @@ public final class HeapState extends MachineState {
                 version(),
                 format(),
                 extraIndexes(),
-                MemberHistory.NONE);
+                MemberHistory.NONE,
+                data().time());
         return Split.of(group, new HeapState(part, data, maker));
     }
 

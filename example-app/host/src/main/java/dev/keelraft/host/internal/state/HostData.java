@@ -2,7 +2,9 @@ package dev.keelraft.host.internal.state;
 
 import dev.keelraft.host.MemberInfo;
 import dev.keelraft.host.VersionedStateMachine;
+import java.time.Instant;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -14,6 +16,7 @@ import java.util.TreeMap;
  * @param version see {@link VersionedStateMachine}
  * @param format see {@link ReplicatedState#format}
  * @param extraIndexes see {@link ReplicatedState#extraIndexes}
+ * @param time see {@link CommandTime#last}
  */
 record HostData(
         SessionTable sessions,
@@ -22,12 +25,21 @@ record HostData(
         int version,
         int format,
         long extraIndexes,
-        MemberHistory history) {
+        MemberHistory history,
+        Optional<Instant> time) {
     static final int FIRST_VERSION = 1;
 
     /** Describes a group that has no batches yet. */
     HostData(SessionTable sessions, SessionTable clients, Map<Long, MemberInfo> members, int version) {
-        this(sessions, clients, members, version, ReplicatedState.UNGATED_FORMAT, 0, MemberHistory.NONE);
+        this(
+                sessions,
+                clients,
+                members,
+                version,
+                ReplicatedState.UNGATED_FORMAT,
+                0,
+                MemberHistory.NONE,
+                Optional.empty());
     }
 
     boolean hasHistory() {

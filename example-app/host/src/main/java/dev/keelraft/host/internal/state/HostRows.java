@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -25,7 +26,7 @@ import java.util.TreeMap;
  *   member, incarnation                    8 each
  *   version of the state machine           4
  *   from format 2: host's format, extra    4, 8
- *   in format 3: the MemberHistory
+ *   in format 3: the MemberHistory, the CommandTime
  *   last removal of a process, a client    8 each
  *   sum of the CRC-32C of all other rows   8
  *   CRC-32C of the bytes so far            4
@@ -88,6 +89,7 @@ final class HostRows {
         }
         if (present.hasHistory()) {
             present.history().write(out);
+            CommandTime.write(present.time(), out);
         }
         out.writeLong(data.sessions().removedAt());
         out.writeLong(data.clients().removedAt());
@@ -125,7 +127,8 @@ final class HostRows {
                 in.readInt(),
                 hasBatches ? in.readInt() : empty.format(),
                 hasBatches ? in.readLong() : 0,
-                own >= WITH_HISTORY ? MemberHistory.read(in) : MemberHistory.NONE);
+                own >= WITH_HISTORY ? MemberHistory.read(in) : MemberHistory.NONE,
+                own >= WITH_HISTORY ? CommandTime.read(in) : Optional.empty());
         data.sessions().removedAt(in.readLong());
         data.clients().removedAt(in.readLong());
         if (in.readLong() != SessionRows.sumOf(others.values())) {

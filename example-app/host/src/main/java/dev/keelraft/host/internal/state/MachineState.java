@@ -19,14 +19,12 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,8 +38,9 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
 
     final StateMachine machine;
     final Self self;
-    private final @Nullable Consumer<Optional<Instant>> timed;
+    final CommandTime time;
     private final @Nullable StoreHooks hooks;
+    private final List<StoreHooks> wrapped;
     private final SessionTable sessions;
     private final SessionTable clients;
     private final Map<Long, MemberInfo> members;
@@ -58,9 +57,10 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
     /**
      * Tells the machine its version.
      *
+     * @param wrapped the stores of keel-sqlite that the machine hides
      * @throws IllegalStateException if its code does not know that version
      */
-    MachineState(StateMachine machine, HostData data, Self self) {
+    MachineState(StateMachine machine, List<StoreHooks> wrapped, HostData data, Self self) {
         this.machine = machine;
         this.self = self;
         this.sessions = data.sessions();
@@ -74,15 +74,24 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
         this.extraIndexes = data.extraIndexes();
         this.history = data.history();
         this.hooks = StoreHooks.of(machine).orElse(null);
-        this.timed =
-                machine instanceof TimedStateMachine asking ? asking::useTime : hooks == null ? null : hooks::useTime;
+        this.wrapped = wrapped;
+        this.time = new CommandTime(
+                machine instanceof TimedStateMachine timed ? timed::useTime : hooks == null ? null : hooks::useTime,
+                wrapped,
+                data);
         if (hooks != null) {
             hooks.attach(true);
             hooks.useFormat(format);
         }
+        tellWrappedStores();
         if (machine instanceof VersionedStateMachine versioned) {
             versioned.useVersion(version);
         }
+    }
+
+    /* Their rules for SQL must change at the same entry on all members. */
+    final void tellWrappedStores() {
+        wrapped.forEach(store -> store.useFormat(format));
     }
 
     private int known(int wanted) {
@@ -104,7 +113,7 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
 
     /** Returns the data of the host. It changes with the next command. */
     final HostData data() {
-        return new HostData(sessions, clients, members, version, format, extraIndexes, history);
+        return new HostData(sessions, clients, members, version, format, extraIndexes, history, time.last());
     }
 
     @Override
@@ -148,8 +157,8 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
         ByteBuffer in = ByteBuffer.wrap(data);
         byte kind = in.get();
         CommandName name = new CommandName(in.getLong(), in.getLong(), in.getLong());
-        if (timed != null && kind != Proposal.REGISTRATION) {
-            timed.accept(TimedEntry.timeOf(entry.data()));
+        if (kind != Proposal.REGISTRATION) {
+            time.beginEntry(entry.data());
         }
         if (kind == Proposal.PLANNED_RISE) {
             lastRise = new PlannedRise.Result(index, rise(PlannedRise.decode(data)));
@@ -187,6 +196,7 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
             return new Execution(name, verdict.kind(), requireNonNullElse(verdict.result(), NO_RESULT));
         }
         if (kind == Proposal.SPLIT) {
+            time.beginCommand();
             Split split = split(in.getLong(), rest(in));
             sessions.executed(name, index, split.result());
             return new Execution(name.session(), name.sequence(), verdict.kind(), split.result(), split.part());
@@ -222,6 +232,7 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
     }
 
     private byte[] answerOf(long index, ByteBuffer command) {
+        time.beginCommand();
         return requireNonNullElse(machine.apply(index, rest(command)), NO_RESULT);
     }
 
@@ -263,6 +274,8 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
             if (hooks != null) {
                 hooks.useFormat(format);
             }
+            tellWrappedStores();
+            time.useFormat(format);
         } else if (hooks == null || !hooks.hasPassedGate()) {
             migrateTo(to);
         }
@@ -271,6 +284,7 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
     private void migrateTo(int to) {
         if (known(to) > version && machine instanceof VersionedStateMachine versioned) {
             while (version < to) {
+                time.beginCommand();
                 versioned.migrateTo(++version);
                 versioned.useVersion(version);
             }
@@ -287,6 +301,7 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
         if (!isDue || rise.from() != version || !rise.asked().containsAll(members.keySet())) {
             return "";
         }
+        time.beginCommand();
         StoreHooks.Reached reached = hooks.follow(rise.to(), rise.plan());
         version = known(reached.version());
         ((VersionedStateMachine) machine).useVersion(version);
@@ -363,7 +378,7 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
 
     @Override
     public final boolean needsTime() {
-        return timed != null;
+        return time.isNeeded();
     }
 
     @Override

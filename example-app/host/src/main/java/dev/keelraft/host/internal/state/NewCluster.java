@@ -179,7 +179,8 @@ public final class NewCluster {
                 data.version(),
                 format,
                 0,
-                data.history().restoredWith(founders.keySet()));
+                data.history().restoredWith(founders.keySet()),
+                data.time());
         SnapshotFormat.writerOf(next, in::transferTo, point).writeTo(out);
     }
 

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -43,6 +44,7 @@ final class OpenStore {
 
     final DiskStateMachine machine;
     final Path directory;
+    private final List<StoreHooks> made;
 
     /** What a sync has thrown: see {@link FailedSync}. */
     private volatile @Nullable Throwable syncFailure;
@@ -54,9 +56,29 @@ final class OpenStore {
     private int users;
     private final Set<SnapshotWriter> unreleased = Collections.newSetFromMap(new IdentityHashMap<>());
 
-    OpenStore(DiskStateMachine machine, Path directory) {
+    /** Takes a machine, and the list of the hooks that were made while it was opened. */
+    OpenStore(DiskStateMachine machine, List<StoreHooks> made, Path directory) {
         this.machine = machine;
+        this.made = made;
         this.directory = directory;
+    }
+
+    /* This is the first call, so a wrapper may open its store only now. */
+    Map<Integer, byte[]> hostRows() throws IOException {
+        return StoreHooks.collect(made, machine::hostRows);
+    }
+
+    /* A wrapper may replace its store here. */
+    void restore(InputStream snapshot) throws IOException {
+        StoreHooks.collect(made, () -> {
+            machine.restore(untilClosing(snapshot));
+            return true;
+        });
+    }
+
+    /** Returns the stores of keel-sqlite that the machine hides from the host. The list can grow in a restore. */
+    List<StoreHooks> wrapped() {
+        return StoreHooks.of(machine).isPresent() ? List.of() : made;
     }
 
     /** Returns whether the store may get commands. */

@@ -129,6 +129,12 @@ public final class Proposal implements Command {
         return rise(OF_FORMAT, asked, known, Integer.BYTES).putInt(format).array();
     }
 
+    /** Returns the format that an entry without a time raises the group to; 0 if it is another entry. */
+    static int formatIn(byte[] data) {
+        ByteBuffer in = ByteBuffer.wrap(data);
+        return data[0] == RISE && in.getInt(NAME_BYTES) == OF_FORMAT ? in.getInt(data.length - Integer.BYTES) : 0;
+    }
+
     private static ByteBuffer rise(int version, List<GroupMember> asked, Set<Long> known, int moreBytes) {
         Set<Long> ids = new TreeSet<>(known);
         asked.forEach(each -> ids.add(each.id()));

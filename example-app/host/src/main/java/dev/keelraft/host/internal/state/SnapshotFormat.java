@@ -13,6 +13,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -25,7 +26,7 @@ import java.util.TreeMap;
  *   from 3: host's format, extra   4, 8                     what is known of members
  *   the place                                               number of the directory        8
  *   what is known of members
- *   in 4: the MemberHistory
+ *   in 4: the MemberHistory, the CommandTime
  *   sessions of processes          see SessionTable
  *   sessions of clients            see SessionTable
  *   state of the application       the rest
@@ -77,6 +78,7 @@ final class SnapshotFormat {
                 write(known, out);
                 if (data.hasHistory()) {
                     data.history().write(out);
+                    CommandTime.write(data.time(), out);
                 }
                 out.flush();
                 sessions.writeTo(stream);
@@ -120,9 +122,10 @@ final class SnapshotFormat {
         checkPoint(in, point);
         Map<Long, MemberInfo> known = readKnown(in);
         MemberHistory history = own >= WITH_HISTORY ? MemberHistory.read(in) : MemberHistory.NONE;
+        Optional<Instant> time = own >= WITH_HISTORY ? CommandTime.read(in) : Optional.empty();
         SessionTable sessions = SessionTable.read(in, SessionTable.MAX_PROCESSES);
         SessionTable clients = SessionTable.read(in, SessionTable.MAX_CLIENTS);
-        return new HostData(sessions, clients, known, version, format, extraIndexes, history);
+        return new HostData(sessions, clients, known, version, format, extraIndexes, history, time);
     }
 
     /** Returns the {@link HostData#extraIndexes} of a snapshot, and leaves a stream that supports marks where it is. */

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /** Turns the snapshot of a store into a backup and back, without a group. */
 public final class StoreBackups {
@@ -32,7 +33,8 @@ public final class StoreBackups {
                 version,
                 ReplicatedState.HISTORY_FORMAT,
                 0,
-                MemberHistory.NONE);
+                MemberHistory.NONE,
+                Optional.empty());
         return BackupFile.write(
                 file,
                 new BackupFile.Source(point, point.index(), true, Lineage.NONE),

@@ -5,19 +5,29 @@ import dev.keelraft.host.TimedStateMachine;
 import dev.keelraft.host.internal.threads.Worker;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What keel-sqlite offers the host beyond the public interfaces: migrations that can fail, and views for queries and
  * digests on other threads. This is no API, so both modules must be of one release.
  */
 public abstract class StoreHooks {
-    private static final Map<Class<?>, Function<StateMachine, StoreHooks>> KINDS = new ConcurrentHashMap<>();
+    private static final Map<Class<?>, Function<StateMachine, @Nullable StoreHooks>> KINDS = new ConcurrentHashMap<>();
+
+    /** See {@link #collect}. */
+    private static final ThreadLocal<@Nullable List<StoreHooks>> MADE = new ThreadLocal<>();
+
+    /** Code of the user that may open stores. */
+    public interface Opening<T> {
+        T run() throws IOException;
+    }
 
     /** The state at one commit. For one thread at a time, concurrently with commands. */
     public interface View extends AutoCloseable {
@@ -26,6 +36,9 @@ public abstract class StoreHooks {
 
         /** Hashes a part of bounded size. It begins at the {@link Digest#next} of an earlier part, or at no bytes. */
         Digest digest(byte[] from) throws IOException;
+
+        /** Hashes a part of another size. The states of simulations are too small for the usual parts. */
+        Digest digest(byte[] from, long partBytes) throws IOException;
 
         @Override
         void close();
@@ -45,8 +58,27 @@ public abstract class StoreHooks {
      */
     public record Reached(int version, String failure) {}
 
-    /** Declares that the state machines of a class have hooks. */
-    public static <M extends StateMachine> void register(Class<M> kind, Function<M, StoreHooks> hooks) {
+    @SuppressWarnings("this-escape") // The list is read when the object is complete.
+    protected StoreHooks() {
+        List<StoreHooks> made = MADE.get();
+        if (made != null) {
+            made.add(this);
+        }
+    }
+
+    /** Runs code, and adds the hooks that it makes to a list. That finds a store inside of a wrapper. */
+    public static <T> T collect(List<StoreHooks> made, Opening<T> code) throws IOException {
+        List<StoreHooks> outer = MADE.get();
+        MADE.set(made);
+        try {
+            return code.run();
+        } finally {
+            MADE.set(outer);
+        }
+    }
+
+    /** Declares that the state machines of a class have hooks, unless the function returns null. */
+    public static <M extends StateMachine> void register(Class<M> kind, Function<M, @Nullable StoreHooks> hooks) {
         KINDS.put(kind, machine -> hooks.apply(kind.cast(machine)));
     }
 

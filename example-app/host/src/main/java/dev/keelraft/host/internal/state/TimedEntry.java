@@ -14,7 +14,7 @@ public final class TimedEntry {
 
     private TimedEntry() {}
 
-    /** Adds the time to the data of an entry that can change the user's state. Returns other data as it is. */
+    /** Adds the time to the data of an entry that can change the user's state, and has none. Returns other data as it is. */
     public static byte[] stamp(byte[] data, long epochMillis) {
         return !takesTime(data)
                 ? data
@@ -25,11 +25,8 @@ public final class TimedEntry {
                         .array();
     }
 
-    /* Release 0.4.0 must be able to read the rise of the format, to say that it is too old. */
     private static boolean takesTime(byte[] data) {
-        return data[0] == Proposal.RISE
-                ? ByteBuffer.wrap(data).getInt(Proposal.NAME_BYTES) != Proposal.OF_FORMAT
-                : data[0] != Proposal.REGISTRATION;
+        return data.length > 0 && data[0] != Proposal.TIMED && data[0] != Proposal.REGISTRATION;
     }
 
     /** Returns how many bytes come before the inner entry; 0 if the data has no time. */
@@ -41,7 +38,8 @@ public final class TimedEntry {
         return headOf(data) == 0 ? data : Arrays.copyOfRange(data, HEAD_BYTES, data.length);
     }
 
-    static Optional<Instant> timeOf(byte[] data) {
+    /** Returns the time in the data of an entry, if it has one. */
+    public static Optional<Instant> timeOf(byte[] data) {
         return headOf(data) == 0
                 ? Optional.empty()
                 : Optional.of(Instant.ofEpochMilli(ByteBuffer.wrap(data).getLong(1)));

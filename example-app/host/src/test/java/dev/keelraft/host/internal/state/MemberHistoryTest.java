@@ -11,6 +11,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,7 +52,7 @@ class MemberHistoryTest {
     @ValueSource(ints = {5, 6})
     void snapshots_and_rows_have_it_from_format_6_on(int format) throws IOException {
         HostData empty = HostData.empty();
-        HostData data = new HostData(empty.sessions(), empty.clients(), Map.of(), 1, format, 9, SOME);
+        HostData data = new HostData(empty.sessions(), empty.clients(), Map.of(), 1, format, 9, SOME, Optional.empty());
         MemberHistory expected = format == 6 ? SOME : MemberHistory.NONE;
         SnapshotPoint point = new SnapshotPoint(1, 2, 8, 1, THREE);
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();

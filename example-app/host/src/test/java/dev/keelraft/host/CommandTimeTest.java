@@ -1,0 +1,157 @@
+package dev.keelraft.host;
+
+import static dev.keelraft.host.fixtures.VirtualHosts.GROUP;
+import static dev.keelraft.host.fixtures.VirtualHosts.upTo;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.keelraft.host.fixtures.Diary;
+import dev.keelraft.host.fixtures.LogLines;
+import dev.keelraft.host.fixtures.QuietHosts;
+import dev.keelraft.host.fixtures.VirtualHosts;
+import dev.keelraft.host.internal.member.GroupContext;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.logging.Level;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The contract of {@link TimedStateMachine}, at whole hosts in virtual time. */
+@ExtendWith(QuietHosts.class)
+class CommandTimeTest {
+    private final Map<Long, RaftGroup<Diary>> groups = new TreeMap<>();
+    private boolean holdsBack;
+    private VirtualHosts hosts = newHosts(1);
+
+    private static final class Timed extends Diary implements TimedStateMachine {
+        final List<Optional<Instant>> calls = new ArrayList<>();
+
+        @Override
+        public void useTime(Optional<Instant> time) {
+            calls.add(time);
+        }
+    }
+
+    private VirtualHosts newHosts(long seed) {
+        groups.clear();
+        return new VirtualHosts(seed, options -> options.snapshotLogBytes(2_000).holdBackNewFormats(holdsBack));
+    }
+
+    private void start(long id, Supplier<Diary> code) throws IOException {
+        if (groups.containsKey(id)) {
+            hosts.close(id);
+        }
+        groups.put(id, hosts.start(id).group(GROUP, code, upTo(3)));
+    }
+
+    private void startAll() throws IOException {
+        for (long id = 1; id <= 3; id++) {
+            start(id, Timed::new);
+        }
+    }
+
+    private RaftGroup<Diary> at(long id) {
+        return requireNonNull(groups.get(id)).withTimeout(Duration.ofSeconds(20));
+    }
+
+    private void write(long id, String line) {
+        hosts.answer(at(id).propose(Diary.bytes(line)));
+    }
+
+    private void letLead(long id) {
+        hosts.answer(at(hosts.leaderOf(groups)).transferLeadership(id));
+    }
+
+    private List<Optional<Instant>> callsAt(long id) {
+        return hosts.answer(at(id).read(state -> List.copyOf(((Timed) state).calls)));
+    }
+
+    @Test
+    void only_commands_get_a_time_and_a_restored_member_gets_the_last_one_again() throws IOException {
+        startAll();
+        write(1, "a");
+        write(2, "x".repeat(5_000));
+        hosts.network.run(1_000);
+        hosts.answer(at(1).openSession());
+        List<Optional<Instant>> calls = callsAt(3);
+        assertThat(calls).hasSize(2).allMatch(Optional::isPresent);
+
+        start(3, Timed::new);
+
+        assertThat(callsAt(3)).containsExactly(calls.get(1));
+    }
+
+    @Test
+    void a_command_without_a_time_gets_that_of_the_leader_or_else_that_of_the_last_command() throws IOException {
+        startAll();
+        write(1, "a");
+        start(3, Diary::new);
+        hosts.network.run(3_000);
+        letLead(1);
+        write(3, "forwarded");
+        letLead(3);
+        write(3, "of a leader with older code");
+
+        List<Instant> times = callsAt(2).stream().map(Optional::orElseThrow).toList();
+        assertThat(times.get(1)).isAfter(times.get(0)).isEqualTo(times.get(2));
+    }
+
+    @Test
+    void the_first_command_has_a_time_whenever_a_founder_fails() throws IOException {
+        for (int millis = 0; millis < 60; millis += 2) {
+            hosts = newHosts(millis);
+            startAll();
+            hosts.network.run(millis);
+            long failed = millis % 3 + 1L;
+            hosts.kill(failed);
+            long other = failed % 3 + 1;
+            CompletableFuture<?> first;
+            do {
+                first = at(other).propose(Diary.bytes("a"));
+                hosts.until(first::isDone);
+                hosts.network.run(100);
+            } while (first.isCompletedExceptionally() && hosts.network.millis() < 30_000);
+
+            assertThat(callsAt(other))
+                    .as("a failure after %d ms", millis)
+                    .isNotEmpty()
+                    .allMatch(Optional::isPresent);
+        }
+    }
+
+    @Test
+    void a_new_group_serves_without_the_time_if_a_member_holds_it_back() throws IOException {
+        start(1, Timed::new);
+        holdsBack = true;
+        start(2, Timed::new);
+        write(2, "a");
+        hosts.answer(at(1).openSession());
+
+        assertThat(callsAt(1)).as("a call for each entry").containsExactly(Optional.empty(), Optional.empty());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 30, 2", "2, 30, 2", "1, -90, 2", "2, -90, 2", "2, 5, 0"})
+    void the_other_members_warn_once_of_a_wrong_clock(long wrong, int seconds, int warnings) throws IOException {
+        hosts.clockOffsets.put(wrong, Duration.ofSeconds(seconds));
+        try (LogLines log = new LogLines(GroupContext.class, Level.WARNING)) {
+            startAll();
+            letLead(1);
+            for (int i = 0; i < 5; i++) {
+                write(wrong, "a");
+            }
+
+            assertThat(log.count("check their clocks")).isEqualTo(warnings);
+        }
+    }
+}
