@@ -25,6 +25,7 @@ record IdentityFile(WalIdentity identity, Id incarnation, Id walId, long created
     private static final int COPY_BYTES = 4096;
     private static final int CRC_AT = COPY_BYTES - 4;
     private static final int COPIES = 2;
+    static final int BYTES = COPIES * COPY_BYTES;
     private static final int MUST_REJOIN = 1;
 
     /** Creates the file, and syncs it. */
@@ -65,7 +66,7 @@ record IdentityFile(WalIdentity identity, Id incarnation, Id walId, long created
      * @throws WalUnsupportedVersion if a newer version wrote the file
      */
     static Read read(FileLayer files, Path path) throws IOException {
-        ByteBuffer pages = allocate(COPIES * COPY_BYTES);
+        ByteBuffer pages = allocate(BYTES);
         try (OpenFile file = files.openToRead(path)) {
             if (file.size() != pages.capacity()) {
                 throw new WalCorrupt(path, file.size(), -1, "unexpected length of IDENTITY: " + file.size() + " bytes");

@@ -51,6 +51,11 @@ record Layout(Path data, Path raft) {
         return raft.resolve("IDENTITY" + TEMPORARY);
     }
 
+    /** Returns the file that allows a new log in an existing folder. */
+    Path consent() {
+        return raft.resolve("NEW");
+    }
+
     Path mark() {
         return raft.resolve("MARK");
     }

@@ -45,15 +45,18 @@ final class LogOpener {
      * open syncs the directories again.
      */
     Wal create() {
-        if (files.exists(layout.raft())) {
-            throw new WalAlreadyExists("there is already a log in " + layout.raft()
-                    + ". Nothing was changed. Open this log, or choose another directory for a new member.");
-        }
+        LogFolder folder = requireNoLog();
         try {
             createData();
-            Layout unfinished = layout.unfinished(options.random().nextLong());
-            build(unfinished);
-            files.rename(unfinished.raft(), layout.raft());
+            if (folder == LogFolder.NEW) {
+                buildInPlace();
+            } else {
+                Layout unfinished = layout.unfinished(options.random().nextLong());
+                files.createDirectory(unfinished.raft());
+                files.create(unfinished.lock()).close();
+                build(unfinished, createIdentity(unfinished.identity()));
+                files.rename(unfinished.raft(), layout.raft());
+            }
             files.syncDirectory(layout.data());
         } catch (NoSpaceException e) {
             throw new WalSpaceExhausted(
@@ -71,6 +74,41 @@ final class LogOpener {
                     e);
         }
         return open();
+    }
+
+    private LogFolder requireNoLog() {
+        LogFolder folder = LogFolder.of(files, layout);
+        if (!folder.allowsCreation()) {
+            throw new WalAlreadyExists(
+                    folder == LogFolder.VACANT
+                            ? LogFolder.explainVacant(layout)
+                            : "there is already a log in " + layout.raft()
+                                    + ". Nothing was changed. Open this log, or choose another directory for a new member.");
+        }
+        return folder;
+    }
+
+    /* A mount or a link cannot be replaced. Here the rename of NEW to IDENTITY makes the files a log. */
+    private void buildInPlace() throws IOException {
+        if (!files.exists(layout.lock())) {
+            files.create(layout.lock()).close();
+        }
+        HeldLock lock = lock();
+        try (lock) {
+            requireNoLog();
+            for (Path left : List.of(
+                    layout.segment(1), layout.segments(), layout.snapshots(), layout.mark(), layout.nextIdentity())) {
+                if (files.exists(left)) {
+                    files.delete(left);
+                }
+            }
+            IdentityFile identity = createIdentity(layout.nextIdentity());
+            files.rename(layout.nextIdentity(), layout.consent());
+            files.syncDirectory(layout.raft());
+            build(layout, identity);
+            files.rename(layout.consent(), layout.identity());
+            files.syncDirectory(layout.raft());
+        }
     }
 
     /*
@@ -115,15 +153,21 @@ final class LogOpener {
         files.delete(unfinished);
     }
 
-    private void build(Layout in) throws IOException {
-        files.createDirectory(in.raft());
+    private IdentityFile createIdentity(Path path) throws IOException {
+        IdentityFile identity = new IdentityFile(
+                expected,
+                Id.random(options.random()),
+                Id.random(options.random()),
+                options.clock().millis(),
+                false);
+        identity.create(files, path);
+        return identity;
+    }
+
+    private void build(Layout in, IdentityFile identity) throws IOException {
         files.createDirectory(in.segments());
         files.createDirectory(in.snapshots());
-        files.create(in.lock()).close();
-        long now = options.clock().millis();
-        IdentityFile identity =
-                new IdentityFile(expected, Id.random(options.random()), Id.random(options.random()), now, false);
-        identity.create(files, in.identity());
+        long now = identity.createdMillis();
         long salt = options.random().nextLong();
         SegmentHeader header = new SegmentHeader(
                 identity.walId(), expected, 1, salt, 0, options.segmentBytes(), 0, 0, 1, 0, now, false, false);
@@ -140,7 +184,11 @@ final class LogOpener {
 
     /* Reads everything first. Nothing is written before it is certain that the log can be opened. */
     Wal open() {
-        if (!files.exists(layout.raft())) {
+        LogFolder folder = LogFolder.of(files, layout);
+        if (folder == LogFolder.VACANT) {
+            throw new WalNotFound(LogFolder.explainVacant(layout));
+        }
+        if (folder != LogFolder.USED) {
             throw new WalNotFound(
                     "there is no log in " + layout.raft() + ". Nothing was changed. If this member has run"
                             + " before, find its data. Create a log only for a member that is new to its group.");
@@ -175,12 +223,7 @@ final class LogOpener {
 
     private Wal openExisting() throws IOException {
         Events.Open event = Events.open();
-        HeldLock lock = files.lock(layout.lock());
-        if (lock == null) {
-            throw new WalLocked("the log in " + layout.raft() + " is already open, by " + lastOwner()
-                    + ". Nothing was changed. Two processes must never use the data of one member: stop the other"
-                    + " process, or give this member its own directory.");
-        }
+        HeldLock lock = lock();
         opened.add(lock);
         Recovery recovery = new Recovery(files, layout, expected);
         opened.add(() -> new Segments(recovery.segments()).close());
@@ -258,6 +301,16 @@ final class LogOpener {
             files.createDirectory(layout.snapshots());
             files.syncDirectory(layout.raft());
         }
+    }
+
+    private HeldLock lock() throws IOException {
+        HeldLock lock = files.lock(layout.lock());
+        if (lock == null) {
+            throw new WalLocked("the log in " + layout.raft() + " is already open, by " + lastOwner()
+                    + ". Nothing was changed. Two processes must never use the data of one member: stop the other"
+                    + " process, or give this member its own directory.");
+        }
+        return lock;
     }
 
     private String lastOwner() {

@@ -97,9 +97,12 @@ public final class Wal implements AutoCloseable {
     /**
      * Returns whether a directory has a log, whole or damaged. If it has none, the host must know whether the member is
      * new: only for a new member may it {@link #create} a log.
+     *
+     * <p>An empty subdirectory {@code raft} may be a disk that is not mounted, and counts as a log that cannot be opened.
+     * To create the log in such a folder, put an empty file {@code NEW} into it.
      */
     public static boolean exists(Path directory) {
-        return new DiskFiles().exists(Layout.in(directory).raft());
+        return !LogFolder.of(new DiskFiles(), Layout.in(directory)).allowsCreation();
     }
 
     /**
@@ -110,6 +113,9 @@ public final class Wal implements AutoCloseable {
      * @since 0.4.0
      */
     public static Optional<WalIdentity> identityIn(Path directory) throws IOException {
+        if (LogFolder.of(new DiskFiles(), Layout.in(directory)) == LogFolder.VACANT) {
+            throw new IOException(LogFolder.explainVacant(Layout.in(directory)));
+        }
         return exists(directory)
                 ? Optional.of(
                         IdentityFile.read(new DiskFiles(), Layout.in(directory).identity())

@@ -107,7 +107,7 @@ public final class WalInspection {
      * @throws WalNotFound if there is no log
      */
     public WalReport read(WalVisitor visitor) {
-        if (!files.exists(layout.raft())) {
+        if (LogFolder.of(files, layout) != LogFolder.USED) {
             throw new WalNotFound("there is no log in " + layout.raft() + ". Nothing was changed. Check the path: give"
                     + " the data directory of a member, which has the subdirectory "
                     + layout.raft().getFileName() + ".");

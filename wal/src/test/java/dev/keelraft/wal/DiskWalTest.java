@@ -89,7 +89,27 @@ class DiskWalTest {
         Files.createDirectory(data.resolve("raft"));
         assertThat(Wal.exists(data)).isTrue();
         assertThatThrownBy(() -> Wal.create(data, IDENTITY, OPTIONS)).isInstanceOf(WalAlreadyExists.class);
-        assertThatThrownBy(() -> Wal.open(data, IDENTITY, OPTIONS)).isInstanceOf(WalCorrupt.class);
+        assertThatThrownBy(() -> Wal.open(data, IDENTITY, OPTIONS))
+                .isInstanceOf(WalNotFound.class)
+                .hasMessageContaining("mount its disk");
+        assertThatThrownBy(() -> Wal.identityIn(data)).hasMessageContaining("create the empty file");
+        assertThat(data.resolve("raft")).isEmptyDirectory();
+    }
+
+    @Test
+    void the_file_NEW_allows_a_log_behind_a_link_but_not_over_a_damaged_one() throws IOException {
+        Path disk = data.resolve("disk");
+        Needs.symbolicLink(data.resolve("raft"), disk);
+        assertThatThrownBy(() -> Wal.create(data, IDENTITY, OPTIONS)).hasMessageContaining("mount its disk");
+        Files.createDirectories(disk.resolve("lost+found"));
+        Files.createFile(disk.resolve("NEW"));
+        assertThat(Wal.exists(data)).isFalse();
+        Wal.create(data, IDENTITY, OPTIONS).close();
+        assertThat(Wal.identityIn(data)).contains(IDENTITY);
+
+        Files.delete(disk.resolve("IDENTITY"));
+        Files.createFile(disk.resolve("NEW"));
+        assertThatThrownBy(() -> Wal.create(data, IDENTITY, OPTIONS)).isInstanceOf(WalAlreadyExists.class);
     }
 
     @Test

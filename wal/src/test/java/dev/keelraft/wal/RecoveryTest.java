@@ -1,7 +1,9 @@
 package dev.keelraft.wal;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
@@ -519,6 +521,31 @@ class RecoveryTest extends SegmentFixture {
         files.crash(new Random(1), Damage.NONE);
         host.open();
         assertThat(host.now().snapshot().index()).isEqualTo(3);
+    }
+
+    @Example
+    void a_creation_in_place_survives_a_loss_of_power_at_each_step() throws IOException {
+        for (Damage damage : Damage.values()) {
+            boolean isComplete = false;
+            for (int step = 1; !isComplete; step++) {
+                MemoryFiles disk = new MemoryFiles();
+                for (Path folder : List.of(LAYOUT.data(), LAYOUT.raft())) {
+                    if (!disk.exists(folder)) {
+                        disk.createDirectory(folder);
+                    }
+                    disk.syncDirectory(requireNonNull(folder.getParent()));
+                }
+                disk.create(LAYOUT.consent()).close();
+                disk.syncDirectory(LAYOUT.raft());
+                disk.powerOffAt(disk.operations() + step, new Random(step));
+                isComplete = catchThrowable(() -> Driver.create(disk, Driver.smallOptions(1))) == null;
+                disk.powerOffAt(0, new Random(0));
+                disk.crash(new Random(step), damage);
+                boolean isNew = !isComplete && LogFolder.of(disk, LAYOUT).allowsCreation();
+                (isNew ? Driver.create(disk, Driver.smallOptions(2)) : Driver.open(disk, Driver.smallOptions(2)))
+                        .close();
+            }
+        }
     }
 
     @Example
