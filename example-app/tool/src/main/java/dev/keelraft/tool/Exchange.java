@@ -49,6 +49,7 @@ final class Exchange {
     private volatile boolean isLate;
     private boolean hasBegun;
     private boolean isSent;
+    private String code = "";
 
     /**
      * Begins to count the time.
@@ -80,6 +81,11 @@ final class Exchange {
     /** Returns whether the member may have accepted the request. */
     boolean isSent() {
         return isSent;
+    }
+
+    /** Returns the code with which the member has refused the request; empty if there is none. */
+    String code() {
+        return code;
     }
 
     /** Returns the rows of the reply, or throws a {@link Failure}. */
@@ -156,7 +162,9 @@ final class Exchange {
             waiting.run();
         }
         if (tag != AdminWire.ROWS) {
-            throw new Failure(Failure.FAILED, in.readUTF());
+            String text = in.readUTF();
+            code = AdminWire.readCode(text, in);
+            throw new Failure(Failure.FAILED, text);
         }
         List<Map<String, String>> rows = new ArrayList<>();
         for (int left = in.readInt(); left > 0; left--) {

@@ -127,7 +127,7 @@ final class Remote {
 
                 problems.add(members.get(i) + ": " + e.getMessage() + advice(e, verb, exchange));
                 exitCode = e.exitCode == Failure.FAILED ? Failure.FAILED : exitCode;
-                if (isFinal(e, verb)) {
+                if (isFinal(exchange.code(), verb)) {
                     break;
                 }
             } catch (IOException e) {
@@ -164,18 +164,14 @@ final class Remote {
         }
     }
 
-    /*
-     * Another member would give the same answer, and would run a failed migration once more for it. The reply of an
-     * admin port names its failure only by this text.
-     */
-    private static boolean isFinal(Failure failure, String verb) {
-        String text = String.valueOf(failure.getMessage());
-        return text.startsWith(RequestFailure.CHANGE_REFUSED.text())
-                || (verb.equals("raise") && text.startsWith(RequestFailure.NOT_READY.text()));
+    /* Another member would give the same answer, and would run a failed migration once more for it. */
+    private static boolean isFinal(String code, String verb) {
+        return code.equals(RequestFailure.CHANGE_REFUSED.name())
+                || (verb.equals("raise") && code.equals(RequestFailure.NOT_READY.name()));
     }
 
     private static String advice(Failure failure, String verb, Exchange exchange) {
-        if (AdminWire.NOT_LEADER.equals(failure.getMessage())) {
+        if (exchange.code().equals(AdminWire.NOT_LEADER_CODE)) {
             return "; add the leader's admin port to --at";
         }
         return failure.exitCode == Failure.UNREACHABLE && exchange.isSent() && CHANGES.contains(verb)

@@ -1,6 +1,7 @@
 package dev.keelraft.tool;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import bank.Bank;
 import dev.keelraft.host.AdminPort;
@@ -110,6 +111,26 @@ class NextMemberTest {
 
         assertThat(rows).isEmpty();
         assertThat(requests).hasValue(3);
+    }
+
+    @Test
+    void the_code_of_a_failure_decides_and_not_its_text() throws IOException {
+        Remote remote = new Remote();
+        remote.addresses = List.of(
+                failing(RequestFailure.CHANGE_REFUSED.text(), "TIMEOUT"),
+                failing("second", "CHANGE_REFUSED"),
+                failing("third", ""));
+        assertThatThrownBy(() -> remote.ask(
+                        exchange -> exchange.run(OutputStream.nullOutputStream(), () -> {}), any -> true, "remove"))
+                .hasMessageEndingWith("second");
+    }
+
+    private String failing(String text, String code) throws IOException {
+        return port(out -> {
+            out.writeByte(AdminWire.FAILED);
+            out.writeUTF(text);
+            out.writeUTF(code);
+        });
     }
 
     private String member() throws IOException {

@@ -146,7 +146,7 @@ final class AdminConnection {
             out.flush();
         } catch (ExecutionException e) {
             Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
-            fail(Objects.requireNonNullElse(cause.getMessage(), cause.toString()), out);
+            fail(Objects.requireNonNullElse(cause.getMessage(), cause.toString()), AdminWire.codeOf(cause), out);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
@@ -193,8 +193,13 @@ final class AdminConnection {
     }
 
     private static void fail(String text, DataOutputStream out) throws IOException {
+        fail(text, "", out);
+    }
+
+    private static void fail(String text, String code, DataOutputStream out) throws IOException {
         out.writeByte(AdminWire.FAILED);
         out.writeUTF(shortened(text));
+        out.writeUTF(code);
         out.flush();
     }
 

@@ -77,7 +77,7 @@ public final class Administration {
             case "transfer" ->
                 group.status().leader() == member
                         ? group.transferLeadership(Long.parseUnsignedLong(word(request, 2)), timeout)
-                        : CompletableFuture.failedFuture(new IllegalStateException(AdminWire.NOT_LEADER));
+                        : CompletableFuture.failedFuture(new AdminWire.NotLeaderException());
             case "raise" -> group.raiseVersion(Integer.parseInt(word(request, 2)), timeout);
             case "backup" -> group.unlessDiffers(() -> backups.take(group, data, timeout, LONG));
             default ->
