@@ -11,7 +11,9 @@ import dev.keelraft.host.transport.Traffic.Drop;
 import dev.keelraft.model.Message;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
+import java.net.NoRouteToHostException;
 import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
 import java.nio.channels.CancelledKeyException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -225,16 +227,30 @@ final class Link {
                 return;
             }
             // A member may connect before this one knows of it, which is usual at a start.
-            String why = addresses.isEmpty() ? "its address is now known" : "the address of the member has changed";
+            boolean wasUnknown = addresses.isEmpty();
             addresses = newAddresses;
+            if (wasUnknown && isCertifiedFor(newAddresses)) {
+                return;
+            }
             failures = 0;
             outage.begin();
-            report = lose(why, false);
+            report = lose("the address of the member has changed", false);
             state = State.CONNECTING;
             queue = newQueue();
             planAttempt(false);
         }
         report.run();
+    }
+
+    private synchronized boolean isCertifiedFor(List<Address> next) {
+        try {
+            if (chosen != null) {
+                context.sockets.checkHost(chosen.connection, next);
+            }
+            return chosen != null;
+        } catch (RefusedException e) {
+            return false;
+        }
     }
 
     /** See {@link GreetingExchange#review}. */
@@ -369,9 +385,12 @@ final class Link {
     }
 
     /* Which exception a closed or refused connection causes depends on the system, and on TLS. */
-    private static boolean isClosedByOther(Throwable cause) {
+    static boolean isClosedByOther(Throwable cause) {
         return cause instanceof IOException
-                && !(cause instanceof SocketTimeoutException || cause instanceof MalformedFrameException);
+                && !(cause instanceof SocketTimeoutException
+                        || cause instanceof MalformedFrameException
+                        || cause instanceof NoRouteToHostException
+                        || cause instanceof UnknownHostException);
     }
 
     /** Returns whether there is no connection, and the member has not moved. Must be called in the monitor. */
@@ -530,6 +549,7 @@ final class Link {
 
     /** Hands the connection over to the network, and reports the member as reachable. */
     private void begin(Connection connection, Hello hello, Consumer<Throwable> whenEnded) throws IOException {
+        boolean isNews;
         synchronized (this) {
             if (closed || chosen == null || chosen.connection != connection) {
                 throw new IOException("the connection is not needed any more");
@@ -551,8 +571,13 @@ final class Link {
             writer = channel.writer;
             state = State.UP;
             channel.start();
+            isNews = outage.end();
         }
-        LOG.log(Level.INFO, "Member {0} is connected with member {1}", name(context.identity.member()), name(member));
+        LOG.log(
+                isNews ? Level.INFO : Level.DEBUG,
+                "Member {0} is connected with member {1}",
+                name(context.identity.member()),
+                name(member));
     }
 
     /** Returns why a connection has ended, and counts a malformed frame. */
@@ -593,7 +618,7 @@ final class Link {
     private Runnable lose(String why, boolean needsOperator) {
         if (chosen != null) {
             if (System.nanoTime() - chosenNanos > GOOD_NANOS) {
-                outage.begin();
+                outage.beginWithLoss();
             }
             chosen.connection.close();
             ended = chosen.hello;

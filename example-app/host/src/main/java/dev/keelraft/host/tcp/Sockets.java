@@ -5,8 +5,11 @@ import static java.util.Objects.requireNonNull;
 import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.host.internal.net.Names;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.NoRouteToHostException;
+import java.net.SocketException;
 import java.nio.channels.SocketChannel;
 import java.util.List;
 import java.util.Set;
@@ -41,7 +44,7 @@ final class Sockets {
             Wire wire = add(SocketChannel.open());
             try {
                 setOptions(wire);
-                wire.channel.socket().connect(target, timeoutMillis());
+                connect(wire, target);
                 return new Connection(this, wire, tls == null ? null : tls.client(wire, address));
             } catch (IOException e) {
                 close(wire);
@@ -49,6 +52,15 @@ final class Sockets {
             }
         }
         throw failure;
+    }
+
+    /* The JDK has no class for an unreachable network. Like a missing route, that says nothing about the process. */
+    private void connect(Wire wire, InetSocketAddress target) throws IOException {
+        try {
+            wire.channel.socket().connect(target, timeoutMillis());
+        } catch (SocketException e) {
+            throw e instanceof ConnectException ? e : new NoRouteToHostException(e.getMessage());
+        }
     }
 
     /**

@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.keelraft.host.fixtures.LogLines;
 import dev.keelraft.testsupport.Await;
 import java.io.IOException;
+import java.net.ConnectException;
+import java.net.NoRouteToHostException;
+import java.net.UnknownHostException;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
@@ -56,5 +60,30 @@ class WarningsTest {
         }
 
         assertThat(warnings.count("member 4711")).isZero();
+    }
+
+    @Test
+    void only_the_loss_of_a_good_connection_is_logged_at_once() {
+        try (LogLines lines = new LogLines(TcpTransport.class, Level.INFO)) {
+            Outage outage = new Outage(() -> nanos);
+            outage.report("cause: starting", false).run();
+            assertThat(List.of(outage.end(), outage.end())).containsExactly(true, false);
+            outage.beginWithLoss();
+            outage.report("cause: closed", false).run();
+            outage.report("cause: restarting", false).run();
+            nanos += Outage.SILENT_NANOS;
+            outage.report("cause: away", false).run();
+            assertThat(outage.end()).isTrue();
+            assertThat(lines.messages)
+                    .filteredOn(line -> line.startsWith("cause"))
+                    .containsExactly("cause: closed", "cause: away");
+        }
+    }
+
+    @Test
+    void a_missing_route_or_name_does_not_show_that_a_process_has_ended() {
+        assertThat(Link.isClosedByOther(new ConnectException())).isTrue();
+        assertThat(List.of(new NoRouteToHostException(), new UnknownHostException()))
+                .noneMatch(Link::isClosedByOther);
     }
 }

@@ -74,7 +74,7 @@ public final class Names {
             }
             return earlier;
         } catch (ExecutionException e) {
-            throw new IOException("the host name is unknown", e);
+            throw (IOException) new UnknownHostException("the host name is unknown").initCause(e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the lookup of the host name was interrupted");

@@ -10,6 +10,8 @@ import java.net.Socket;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.LongSupplier;
 
@@ -81,14 +83,28 @@ public final class OwnAddress {
     /** Returns the first IP address of a host that belongs to this machine. */
     private InetAddress find(Address address) throws IOException {
         List<String> problems = new ArrayList<>();
-        for (InetAddress ip : lookup.addressesOf(address.host())) {
+        InetAddress[] all = lookup.addressesOf(address.host()).clone();
+        Arrays.sort(all, Comparator.comparing(OwnAddress::isPlaceholder));
+        for (InetAddress ip : all) {
             try (Socket trial = new Socket()) {
                 trial.bind(new InetSocketAddress(ip, 0));
+                if (isPlaceholder(ip) && address.hasName()) {
+                    LOG.log(
+                            Level.WARNING,
+                            "No other machine can reach " + address + ", because that name leads to 127.0.1.1 here."
+                                    + " Correct /etc/hosts, or listen at 0.0.0.0:" + address.port()
+                                    + " (for a node, see RaftNode.Builder.listen)");
+                }
                 return ip;
             } catch (IOException e) {
                 problems.add(e.getMessage() + " (" + ip.getHostAddress() + ")");
             }
         }
         throw new BindException(String.join(", ", problems));
+    }
+
+    /* Debian's /etc/hosts gives the name of a machine this address. To listen elsewhere unasked could expose the port. */
+    private static boolean isPlaceholder(InetAddress ip) {
+        return ip.getHostAddress().equals("127.0.1.1");
     }
 }

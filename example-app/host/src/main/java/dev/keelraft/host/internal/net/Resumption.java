@@ -14,7 +14,13 @@ public final class Resumption {
 
     /** Keeps a server from issuing a session ticket. Call this whenever its handshake waits for the client. */
     public static void withholdTicket(SSLSocket socket) {
-        SSLSession session = socket.getHandshakeSession();
+        SSLSession session;
+        try {
+            session = socket.getHandshakeSession();
+        } catch (UnsupportedOperationException e) {
+            // The default of SSLSocket, which another provider than the JDK's may have kept.
+            return;
+        }
         if (session == null) {
             return;
         }

@@ -48,4 +48,13 @@ class OwnAddressTest {
                 .isInstanceOf(BindException.class);
         assertThat(now).isZero();
     }
+
+    @Test
+    void the_placeholder_of_debian_is_the_last_choice() throws IOException {
+        InetAddress[] both = {InetAddress.getByAddress(new byte[] {127, 0, 1, 1}), InetAddress.getLoopbackAddress()};
+        assertThat(new OwnAddress(host -> both, () -> 0, millis -> {})
+                        .await(NAME, Duration.ZERO)
+                        .getAddress())
+                .isEqualTo(both[1]);
+    }
 }
