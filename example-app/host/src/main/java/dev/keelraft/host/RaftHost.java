@@ -3,6 +3,7 @@ package dev.keelraft.host;
 import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.host.internal.admin.Administration;
+import dev.keelraft.host.internal.disk.DataDirectory;
 import dev.keelraft.host.internal.disk.IdentityFile;
 import dev.keelraft.host.internal.disk.KnownGroups;
 import dev.keelraft.host.internal.disk.LogThread;
@@ -207,7 +208,7 @@ public final class RaftHost implements AutoCloseable {
      * @param cluster the id of the cluster: any number that all members share, and that no other cluster uses
      * @param member the id of this member, which is the same in all of its groups; not 0, -1 or -2
      * @param transport a transport that has not been started; the host starts and closes it
-     * @throws IOException if the transport cannot start
+     * @throws IOException if the transport cannot start, or the directory has files of a member without its log
      * @throws dev.keelraft.wal.WalException if the log cannot be opened
      */
     public static RaftHost open(Path directory, long cluster, long member, Transport transport, HostOptions options)
@@ -221,9 +222,9 @@ public final class RaftHost implements AutoCloseable {
                 WalOptions.defaults().onItsOwnThread().withPreparer(background.sequential(Job.SEGMENTS));
         Wal wal = null;
         try {
-            wal = Wal.exists(directory)
-                    ? Wal.open(directory, identity, walOptions)
-                    : Wal.create(directory, identity, walOptions);
+            wal = DataDirectory.isNew(directory)
+                    ? Wal.create(directory, identity, walOptions)
+                    : Wal.open(directory, identity, walOptions);
             // A host without threads prepares its next segment now. Otherwise its first turn would be long.
             background.runNext();
             return new RaftHost(wal, cluster, member, transport, options, threads, background).start();
@@ -646,6 +647,7 @@ public final class RaftHost implements AutoCloseable {
             return;
         }
         hasEndedLog = true;
+        loops.first().host().greetings().end();
         log.stop();
         files.close();
         if (!awaitThreads(EnumSet.of(Job.LOG))) {

@@ -2,6 +2,7 @@ package dev.keelraft.host;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.keelraft.host.internal.disk.DataDirectory;
 import dev.keelraft.host.internal.disk.KnownGroups;
 import dev.keelraft.host.internal.disk.LostMembers;
 import dev.keelraft.host.internal.disk.StoreDirectories;
@@ -13,6 +14,7 @@ import dev.keelraft.wal.WalOptions;
 import dev.keelraft.wal.files.FileNames;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -114,9 +116,12 @@ public final class Restore {
     public void into(Path directory, long cluster, long member) throws IOException {
         requireNonNull(directory, "directory");
         next.check(cluster, member, Instant.now());
-        if (Wal.exists(directory) || StoreDirectories.areIn(directory) || LostMembers.areIn(directory)) {
+        if (Files.exists(directory.resolve(DataDirectory.LOG), LinkOption.NOFOLLOW_LINKS)
+                || !DataDirectory.storesIn(directory).isEmpty()
+                || LostMembers.areIn(directory)) {
             throw new IOException(
-                    directory + " has the data of a member, and was not changed: restore into an empty directory");
+                    directory + " has the data of a member, and was not changed: restore into an empty directory"
+                            + " without a folder raft. To have the log on another disk, move it there afterwards");
         }
         Path unfinished = Files.createDirectories(directory).resolve(UNFINISHED);
         StoreDirectories.delete(unfinished);

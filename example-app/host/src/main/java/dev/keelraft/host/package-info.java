@@ -111,13 +111,24 @@
  * The checkpoint of a DiskState is only a small file, which is written when its store has synced. SnapshotTransfers
  * writes a snapshot when a follower needs one, and DiskStates restores it there into a new directory.
  *
+ * THE PATH OF A REMOVAL
+ *
+ * leader    MemberChanges > Members: proposes the change if the remaining voters can serve
+ * each      AppliedState notes the id in the MemberHistory, which snapshots and stores keep
+ * removed   Removal ends the group. At its next start: Restart finds the proof > FormerData > EmptyStart
+ *
+ * WHICH PROCESSES A HOST TALKS TO
+ *
+ * transport Greetings compares the identities; Copies keeps a second process of one member out
+ * loop      Claims holds back a sole founder that an older group calls; MovedMembers tries new addresses
+ *
  * THE PATH OF A NODE THAT JOINS
  *
  * process
  * new       RaftNode > NodeProcess > Node > EmptyStart > Round > Queries: asks the initial members how they stand
  * member    Queries > Node > RunningMember: its Standing shows a cluster that runs
  * new       starts its host under a drawn id; Joining asks to be added until it votes
- * member    Admission decides whether it replaces a member > RaftGroup.add or replace > MemberChanges
+ * member    Admission asks the MemberHistory, and decides whether it replaces a member > MemberChanges
  * leader    Members adds a learner, which gets the log or a snapshot; it votes when Reports show that it has caught up
  *
  * THE PATH OF ONE FAILOVER, AT A FOLLOWER

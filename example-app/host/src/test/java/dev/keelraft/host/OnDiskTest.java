@@ -20,6 +20,9 @@ import dev.keelraft.host.internal.disk.StoreDirectories;
 import dev.keelraft.host.internal.state.Applier;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
+import dev.keelraft.wal.Wal;
+import dev.keelraft.wal.WalIdentity;
+import dev.keelraft.wal.WalOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Proxy;
@@ -367,7 +370,7 @@ class OnDiskTest {
         write(start(1, 1, SHORT_LOG), 1);
         members.close();
         Path received = Files.move(stores(1).resolve("0"), stores(1).resolve("1"));
-        StoreDirectories.delete(members.directory(1).resolve("raft"));
+        replaceLog(1);
 
         assertThatThrownBy(() -> start(1, 1, SHORT_LOG))
                 .hasMessageContainingAll("is refused", "The log is new, or an old copy");
@@ -392,7 +395,7 @@ class OnDiskTest {
         members.close();
         byte[] ofSecond = Files.readAllBytes(stores(2).resolve("0/count"));
         Files.write(stores(1).resolve("0/count"), ofSecond);
-        StoreDirectories.delete(members.directory(2).resolve("raft"));
+        replaceLog(2);
 
         assertThatThrownBy(() -> start(1, 2, SHORT_LOG))
                 .hasMessageContainingAll("belongs to member 2 of group 1", "this is member 1");
@@ -621,5 +624,11 @@ class OnDiskTest {
                 .hasMessageContaining("must return the rows that were passed to commit");
         assertThatThrownBy(() -> host.groupOnDisk(3, given -> new MvStoreBank(elsewhere), members.upTo(1)))
                 .hasMessageContaining("must keep all of its data in the directory that it is given");
+    }
+
+    private void replaceLog(long member) throws IOException {
+        StoreDirectories.delete(members.directory(member).resolve("raft"));
+        Wal.create(members.directory(member), new WalIdentity(members.id, member), WalOptions.defaults())
+                .close();
     }
 }

@@ -84,6 +84,7 @@ class RollingUpgradeTest {
             checkStore(2, customers);
             replace(1, NEW, customers);
             replace(2, OLD, customers);
+            removeAndRejoin(1, 2, customers);
             checkRules(OLD, customers);
             upgradeLastPodAndRollBack(customers);
 
@@ -138,6 +139,7 @@ class RollingUpgradeTest {
             // An old leader admits a new process, and then that process admits an old one.
             replace(1, NEW, customers);
             replace(2, LAST, customers);
+            removeAndRejoin(1, 2, customers);
             set.end(0, true);
             startMissingPods(NEW, 3);
             operate(lastTool, "of-new-members");
@@ -157,6 +159,18 @@ class RollingUpgradeTest {
             customers.pause();
             restore(backup, inBackup);
         }
+    }
+
+    /** Lets one pod remove another one, whose next start with this build joins under a new id. */
+    private void removeAndRejoin(int pod, int leader, Customers customers) throws IOException {
+        String id = set.awaitReady().get(pod);
+        set.transferLeadership(leader);
+        Call.of("remove", set.address(pod), "--yes", "--at", set.forOperators(leader))
+                .succeeded();
+        set.end(pod, false);
+        startMissingPods(NEW, 3);
+        assertThat(set.awaitReady()).doesNotContain(id);
+        customers.awaitSome();
     }
 
     private Customers startCustomers() {

@@ -160,7 +160,7 @@ final class ClientLink implements FrameChannel.Receiver {
     }
 
     private void take(byte[] greeting) throws IOException {
-        cluster.shows(place, Greeting.decode(greeting).identity());
+        cluster.greets(place, Greeting.decode(greeting));
         Optional<String> objection = cluster.objection(place);
         if (objection.isPresent()) {
             throw new RefusedException(objection.get());

@@ -1,6 +1,7 @@
 package dev.keelraft.host.tcp;
 
 import dev.keelraft.host.TransportHandler;
+import dev.keelraft.host.internal.net.BusyException;
 import dev.keelraft.host.transport.Backoff;
 import dev.keelraft.host.transport.Traffic;
 import java.io.IOException;
@@ -75,7 +76,9 @@ final class Context {
                 own.checkGreeting(member, greeting, isIncoming);
             }
         } catch (IOException e) {
-            throw new RefusedException(String.valueOf(e.getMessage()));
+            throw new RefusedException(
+                    String.valueOf(e.getMessage()),
+                    e instanceof BusyException ? RefusedException.Kind.TRANSIENT : RefusedException.Kind.MISTAKE);
         }
     }
 

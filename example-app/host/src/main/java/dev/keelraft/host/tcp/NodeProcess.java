@@ -6,11 +6,12 @@ import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RaftHost;
 import dev.keelraft.host.StateMachine;
+import dev.keelraft.host.internal.disk.DataDirectory;
+import dev.keelraft.host.internal.disk.FormerData;
 import dev.keelraft.host.internal.disk.IdentityFile;
 import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.host.internal.net.OwnAddress;
 import dev.keelraft.host.internal.node.CommandLine;
-import dev.keelraft.host.internal.node.FormerData;
 import dev.keelraft.host.internal.node.Node;
 import dev.keelraft.host.internal.node.Query;
 import dev.keelraft.host.internal.node.Standing;
@@ -65,11 +66,18 @@ final class NodeProcess<M extends StateMachine> implements Node.Surroundings {
     private @Nullable RaftGroup<M> group;
     private boolean isClosed;
 
+    /** Whether the node has decided for an empty directory. A log that appears meanwhile is not its own. */
+    private boolean isNew;
+
     NodeProcess(Settings settings, Starter<M> starter) throws IOException {
         this.settings = settings;
         this.starter = starter;
         listenAt = Address.toListenAt(settings.listen);
-        Files.createDirectories(settings.directory);
+        FormerData.finish(settings.directory);
+        isNew = DataDirectory.isNew(settings.directory);
+        if (!Files.isDirectory(settings.directory)) {
+            Files.createDirectories(settings.directory);
+        }
         Optional<WalIdentity> stored = Wal.identityIn(settings.directory);
         ClusterIdentity identity =
                 stored.isPresent() ? IdentityFile.read(settings.directory, stored.get()) : ClusterIdentity.NONE;
@@ -126,9 +134,10 @@ final class NodeProcess<M extends StateMachine> implements Node.Surroundings {
     @Override
     public synchronized <T> T withLog(WalIdentity owner, Node.LogWork<T> work) throws IOException {
         checkOpen();
-        try (Wal wal = Wal.exists(settings.directory)
-                ? Wal.open(settings.directory, owner, WalOptions.defaults())
-                : Wal.create(settings.directory, owner, WalOptions.defaults())) {
+        try (Wal wal = isNew
+                ? Wal.create(settings.directory, owner, WalOptions.defaults())
+                : Wal.open(settings.directory, owner, WalOptions.defaults())) {
+            isNew = false;
             return work.run(wal);
         }
     }
@@ -137,6 +146,7 @@ final class NodeProcess<M extends StateMachine> implements Node.Surroundings {
     public synchronized void setDataAside() throws IOException {
         checkOpen();
         FormerData.setAside(settings.directory);
+        isNew = true;
     }
 
     @Override

@@ -329,6 +329,11 @@ final class Strangers {
         }
         first.start(pod);
         run.disturb(List.of());
+        if (run.hasNodes()) {
+            // Another spelling looks like a stale name, so the node waits for the operator.
+            first.requireService(first.without(pod));
+            first.fleet.hosts.answer(first.without(pod).get(0).tool("remove", old));
+        }
         first.admit(pod, old);
     }
 }

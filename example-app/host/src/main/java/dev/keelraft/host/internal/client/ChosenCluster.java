@@ -1,10 +1,13 @@
 package dev.keelraft.host.internal.client;
 
 import dev.keelraft.host.internal.protocol.ClusterIdentity;
+import dev.keelraft.host.internal.protocol.Greeting;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Decides <b>which cluster a client uses</b>: the one that most answers show when its first request leaves. The
@@ -25,6 +28,12 @@ public final class ChosenCluster {
     /** The identity that has last served each group. */
     private final Map<Long, ClusterIdentity> servers = new HashMap<>();
 
+    /** The positions that have had no identity while another one served. Their transport may carry no greetings. */
+    private final Set<Integer> withoutIdentity = new HashSet<>();
+
+    /** The positions whose member is connected, and of a release that draws an identity. */
+    private final Set<Integer> greeting = new HashSet<>();
+
     private ClusterIdentity chosen = ClusterIdentity.NONE;
     private boolean hasWaited;
     private volatile boolean isUsed;
@@ -33,8 +42,17 @@ public final class ChosenCluster {
         this.addresses = addresses;
     }
 
-    /** Notes the result of an attempt to connect, or a later greeting. */
+    /** Notes a greeting of the member at a position. */
+    public synchronized void greets(int position, Greeting member) {
+        shows(position, member.identity());
+        if (!member.equals(Greeting.NONE)) {
+            greeting.add(position);
+        }
+    }
+
+    /** Notes the result of an attempt to connect. */
     public synchronized void shows(int position, ClusterIdentity identity) {
+        greeting.remove(position);
         shown.put(position, identity);
         choose();
         if (!identity.settled().isNone() && objection(position).isEmpty()) {
@@ -46,7 +64,9 @@ public final class ChosenCluster {
     public synchronized void served(int position, long group) {
         ClusterIdentity server = accepted.get(position);
         if (server != null && server.equals(shown.get(position))) {
-            servers.put(group, server);
+            if (servers.put(group, server) == null) {
+                greeting.stream().filter(other -> !accepted.containsKey(other)).forEach(withoutIdentity::add);
+            }
         }
     }
 
@@ -99,6 +119,13 @@ public final class ChosenCluster {
     public synchronized Optional<String> objection(int position, long group) {
         ClusterIdentity other = shown.getOrDefault(position, ClusterIdentity.NONE);
         ClusterIdentity server = servers.getOrDefault(group, other);
+        // Founders that have bootstrapped again serve for a moment before they have an identity.
+        if (other.isNone()
+                && greeting.contains(position)
+                && (accepted.containsKey(position) || !(server.isNone() || withoutIdentity.contains(position)))) {
+            return Optional.of("the member does not show the identity " + chosen
+                    + " of this client's cluster yet; it may have lost its disk");
+        }
         return server.isUnrelatedTo(other) ? differ(server, other) : Optional.empty();
     }
 

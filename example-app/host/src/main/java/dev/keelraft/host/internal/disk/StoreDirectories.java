@@ -56,11 +56,6 @@ public final class StoreDirectories {
         return requireNonNull(wal.snapshotDirectory().toAbsolutePath().getParent());
     }
 
-    /** Returns whether the directory of a host has had stores. */
-    public static boolean areIn(Path directory) {
-        return Files.exists(directory.resolve(ALL));
-    }
-
     /** Returns the bytes of a file, or of all files in a directory. A file that is deleted meanwhile has none. */
     public static long bytesOf(Path path) throws IOException {
         try {
@@ -175,7 +170,7 @@ public final class StoreDirectories {
         return !Files.exists(of(number)) && list(group).stream().anyMatch(StoreDirectories::isNumber);
     }
 
-    private static boolean isNumber(Path path) {
+    static boolean isNumber(Path path) {
         return String.valueOf(path.getFileName()).matches("\\d+");
     }
 
@@ -184,6 +179,7 @@ public final class StoreDirectories {
         deleteClaimed(store -> !store.equals(of(number)));
         list(group).stream()
                 .filter(path -> !path.equals(of(number)) && !path.equals(claimOf(of(number))))
+                .filter(path -> !String.valueOf(path.getFileName()).startsWith(FormerData.FORMER))
                 .forEach(StoreDirectories::warnOfUnknown);
     }
 

@@ -38,6 +38,8 @@ public final class MemberChanges {
     /** What a member is to be. */
     public enum Goal {
         VOTER,
+        /** A voter, unless it was demoted or replaces a demoted member. Only the leader takes these steps. */
+        JOINED,
         LEARNER,
         /** A learner that is never promoted. */
         REPLICA,
@@ -63,6 +65,11 @@ public final class MemberChanges {
         /** Returns whether the address of a member is in the state, and not only in the list of founders. */
         default boolean hasStoredAddress(long member) {
             return true;
+        }
+
+        /** Returns whether a learner has been a voter. */
+        default boolean wasDemoted(long member) {
+            return false;
         }
 
         /** Returns whether this member leads. */
@@ -365,6 +372,9 @@ public final class MemberChanges {
      * Only the leader knows the members for certain: the kernel accepts no change before it has applied the one before.
      */
     private boolean isOutdated(Wish wish) {
+        if (wish.goal == Goal.JOINED) {
+            return !group.leads();
+        }
         return !wish.basis.isEmpty() && !(group.leads() && wish.basis.equals(withoutReplicas()));
     }
 
@@ -422,7 +432,7 @@ public final class MemberChanges {
 
     private boolean mixesReplicas(Wish wish) {
         return switch (wish.goal) {
-            case VOTER, LEARNER -> isReplica(wish.member) || isReplica(wish.replaced);
+            case VOTER, JOINED, LEARNER -> isReplica(wish.member) || isReplica(wish.replaced);
             case REPLICA -> isMember(wish.member) && !isReplica(wish.member);
             case MOVED, REMOVED -> false;
         };
@@ -456,22 +466,24 @@ public final class MemberChanges {
             return isMember ? change(ChangeType.REMOVE, wish.member, 0, "") : Optional.empty();
         }
         String stored = ReplicaMark.stored(wish.address, wish.goal == Goal.REPLICA || isReplica(wish.member));
+        if (!isMember && wish.goal == Goal.JOINED && group.wasDemoted(wish.replaced)) {
+            return replacement(ChangeType.ADD_LEARNER, wish, stored);
+        }
         if (!isMember) {
             return wish.goal == Goal.MOVED ? Optional.empty() : change(ChangeType.ADD_LEARNER, wish.member, 0, stored);
         }
         if (!wish.address.isEmpty() && !hadAddress) {
             return change(ChangeType.UPDATE, wish.member, 0, stored);
         }
-        if (wish.goal == Goal.VOTER && isMember(wish.replaced)) {
-            // Even if the new member votes already: the leader then checks that it can take the old one's place.
-            return Optional.of(ConfChange.of(
-                    Transition.AUTO,
-                    List.of(
-                            new Change(ChangeType.ADD_VOTER, wish.member),
-                            new Change(ChangeType.REMOVE, wish.replaced)),
-                    new byte[0]));
+        boolean votes = wish.goal == Goal.VOTER || (wish.goal == Goal.JOINED && !group.wasDemoted(wish.member));
+        if (wish.goal == Goal.JOINED && isMember(wish.replaced) && !votes) {
+            return change(ChangeType.REMOVE, wish.replaced, 0, "");
         }
-        if (wish.goal == Goal.VOTER && isLearner) {
+        if (votes && isMember(wish.replaced)) {
+            // Even if the new member votes already: the leader then checks that it can take the old one's place.
+            return replacement(ChangeType.ADD_VOTER, wish, "");
+        }
+        if (votes && isLearner) {
             return change(ChangeType.ADD_VOTER, wish.member, 0, "");
         }
         return wish.goal == Goal.LEARNER && isVoter
@@ -495,6 +507,13 @@ public final class MemberChanges {
             }
         }
         return Optional.empty();
+    }
+
+    private static Optional<ConfChange> replacement(ChangeType type, Wish wish, String address) {
+        return Optional.of(ConfChange.of(
+                Transition.AUTO,
+                List.of(new Change(type, wish.member), new Change(ChangeType.REMOVE, wish.replaced)),
+                address.getBytes(StandardCharsets.UTF_8)));
     }
 
     private static Optional<ConfChange> change(ChangeType type, long member, long incarnation, String address) {

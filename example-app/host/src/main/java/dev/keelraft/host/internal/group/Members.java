@@ -110,7 +110,6 @@ final class Members implements MemberChanges.Group {
                 removals = new HashMap<>(removals);
                 removals.keySet().removeIf(id -> !hasJustLeft(id));
                 removals.put(each.nodeId(), context.host().clock().nanos());
-                view.removed(each.nodeId());
             }
         }
         if (change.context().length > 0) {
@@ -152,10 +151,10 @@ final class Members implements MemberChanges.Group {
         storeMovedAddress(nowNanos);
     }
 
-    /* The leader stores the new addresses of the others, and the others that of the leader. */
+    /* The leader stores the new addresses of the others, and the others that of the leader. A node has its Beacon. */
     private void storeMovedAddress(long nowNanos) {
         MovedMembers moved = context.host().moved();
-        if (moved.isEmpty() || !view.hasLeader() || !changes.hasNoRequests()) {
+        if (moved.isEmpty() || founders instanceof NodeMembers || !view.hasLeader() || !changes.hasNoRequests()) {
             return;
         }
         for (GroupMember member : view.members()) {
@@ -238,6 +237,9 @@ final class Members implements MemberChanges.Group {
                 voters.remove(id);
             } else if (context.host().lost().contains(id) && each.type() != ConfChange.ChangeType.UPDATE) {
                 return Optional.of(new Hindrance(Hindrance.Reason.LOST, id));
+            } else if (founders instanceof NodeMembers
+                    && context.applied().history().removed().contains(id)) {
+                return Optional.of(new Hindrance(Hindrance.Reason.REMOVED, id));
             } else if (hasJustLeft(id) && each.type() != ConfChange.ChangeType.UPDATE) {
                 return Optional.of(new Hindrance(Hindrance.Reason.JUST_REMOVED, id));
             } else if (each.type() == ConfChange.ChangeType.ADD_LEARNER) {
@@ -318,6 +320,11 @@ final class Members implements MemberChanges.Group {
     @Override
     public boolean hasStoredAddress(long member) {
         return context.applied().members().containsKey(member);
+    }
+
+    @Override
+    public boolean wasDemoted(long member) {
+        return context.applied().history().demoted().contains(member);
     }
 
     @Override

@@ -26,10 +26,12 @@ import dev.keelraft.host.internal.member.GroupContext;
 import dev.keelraft.host.internal.protocol.Report;
 import dev.keelraft.host.internal.state.AppliedState;
 import dev.keelraft.host.internal.state.Command;
+import dev.keelraft.host.internal.state.MemberHistory;
 import dev.keelraft.host.internal.state.ReplicatedState;
 import dev.keelraft.host.internal.threads.EndFutures;
 import dev.keelraft.host.internal.threads.Ids;
 import dev.keelraft.host.internal.threads.Worker;
+import dev.keelraft.model.ConfState;
 import dev.keelraft.model.NodeId;
 import java.time.Duration;
 import java.util.List;
@@ -38,7 +40,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -303,8 +304,12 @@ public final class GroupHandle {
         return driver.view().wasMember();
     }
 
-    public void onRemoval(LongConsumer listener) {
-        driver.view().onRemoval(listener);
+    public MemberHistory history() {
+        return driver.context().applied().history();
+    }
+
+    public ConfState confState() {
+        return driver.context().applied().confState();
     }
 
     /** Returns what queries get, without waiting for the loop thread. */

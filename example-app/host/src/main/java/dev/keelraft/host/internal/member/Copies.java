@@ -1,5 +1,6 @@
 package dev.keelraft.host.internal.member;
 
+import dev.keelraft.host.internal.net.BusyException;
 import dev.keelraft.host.internal.protocol.Greeting;
 import dev.keelraft.host.internal.threads.Ids;
 import dev.keelraft.wal.Wal;
@@ -71,6 +72,9 @@ final class Copies {
     /** Checks a process of a member, while the one with the first greeting is connected. */
     void checkOther(long member, Greeting first, Greeting other, boolean isIncoming) throws IOException {
         if (first.process() == other.process()) {
+            if (other.hasLostData()) {
+                clear(member);
+            }
             return;
         }
         if (!isIncoming
@@ -82,7 +86,8 @@ final class Copies {
         if (first.directory() == other.directory() && first.givenUp().equals(other.givenUp())) {
             suspects.putIfAbsent(member, new Suspect(other.process()));
         }
-        throw new IOException("member " + Ids.text(wal.identity().memberId())
+        // The connection of a machine that has lost its power stays open until the silence ends it.
+        throw new BusyException("member " + Ids.text(wal.identity().memberId())
                 + " is still connected to another process of member " + Ids.text(member)
                 + ". If this lasts, two processes have that id: stop the later one");
     }

@@ -39,6 +39,7 @@ public final class Greetings {
 
     private volatile String address = "";
     private volatile long ticks;
+    private volatile boolean isEnding;
 
     // For a host that has started without data.
     private final boolean wasEmpty;
@@ -78,12 +79,17 @@ public final class Greetings {
         hasList |= members.keySet().stream().anyMatch(member -> member != self);
     }
 
+    /** Notes that the log is about to be unlocked. The next process on this directory is no copy, even if this one still answers. */
+    public void end() {
+        isEnding = true;
+    }
+
     public Greeting own() {
         return new Greeting(
                 identity.durable(),
                 process,
                 directory,
-                parts.known.hasLoss(),
+                isEnding || parts.known.hasLoss(),
                 address,
                 parts.lost.all(),
                 copies.found());
@@ -155,6 +161,16 @@ public final class Greetings {
     public void told(long member, Greeting other) {
         if (!other.hasUnknownRescue(parts.lost.all())) {
             parts.moved.told(member, other);
+        }
+    }
+
+    /** Notes where a member has answered a query, and where it says that it is. */
+    public void answered(long member, Greeting other, String at) {
+        told(member, other);
+        if (identity.durable().matches(other.identity())
+                && !other.hasLostData()
+                && !other.hasUnknownRescue(parts.lost.all())) {
+            parts.moved.answered(member, at);
         }
     }
 

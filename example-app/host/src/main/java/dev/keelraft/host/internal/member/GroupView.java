@@ -13,7 +13,6 @@ import dev.keelraft.model.RaftRole;
 import dev.keelraft.model.SoftState;
 import java.lang.System.Logger.Level;
 import java.util.List;
-import java.util.function.LongConsumer;
 
 /**
  * What this member knows of its group: the term, who leads, and the members. Other threads see it as a
@@ -72,7 +71,6 @@ public final class GroupView {
 
     private volatile GroupStatus status;
     private volatile boolean wasMember;
-    private volatile LongConsumer removalListener = member -> {};
 
     /** Begins with what the log has, and without members. */
     public GroupView(GroupContext context) {
@@ -240,6 +238,7 @@ public final class GroupView {
         if (leads()) {
             context.scheduler().noLongerLeads();
         }
+        boolean isNews = leader != NodeId.NONE || soft.lead() != NodeId.NONE;
         leader = soft.lead();
         leaderTerm = term;
         if (leads()) {
@@ -253,7 +252,9 @@ public final class GroupView {
         context.host().listener().leaderChanged(context.group(), term, leader);
         publish();
         // A start with many groups would log thousands of lines, while clients wait.
-        context.log(context.loop().hasManyGroups() ? Level.DEBUG : Level.INFO, "term " + term + ": " + whoLeads());
+        context.log(
+                context.loop().hasManyGroups() || !isNews ? Level.DEBUG : Level.INFO,
+                "term " + term + ": " + whoLeads());
         return leader != NodeId.NONE;
     }
 
@@ -302,16 +303,6 @@ public final class GroupView {
                 ? all
                 : all.stream().filter(member -> !neverPromoted.contains(member)).toList();
         publish();
-    }
-
-    /** Sets who hears of each new removal, before the status shows it. Any thread. */
-    public void onRemoval(LongConsumer listener) {
-        removalListener = listener;
-    }
-
-    /** Notes the removal of a member by an entry that is not {@linkplain #isHistory history}. */
-    public void removed(long member) {
-        removalListener.accept(member);
     }
 
     /** Lets other threads see what this class knows now. */

@@ -50,6 +50,9 @@ public final class MovedMembers {
     /** What members have said since the last tick, or before a group had them. */
     private final Map<Long, String> told = new ConcurrentSkipListMap<>();
 
+    /** Where members that were not connected have answered a call. Such an address is used while it works, and never stored. */
+    private final Map<Long, String> detours = new TreeMap<>();
+
     private Map<Long, String> stored = Map.of();
     private int ticks;
 
@@ -73,6 +76,24 @@ public final class MovedMembers {
         if (!greeting.address().isEmpty() && !greeting.hasLostData()) {
             told.put(member, greeting.address());
         }
+    }
+
+    /** Notes that a member has answered at an address, which may be the stale name of another one. */
+    public synchronized void answered(long member, String address) {
+        String usual = moved.getOrDefault(member, stored.getOrDefault(member, address));
+        if (!usual.equals(address) && !transport.isReachable(member) && detours.putIfAbsent(member, address) == null) {
+            tellTransport();
+        }
+    }
+
+    private void checkDetour(long member, String address) {
+        var unused = transport.probe(member, address).thenAccept(answers -> {
+            synchronized (this) {
+                if ((!answers || address.equals(stored.get(member))) && detours.remove(member, address)) {
+                    tellTransport();
+                }
+            }
+        });
     }
 
     private void take(long member, String address) {
@@ -108,6 +129,7 @@ public final class MovedMembers {
         }
         stored = addresses;
         moved.keySet().retainAll(addresses.keySet());
+        detours.keySet().retainAll(addresses.keySet());
         doubted.keySet().retainAll(addresses.keySet());
         tellTransport();
     }
@@ -125,6 +147,7 @@ public final class MovedMembers {
     private void tellTransport() {
         Map<Long, String> addresses = new HashMap<>(stored);
         addresses.putAll(moved);
+        addresses.putAll(detours);
         transport.members(addresses);
     }
 
@@ -151,6 +174,7 @@ public final class MovedMembers {
             }
         });
         if (ticks++ % pauseTicks == 0) {
+            new TreeMap<>(detours).forEach(this::checkDetour);
             given.forEach((member, address) -> {
                 String known = doubted.getOrDefault(member, address);
                 if (!known.equals(address) && isWorthTrying(member) && probing.add(member)) {

@@ -1,10 +1,12 @@
 package dev.keelraft.host.internal.node;
 
-import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.keelraft.host.GroupMember;
-import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.Transport;
+import dev.keelraft.host.internal.group.MemberChanges.Goal;
+import dev.keelraft.host.internal.group.MemberChanges.Wish;
+import dev.keelraft.host.internal.loop.GroupHandle;
 import dev.keelraft.host.internal.member.Greetings;
 import dev.keelraft.host.internal.member.HostParts;
 import dev.keelraft.host.internal.protocol.Hindrance;
@@ -15,16 +17,13 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
- * Adds a process that asks to join, on the leader. It removes only a member whose address another process has taken
- * over. Any thread.
+ * Adds a process that asks to join, on the leader. The log says which members were removed or demoted. The addresses
+ * that the operator has configured say which member a process replaces: a probe only delays a join. Any thread.
  */
 final class Admission {
     /** A process that needs longer asks again, and the change continues where it has stopped. */
@@ -32,128 +31,129 @@ final class Admission {
 
     private static final Logger LOG = System.getLogger(Admission.class.getName());
 
-    private final RaftGroup<?> group;
+    /** A change that is under way. */
+    private record Change(Optional<GroupMember> old, CompletableFuture<?> done) {}
+
+    private final GroupHandle group;
     private final Transport transport;
     private final Greetings greetings;
     private final CommandLine line;
+    private final Map<Long, Change> admitted = new ConcurrentHashMap<>();
 
-    /** The processes whose change is under way. */
-    private final Set<Long> admitted = ConcurrentHashMap.newKeySet();
-
-    /** The processes that are known to have been members. A late query, or one of release 0.4.0, does not say so. */
-    private final Set<List<Long>> added = ConcurrentHashMap.newKeySet();
-
-    /** The last process that has asked to join, by its member. */
-    private final Map<Long, Long> asking = new ConcurrentHashMap<>();
-
-    Admission(RaftGroup<?> group, HostParts parts, CommandLine line) {
+    Admission(GroupHandle group, HostParts parts, CommandLine line) {
         this.line = line;
-        this.group = group.withTimeout(TIMEOUT);
+        this.group = group;
         this.transport = parts.transport();
         this.greetings = parts.greetings();
-    }
-
-    /** Notes a query, also on a follower: it may lead when the process asks again. */
-    void heard(Query query) {
-        if (query.joins()) {
-            asking.put(query.member(), query.sender().greeting().process());
-        }
-    }
-
-    /** Notes a removal. The process of that member may never have heard that it was added. */
-    void removed(long member) {
-        Long process = asking.remove(member);
-        if (process != null) {
-            added.add(List.of(member, process));
-        }
     }
 
     /** Begins or continues to add a process. Returns the reason for a refusal, or an empty text. */
     CompletableFuture<String> admit(Query query) {
         long member = query.member();
         String address = query.address();
-        List<Long> process = List.of(member, query.sender().greeting().process());
         Optional<GroupMember> present = group.status().members().stream()
                 .filter(each -> each.id() == member)
                 .findFirst();
-        if (present.isPresent()) {
-            added.add(process);
-        } else if (query.wasAdded() || added.contains(process)) {
-            return CompletableFuture.completedFuture("it was removed while it joined. Its next start joins again");
+        // The history lacks the removals from before its format.
+        if (group.history().removed().contains(member) || (present.isEmpty() && query.wasAdded())) {
+            return completedFuture("it was removed while it joined. Its next start joins again");
         }
         if (InitialMembers.isWildcard(address)) {
-            return CompletableFuture.completedFuture("no other machine can reach it at " + address);
+            return completedFuture("no other machine can reach it at " + address);
         }
-        // A change for a voter could only take back a removal that the operator is making just now.
-        if (admitted.contains(member) || present.filter(GroupMember::isVoter).isPresent()) {
-            return CompletableFuture.completedFuture("");
+        Change change = admitted.get(member);
+        if (change != null && change.old.filter(this::isConnected).isPresent()) {
+            change.done.cancel(false);
         }
-        return transport.probe(member, address).thenCombine(takenOver(member, address), (answers, taken) -> {
-            if (!answers) {
-                return "the leader does not reach this process at " + address
-                        + "; another process may have that address";
-            }
-            // A learner at this address is what an earlier process has left, and goes first.
-            Optional<GroupMember> old = group.status().members().stream()
-                    .filter(taken::contains)
-                    .min(Comparator.comparing(GroupMember::isVoter))
-                    .or(() -> displaced(member, address));
-            if (old.isPresent() && !taken.contains(old.get()) && !admitted.isEmpty()) {
-                // Another process may be replacing the same member.
-                return "";
-            }
-            if (old.isPresent() && isConnected(old.get())) {
-                return "member " + old.get().id() + " has the address " + address + " too, and is still connected";
-            }
-            if (old.isEmpty() && present.isEmpty() && isFull()) {
-                return new Hindrance(Hindrance.Reason.TOO_MANY_VOTERS, member).toString();
-            }
-            if (admitted.add(member)) {
-                LOG.log(
-                        Level.INFO,
-                        "member " + member + " joins at " + address
-                                + old.map(other -> ", in place of member " + other.id())
-                                        .orElse(""));
-                var change = added.contains(process) ? resume(member, address, old) : change(member, address, old);
-                var unused = change.whenComplete((members, failure) -> {
-                    admitted.remove(member);
-                    LOG.log(Level.INFO, failure == null ? describe(members) : describe(member, failure));
-                });
-            }
+        if (change != null || present.filter(GroupMember::isVoter).isPresent() || isDemoted(member)) {
+            return completedFuture("");
+        }
+        return transport
+                .probe(member, address)
+                .thenCombine(
+                        findAlias(member),
+                        (answers, alias) -> answers
+                                ? decide(member, address, present.isPresent(), alias)
+                                : "the leader does not reach this process at " + address
+                                        + "; another process may have that address");
+    }
+
+    private synchronized String decide(long member, String address, boolean isLearner, Optional<GroupMember> alias) {
+        // A learner at this address is what an earlier process has left, and goes first.
+        Optional<GroupMember> owner = others(member)
+                .filter(other -> hasAddress(other, address))
+                .min(Comparator.comparing(GroupMember::isVoter));
+        Optional<GroupMember> old = owner.or(() -> displaced(member, address));
+        // Another process may be replacing the displaced member.
+        if (admitted.containsKey(member) || (!old.equals(owner) && !admitted.isEmpty())) {
             return "";
+        }
+        if (old.isPresent() && isConnected(old.get())) {
+            return "member " + old.get().id() + " has the address " + address + " too, and is still connected";
+        }
+        if (old.isEmpty() && alias.isPresent()) {
+            return "the address " + alias.get().address() + " of the absent member "
+                    + alias.get().id()
+                    + " leads to this process. Start that member, or wait until its name is current. If this process replaces it, run: keel-tool remove "
+                    + alias.get().id();
+        }
+        if (old.isEmpty() && !isLearner && isFull()) {
+            return new Hindrance(Hindrance.Reason.TOO_MANY_VOTERS, member).toString();
+        }
+        begin(member, address, old);
+        return "";
+    }
+
+    private void begin(long member, String address, Optional<GroupMember> old) {
+        long replaced = old.map(GroupMember::id).orElse(0L);
+        LOG.log(
+                Level.INFO,
+                "member " + member + " joins at " + address
+                        + (old.isEmpty() ? "" : ", in place of member " + replaced));
+        CompletableFuture<List<GroupMember>> done =
+                old.isPresent() && !old.get().isVoter() && !isDemoted(replaced)
+                        ? group.remove(replaced, TIMEOUT)
+                        : group.change(new Wish(member, Goal.JOINED, replaced, address, List.of()), true, TIMEOUT);
+        admitted.put(member, new Change(old, done));
+        var unused = done.whenComplete((members, failure) -> {
+            admitted.remove(member);
+            LOG.log(
+                    Level.INFO,
+                    failure == null
+                            ? "the members are now "
+                                    + members.stream()
+                                            .map(each -> each.id() + " at " + each.address())
+                                            .toList()
+                            : "member " + member + " has not joined yet: "
+                                    + (done.isCancelled() ? "the old member is back" : failure.getMessage()));
         });
     }
 
-    private static String describe(List<GroupMember> members) {
-        return "the members are now "
-                + members.stream()
-                        .map(each -> each.id() + " at " + each.address())
-                        .toList();
+    /* A member may have told this one a new address that the group has not stored yet. */
+    private boolean hasAddress(GroupMember member, String address) {
+        String told = InitialMembers.normal(greetings.of(member.id()).address());
+        return InitialMembers.normal(member.address()).equals(address)
+                && (told.isEmpty() || told.equals(address) || isConnected(member));
     }
 
-    private static String describe(long member, Throwable failure) {
-        Throwable cause = failure instanceof CompletionException ? requireNonNull(failure.getCause()) : failure;
-        return "member " + member + " has not joined yet: " + cause.getMessage();
+    /** Returns an absent member whose address leads to a new process. That is another spelling, or a stale name. */
+    private CompletableFuture<Optional<GroupMember>> findAlias(long member) {
+        return others(member)
+                .filter(other -> !isConnected(other))
+                .map(other -> transport
+                        .probe(member, other.address())
+                        .thenApply(leads -> Optional.of(other).filter(any -> leads)))
+                .reduce(
+                        completedFuture(Optional.empty()),
+                        (one, next) -> one.thenCombine(next, (a, b) -> a.or(() -> b)));
     }
 
-    /** Returns the members whose address leads to a new process. It may spell the address in another way. */
-    private CompletableFuture<List<GroupMember>> takenOver(long member, String address) {
-        List<GroupMember> others = group.status().members().stream()
-                .filter(other -> other.id() != member)
-                .toList();
-        Map<Long, CompletableFuture<Boolean>> probes = new TreeMap<>();
-        for (GroupMember other : others) {
-            boolean isSame = InitialMembers.normal(other.address()).equals(address);
-            probes.put(
-                    other.id(),
-                    isSame || isConnected(other)
-                            ? CompletableFuture.completedFuture(isSame)
-                            : transport.probe(member, other.address()));
-        }
-        return CompletableFuture.allOf(probes.values().toArray(CompletableFuture<?>[]::new))
-                .thenApply(all -> others.stream()
-                        .filter(other -> requireNonNull(probes.get(other.id())).join())
-                        .toList());
+    private Stream<GroupMember> others(long member) {
+        return group.status().members().stream().filter(other -> other.id() != member);
+    }
+
+    private boolean isDemoted(long member) {
+        return group.history().demoted().contains(member);
     }
 
     /**
@@ -161,9 +161,7 @@ final class Admission {
      * to another address with its data, unless the joining process takes the last free address of the list.
      */
     private Optional<GroupMember> displaced(long joining, String address) {
-        List<GroupMember> members = group.status().members().stream()
-                .filter(member -> member.id() != joining)
-                .toList();
+        List<GroupMember> members = others(joining).toList();
         List<String> used = members.stream()
                 .filter(this::isConnected)
                 .map(member -> greetings.of(member.id()).address())
@@ -187,20 +185,6 @@ final class Admission {
     /* The leader would refuse the vote anyway. But a learner is ready, and would hide the problem from the operator. */
     private boolean isFull() {
         Stream<Long> members = group.status().members().stream().map(GroupMember::id);
-        return Stream.concat(members, admitted.stream()).distinct().count() >= line.maxVoters();
-    }
-
-    /* A removal may come first. Neither a move nor a change without an address adds the member again. */
-    private CompletableFuture<List<GroupMember>> resume(long member, String address, Optional<GroupMember> old) {
-        return group.move(member, address).thenCompose(moved -> change(member, "", old));
-    }
-
-    private CompletableFuture<List<GroupMember>> change(long member, String address, Optional<GroupMember> old) {
-        if (old.isEmpty()) {
-            return group.add(member, address);
-        }
-        return old.get().isVoter()
-                ? group.replace(old.get().id(), member, address)
-                : group.remove(old.get().id());
+        return Stream.concat(members, admitted.keySet().stream()).distinct().count() >= line.maxVoters();
     }
 }

@@ -11,8 +11,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Calls each known address at which no member is connected, while this member runs. An empty process there does not
- * bootstrap then. A member there has moved: both learn each other's address, and the group stores it. Belongs to the
- * thread of the {@link Node}.
+ * bootstrap then. A member there has moved, or the name is stale. Both tell each other their configured addresses, and
+ * the group stores only those. Belongs to the thread of the {@link Node}.
  */
 final class Beacon {
     /** Half of the time for which empty processes listen before they bootstrap. */
@@ -43,18 +43,23 @@ final class Beacon {
             return;
         }
         GroupStatus status = own.group.status();
-        Query query = own.query(false, own.wasMember());
+        Query query = own.query(false, own.handle.wasMember());
         for (String address : addressesToCall(status)) {
             var unused = surroundings
                     .ask(address, query)
                     .thenAccept(reply -> surroundings.later(0, () -> {
                         if (query.accepts(reply)) {
-                            own.heard(reply.sender());
+                            own.parts
+                                    .greetings()
+                                    .answered(
+                                            reply.sender().member(),
+                                            reply.sender().greeting(),
+                                            address);
                             reply.members().forEach(member -> named.add(member.address()));
                         }
                     }));
         }
-        if (storing.isDone()) {
+        if (storing.isDone() && status.leader() != 0) {
             storeAddresses(status);
         }
         warnOf(status.members().stream().filter(GroupMember::isVoter).count());
@@ -81,7 +86,10 @@ final class Beacon {
     /* A quiescent group stores no address by itself, and a replacement is found by the stored one. */
     private void storeAddresses(GroupStatus status) {
         for (GroupMember member : status.members()) {
-            Optional<String> moved = own.parts.moved().addressOf(member.id());
+            Optional<String> moved = own.parts
+                    .moved()
+                    .addressOf(member.id())
+                    .filter(own.parts.greetings().of(member.id()).address()::equals);
             if (moved.isPresent() && !moved.get().equals(member.address())) {
                 storing = own.group.move(member.id(), moved.get());
             }

@@ -74,8 +74,9 @@ final class EmptyStart {
     }
 
     private Optional<Plan> join(Round round, List<Standing> existing) {
-        List<Standing> wanted =
-                existing.stream().filter(reply -> reply.isFor(line)).toList();
+        List<Standing> wanted = existing.stream()
+                .filter(reply -> reply.isWitness() && reply.isFor(line))
+                .toList();
         for (Standing reply : wanted) {
             List<Standing> same = wanted.stream().filter(reply::mayShareCluster).toList();
             // One reply may come from a reused IP address. The own cluster usually has a similar list.
@@ -88,11 +89,14 @@ final class EmptyStart {
                         new WalIdentity(reply.cluster(), id),
                         reply.sender().identity(),
                         false,
-                        round.addressesIn(same.stream())));
+                        round.addressesIn(same.stream()),
+                        true));
             }
         }
         return waits("it is for cluster " + line.cluster() + ", and its initial members lead to "
-                + existing.stream().map(Standing::clusterName).toList());
+                + existing.stream()
+                        .map(reply -> reply.isWitness() ? reply.clusterName() : "a process without data")
+                        .toList());
     }
 
     /* A majority of the initial members would not be enough: it can be a minority of a cluster that has grown. */
@@ -131,7 +135,7 @@ final class EmptyStart {
                     Level.INFO,
                     "all initial members are empty: this process bootstraps cluster " + line.cluster()
                             + " with the identity " + identity + " as member " + id);
-            return new Plan(new WalIdentity(line.cluster(), id), identity, true, line.initial());
+            return new Plan(new WalIdentity(line.cluster(), id), identity, true, line.initial(), true);
         });
     }
 

@@ -3,7 +3,6 @@ package dev.keelraft.host.internal.node;
 import dev.keelraft.host.GroupStatus;
 import dev.keelraft.host.MemberRemovedException;
 import java.io.IOException;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
@@ -18,7 +17,14 @@ final class Joining {
     private final Set<String> known;
     private final CompletableFuture<Throwable> failed;
     private final Notes notes = new Notes();
+
+    /** Whether a removal can only be later than the start of this process. */
+    private boolean isConfirmed;
+
     private boolean wasMember;
+
+    /** The commit index at the last round. */
+    private long commit = Long.MAX_VALUE;
 
     /**
      * Asks nothing yet.
@@ -31,61 +37,79 @@ final class Joining {
             CommandLine line,
             RunningMember own,
             Set<String> known,
+            boolean isConfirmed,
             CompletableFuture<Throwable> failed) {
         this.surroundings = surroundings;
         this.line = line;
         this.own = own;
         this.known = known;
+        this.isConfirmed = isConfirmed;
         this.failed = failed;
     }
 
-    /* A member that is removed later stays idle. If its process ended, a supervisor would bring it back at once. */
     void follow() {
-        // A round takes seconds, and can miss a leader that soon removes this member.
-        wasMember |= own.wasMember();
+        wasMember |= own.handle.wasMember();
         GroupStatus status = own.group.status();
         if (own.ended.isDone()) {
-            if (own.isRemoved() && !wasMember) {
-                failed.complete(own.ended.join().orElseThrow());
+            if (own.isRemoved()) {
+                removed();
             }
             return;
         }
-        if (wasMember && status.members().stream().anyMatch(member -> member.id() == own.id() && member.isVoter())) {
+        // A leader of an earlier release would undo a removal or a demotion, and the log may not be applied yet.
+        boolean isCurrent = wasMember && status.appliedIndex() >= commit;
+        commit = status.commitIndex();
+        if (isCurrent && hasItsRole()) {
             return;
         }
-        boolean wasMemberBefore = wasMember;
-        // A former member must not ask under its old id, and its log may not be applied yet.
-        boolean joins = own.id() >= EmptyStart.FIRST_DRAWN
-                && (status.commitIndex() == 0 || (wasMember && status.appliedIndex() == status.commitIndex()));
+        boolean joins = own.id() >= EmptyStart.FIRST_DRAWN && (commit == 0 || isCurrent);
         Round.ask(surroundings, known, own.query(joins, wasMember), round -> false, round -> {
-            if (continuesAfter(round, wasMemberBefore)) {
+            own.findAddress(round);
+            if (continuesAfter(round)) {
                 surroundings.later(Node.PAUSE_MILLIS, this::follow);
             }
         });
     }
 
-    private boolean continuesAfter(Round round, boolean wasMemberBefore) {
+    private boolean hasItsRole() {
+        return own.handle.confState().voters().contains(own.id())
+                || own.handle.history().demoted().contains(own.id());
+    }
+
+    private boolean continuesAfter(Round round) {
         known.addAll(round.addressesIn(round.own()).values());
         round.own().map(Standing::refusal).filter(text -> !text.isEmpty()).forEach(notes::waits);
-        Optional<Standing> current = round.current();
-        boolean isMember = current.flatMap(reply -> reply.member(own.id())).isPresent();
-        wasMember |= isMember || own.wasMember();
-        if (wasMember) {
-            return isMember || !wasMemberBefore || current.isEmpty();
+        wasMember |= round.confirmed().isPresent() || own.handle.wasMember();
+        if (round.current().anyMatch(reply -> showsRemoval(reply, round.query()))) {
+            removed();
+            return false;
         }
-        GroupStatus status = own.group.status();
-        if (round.query().joins()) {
+        if (round.query().joins() && !wasMember) {
+            isConfirmed |= round.current().findAny().isPresent();
             round.otherClusterOf(line)
                     .filter(other -> other.isFor(line))
                     .ifPresent(other -> failed.complete(new IOException("the initial members now lead to "
                             + other.clusterName() + ", and not to the one that this process has asked to join")));
-        } else if (current.filter(reply -> reply.isAfter(
-                        status.term(), status.commitIndex(), own.parts.lost().all()))
-                .filter(reply ->
-                        reply.sender().identity().matches(round.query().sender().identity()))
-                .isPresent()) {
-            failed.complete(new MemberRemovedException(own.id(), Node.GROUP));
         }
         return !failed.isDone();
+    }
+
+    private boolean showsRemoval(Standing reply, Query query) {
+        GroupStatus status = own.group.status();
+        if (query.joins() || query.wasAdded()) {
+            return reply.wasRemoved()
+                    || (query.wasAdded() && reply.member(own.id()).isEmpty());
+        }
+        return reply.member(own.id()).isEmpty()
+                && reply.isAfter(
+                        status.term(), status.commitIndex(), own.parts.lost().all())
+                && reply.sender().identity().matches(query.sender().identity());
+    }
+
+    /* A member that is removed after its start stays idle. If its process ended, a supervisor would bring it back at once. */
+    private void removed() {
+        if (!isConfirmed && !wasMember) {
+            failed.complete(new MemberRemovedException(own.id(), Node.GROUP));
+        }
     }
 }

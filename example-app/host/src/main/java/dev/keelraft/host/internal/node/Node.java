@@ -1,8 +1,8 @@
 package dev.keelraft.host.internal.node;
 
-import dev.keelraft.host.GroupMember;
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RaftHost;
+import dev.keelraft.host.internal.disk.FormerData;
 import dev.keelraft.host.internal.disk.IdentityFile;
 import dev.keelraft.host.internal.member.NodeMembers;
 import dev.keelraft.host.internal.protocol.ClusterIdentity;
@@ -10,6 +10,7 @@ import dev.keelraft.host.internal.protocol.Greeting;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalIdentity;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -60,8 +61,14 @@ public final class Node {
      * How a member starts.
      *
      * @param identity what a new directory gets before the host opens
+     * @param isConfirmed whether the member is known not to be removed at this start
      */
-    record Plan(WalIdentity owner, ClusterIdentity identity, boolean bootstraps, Map<Long, String> members) {}
+    record Plan(
+            WalIdentity owner,
+            ClusterIdentity identity,
+            boolean bootstraps,
+            Map<Long, String> members,
+            boolean isConfirmed) {}
 
     private final Surroundings surroundings;
     private final CommandLine line;
@@ -119,14 +126,10 @@ public final class Node {
         Query query = stored == null
                 ? new Query(line.cluster(), 0, line.address(), false, sender(ClusterIdentity.NONE))
                 : new Query(
-                        stored.own().clusterId(),
-                        stored.own().memberId(),
-                        line.address(),
-                        false,
-                        sender(stored.identity()));
-        Round.ask(surroundings, known, query, round -> storedAddressIn(round).equals(line.address()), round -> {
+                        stored.own.clusterId(), stored.own.memberId(), line.address(), false, sender(stored.identity));
+        Round.ask(surroundings, known, query, this::isAtStoredAddress, round -> {
             try {
-                String address = ownAddressIn(round);
+                String address = line.addressIn(round);
                 Optional<Plan> plan = stored == null ? beginEmpty(round, address) : restart(stored, round, address);
                 if (plan.isPresent()) {
                     open(plan.get(), address);
@@ -143,52 +146,44 @@ public final class Node {
         return new Sender(line.cluster(), 0, Greeting.of(identity, process));
     }
 
-    /** Returns the address that the cluster has for the member that asks; empty if no leader has confirmed one. */
-    private static String storedAddressIn(Round round) {
-        return round.current()
-                .flatMap(reply -> reply.member(round.query().member()))
-                .map(GroupMember::address)
-                .orElse("");
-    }
-
-    /* The list may spell the address in another way. */
-    private String ownAddressIn(Round round) {
-        return line.initial().values().stream()
-                .filter(listed -> isAt(listed, round))
-                .findFirst()
-                .orElse(InitialMembers.isWildcard(line.address()) ? "" : line.address());
-    }
-
-    private boolean isAt(String address, Round round) {
-        return round.at(List.of(address)).anyMatch(reply -> reply.process() == process);
+    private boolean isAtStoredAddress(Round round) {
+        return round.confirmed()
+                .filter(member -> member.address().equals(line.address()))
+                .isPresent();
     }
 
     private Optional<Plan> beginEmpty(Round round, String address) {
         emptyStart.ageCalls();
-        if (isAt(address, round)) {
+        if (round.isOwnAddress(address)) {
             return emptyStart.decide(round, address);
         }
         notes.waits(
                 address.isEmpty()
                         ? "no other machine can reach it at " + line.address()
-                                + ". Give it its name or IP address, and pass the wildcard to listen"
+                                + ", and the list does not show its address for certain. Give it its name or IP address, and pass the wildcard to listen"
                         : "its own address " + address + " does not reach this process: "
                                 + round.problems().getOrDefault(address, "another process answers there"));
         return Optional.empty();
     }
 
     private Optional<Plan> restart(Restart stored, Round round, String address) throws IOException {
-        // If this directory is a copy, the original answers there.
-        String before = storedAddressIn(round);
-        if (!before.isEmpty() && known.add(before)) {
+        // The original of a copy, or the member that can prove a removal, may not be in the list.
+        if ((!isAtStoredAddress(round)
+                        && known.addAll(round.addressesIn(round.current()).values()))
+                || stored.mayBeCopy(round)) {
             return Optional.empty();
         }
-        Optional<Plan> plan = stored.decide(round, address);
-        if (plan.isEmpty()) {
+        if (stored.isOut(round)) {
+            notes.log(
+                    Level.INFO,
+                    "member " + stored.own.memberId()
+                            + " is not in the cluster. This process moves its data to a folder former, and joins as a new member");
+            surroundings.setDataAside();
             restart = null;
             emptyStart.forbidBootstrap();
+            return Optional.empty();
         }
-        return plan;
+        return Optional.of(stored.planFor(round, address));
     }
 
     private void open(Plan plan, String address) throws IOException {
@@ -209,7 +204,7 @@ public final class Node {
         running = member;
         started.complete(true);
         new Beacon(surroundings, line, member).call();
-        new Joining(surroundings, line, member, known, failed).follow();
+        new Joining(surroundings, line, member, known, plan.isConfirmed, failed).follow();
     }
 
     /** Notes that the transport of a member has called before the host runs. Any thread. */
@@ -234,6 +229,16 @@ public final class Node {
             surroundings.later(0, () -> emptyStart.calledBy(query.address()));
         }
         return CompletableFuture.completedFuture(new Standing(
-                process, line.cluster(), line.list(), false, false, 0, 0, List.of(), "", sender(ClusterIdentity.NONE)));
+                process,
+                line.cluster(),
+                line.list(),
+                false,
+                false,
+                0,
+                0,
+                List.of(),
+                "",
+                sender(ClusterIdentity.NONE),
+                false));
     }
 }

@@ -7,10 +7,20 @@ import java.lang.System.Logger.Level;
 final class Notes {
     private static final Logger LOG = System.getLogger(Node.class.getName());
 
+    /** The reasons to wait change quickly while other processes start. */
+    private static final int QUIET_ROUNDS = 20;
+
     private String last = "";
+    private int quietRounds;
 
     void waits(String reason) {
-        log(Level.INFO, "this process waits: " + reason);
+        String text = "this process waits: " + reason;
+        if (quietRounds > 0) {
+            quietRounds--;
+        } else if (!text.equals(last)) {
+            quietRounds = QUIET_ROUNDS;
+            log(Level.INFO, text);
+        }
     }
 
     void log(Level level, String text) {

@@ -1,6 +1,6 @@
 package dev.keelraft.host.internal.node;
 
-import dev.keelraft.host.internal.protocol.ClusterIdentity;
+import dev.keelraft.host.GroupMember;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -52,20 +52,33 @@ record Round(Query query, Map<String, Standing> replies, Map<String, String> pro
         return replies.values().stream().filter(query::accepts);
     }
 
-    /** Returns one of those whose members a leader has just confirmed. */
-    Optional<Standing> current() {
-        ClusterIdentity identity = query.sender().identity();
-        List<Standing> all = own().filter(Standing::isCurrent).toList();
-        return all.stream()
-                .filter(reply -> identity.matches(reply.sender().identity()))
-                .findFirst()
-                .or(() -> all.stream().findFirst());
+    /** Returns those whose members a leader has just confirmed. */
+    Stream<Standing> current() {
+        return own().filter(Standing::isCurrent);
+    }
+
+    /** Returns the member that has asked, if one of those has it. */
+    Optional<GroupMember> confirmed() {
+        return current().flatMap(reply -> reply.member(query.member()).stream()).findFirst();
+    }
+
+    /** Returns whether the process that has asked has answered at an address. */
+    boolean isOwnAddress(String address) {
+        return at(List.of(address))
+                .anyMatch(reply -> reply.process() == query.sender().greeting().process());
+    }
+
+    /** Returns whether the member that has answered at an address has that address in the group. */
+    boolean leadsToItsMember(String address) {
+        return at(List.of(address))
+                .flatMap(reply -> reply.member(reply.sender().member()).stream())
+                .anyMatch(member -> member.address().equals(address));
     }
 
     /** Returns a cluster that the list leads to, if it does not lead to that of the member that has asked. */
     Optional<Standing> otherClusterOf(CommandLine line) {
         List<Standing> listed = at(line.initial().values())
-                .filter(reply -> reply.exists()
+                .filter(reply -> reply.isWitness()
                         && reply.process() != query.sender().greeting().process())
                 .toList();
         return listed.stream().anyMatch(query::accepts)

@@ -5,10 +5,13 @@ import dev.keelraft.host.GroupStatus;
 import dev.keelraft.host.MemberRemovedException;
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.internal.loop.GroupAccess;
+import dev.keelraft.host.internal.loop.GroupHandle;
 import dev.keelraft.host.internal.member.HostAccess;
 import dev.keelraft.host.internal.member.HostParts;
+import dev.keelraft.model.ConfState;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -18,10 +21,11 @@ final class RunningMember {
     private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(1);
 
     final RaftGroup<?> group;
+    final GroupHandle handle;
     final HostParts parts;
 
     /** Empty if the process has no address that others could use. */
-    final String address;
+    volatile String address;
 
     /** Each call of {@link RaftGroup#ended} leaves a future with the group until that ends, so all share this one. */
     final CompletableFuture<Optional<Throwable>> ended;
@@ -35,8 +39,10 @@ final class RunningMember {
         this.address = address;
         this.ended = group.ended();
         this.line = line;
-        this.admission = new Admission(group, parts, line);
-        GroupAccess.parts().handleOf(group).onRemoval(admission::removed);
+        this.handle = GroupAccess.parts().handleOf(group);
+        this.admission = new Admission(handle, parts, line);
+        // The order of the list may suggest another address.
+        parts.greetings().started(Map.of(id(), address));
     }
 
     long id() {
@@ -47,9 +53,12 @@ final class RunningMember {
         return ended.getNow(Optional.empty()).orElse(null) instanceof MemberRemovedException;
     }
 
-    /** Returns whether a leader has treated it as a member since its start. */
-    boolean wasMember() {
-        return GroupAccess.parts().handleOf(group).wasMember();
+    /** Lets a member with a wildcard take its address from the list, as soon as that is certain. */
+    void findAddress(Round round) {
+        if (address.isEmpty()) {
+            address = line.addressIn(round);
+            parts.greetings().started(Map.of(id(), address));
+        }
     }
 
     Query query(boolean joins, boolean wasAdded) {
@@ -61,29 +70,36 @@ final class RunningMember {
         return new Sender(line.cluster(), id(), parts.greetings().own());
     }
 
-    void heard(Sender other) {
-        parts.greetings().told(other.member(), other.greeting());
-    }
-
     CompletableFuture<Standing> reply(Query query) {
-        Standing unconfirmed = standing(false, "");
+        Standing unconfirmed = standing(query, false, "");
         if (query.member() == 0 || !query.accepts(unconfirmed)) {
             return CompletableFuture.completedFuture(unconfirmed);
         }
-        if (unconfirmed.sender().identity().matches(query.sender().identity())) {
-            heard(query.sender());
+        if (unconfirmed.sender().identity().matches(query.sender().identity()) || hasKnownDirectory(query.sender())) {
+            parts.greetings().told(query.sender().member(), query.sender().greeting());
         }
-        admission.heard(query);
+
         long leader = group.status().leader();
         CompletableFuture<Boolean> confirmed = leader != 0
                 ? group.withTimeout(CONFIRMATION_TIMEOUT).read(any -> true).exceptionally(failure -> false)
                 : CompletableFuture.completedFuture(false);
         CompletableFuture<String> refusal =
-                query.joins() && leader == id() ? admission.admit(query) : CompletableFuture.completedFuture("");
-        return confirmed.thenCombine(refusal, this::standing);
+                confirmed.thenCompose(isCurrent -> isCurrent && query.joins() && leader == id()
+                        ? admission.admit(query)
+                        : CompletableFuture.completedFuture(""));
+        return confirmed.thenCombine(refusal, (isCurrent, text) -> standing(query, isCurrent, text));
     }
 
-    private Standing standing(boolean isCurrent, String refusal) {
+    /* A member that was away during an upgrade has no identity. The group knows no directories before its first command. */
+    private boolean hasKnownDirectory(Sender other) {
+        ConfState members = handle.confState();
+        long known = members.incarnation(other.member());
+        return known == 0
+                ? members.voters().contains(other.member())
+                : known == other.greeting().directory();
+    }
+
+    private Standing standing(Query query, boolean isCurrent, String refusal) {
         GroupStatus status = group.status();
         List<GroupMember> members = Stream.concat(status.members().stream(), group.replicas().stream())
                 .map(member -> new GroupMember(
@@ -100,6 +116,7 @@ final class RunningMember {
                 status.commitIndex(),
                 members,
                 refusal,
-                sender);
+                sender,
+                handle.history().removed().contains(query.member()));
     }
 }

@@ -20,6 +20,7 @@ import java.util.stream.Stream;
  * @param isCurrent whether a leader has just confirmed the members
  * @param members with the replicas
  * @param refusal why the process that asks cannot join; empty if there is no such reason
+ * @param wasRemoved whether the member that asks was removed. Releases before 0.6.0 do not say
  */
 public record Standing(
         long process,
@@ -31,7 +32,8 @@ public record Standing(
         long commit,
         List<GroupMember> members,
         String refusal,
-        Sender sender) {
+        Sender sender,
+        boolean wasRemoved) {
     /** Returns whether an empty process with a command line may join this cluster, if its list leads here. */
     boolean isFor(CommandLine line) {
         // A restored cluster has another id than its command line, and release 0.4.0 tells only its list.
@@ -39,6 +41,11 @@ public record Standing(
                 || (sender.equals(Sender.UNKNOWN)
                         ? RestoredId.hasForm(cluster) && initialMembers.equals(line.list())
                         : sender.startedFor() == line.cluster());
+    }
+
+    /** Returns whether the process has a log of its cluster. One that waits to be added only repeats what it has heard. */
+    boolean isWitness() {
+        return commit > 0;
     }
 
     boolean listsAnyOf(Collection<String> addresses) {
@@ -81,6 +88,7 @@ public record Standing(
             out.writeBoolean(member.isVoter());
         }
         sender.write(out);
+        out.writeBoolean(wasRemoved);
     }
 
     public static Standing read(DataInputStream in) throws IOException {
@@ -97,6 +105,16 @@ public record Standing(
             members.add(new GroupMember(in.readLong(), in.readUTF(), in.readBoolean()));
         }
         return new Standing(
-                process, cluster, initialMembers, exists, isCurrent, term, commit, members, refusal, Sender.read(in));
+                process,
+                cluster,
+                initialMembers,
+                exists,
+                isCurrent,
+                term,
+                commit,
+                members,
+                refusal,
+                Sender.read(in),
+                in.available() > 0 && in.readBoolean());
     }
 }

@@ -18,7 +18,7 @@ import java.util.Optional;
  *
  * @param process a random number of this start
  * @param directory the incarnation of its log
- * @param hasLostData whether it knows that its directory is empty or outdated
+ * @param hasLostData whether it knows that its directory is empty or outdated, or no longer holds it
  * @param address where it expects the others to reach it; may be empty
  * @param givenUp the members that its rescues have given up
  * @param copy the last process that it has found to run on a copy of a running member's directory, or 0

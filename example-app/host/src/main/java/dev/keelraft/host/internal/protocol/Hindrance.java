@@ -24,7 +24,10 @@ public record Hindrance(Reason reason, long member) {
         TOO_MANY_VOTERS(
                 10,
                 "would be one voter too many: a cluster may have twice as many voters as initial members. Restart all"
-                        + " processes with clusterExists, or with a longer list");
+                        + " processes with clusterExists, or with a longer list"),
+        REMOVED(
+                11,
+                "was removed, and a node never gets its id back. Restart its process, which then joins under a new id");
 
         private final int number;
         private final String text;
@@ -37,7 +40,7 @@ public record Hindrance(Reason reason, long member) {
 
     /** Returns the answer to a change of the members. */
     public ProposalResult refusal(long leader) {
-        ProposalResult.Outcome outcome = reason == Reason.LOST
+        ProposalResult.Outcome outcome = reason == Reason.LOST || reason == Reason.REMOVED
                 ? ProposalResult.Outcome.CONF_CHANGE_INVALID
                 : ProposalResult.Outcome.CONF_CHANGE_PENDING;
         return new ProposalResult(outcome, reason.number, member, leader);

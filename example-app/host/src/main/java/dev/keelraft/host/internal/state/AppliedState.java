@@ -27,7 +27,7 @@ public final class AppliedState {
     private volatile ReplicatedState state;
     private long index;
     private long term;
-    private ConfState confState;
+    private volatile ConfState confState;
     private boolean hasAlwaysHadOneVoter;
 
     private volatile MemberHistory history;
@@ -97,7 +97,7 @@ public final class AppliedState {
         return term;
     }
 
-    /** Returns the members after the last applied entry. */
+    /** Returns the members after the last applied entry. Any thread. */
     public ConfState confState() {
         return confState;
     }

@@ -16,7 +16,7 @@ import java.util.TreeSet;
  * only those that it has replayed, so the history must never decide what an entry does.
  *
  * @param removed the former members
- * @param demoted the learners that were voters
+ * @param demoted the learners that were voters, or have replaced such a learner in one change
  * @param awaitsNotice see {@link AppliedState#awaitsNotice}
  */
 public record MemberHistory(Set<Long> removed, Set<Long> demoted, boolean awaitsNotice) {
@@ -27,9 +27,12 @@ public record MemberHistory(Set<Long> removed, Set<Long> demoted, boolean awaits
         Set<Long> gone = membersOf(before);
         gone.addAll(removed);
         gone.removeAll(membersOf(now));
+        boolean isInherited = !membersOf(now).containsAll(demoted);
         Set<Long> withoutVote = membersOf(now);
-        withoutVote.removeIf(id -> now.voters().contains(id)
-                || !(demoted.contains(id) || before.voters().contains(id)));
+        withoutVote.removeAll(now.voters());
+        withoutVote.removeIf(id -> membersOf(before).contains(id)
+                ? !demoted.contains(id) && !before.voters().contains(id)
+                : !isInherited);
         boolean hasVoterLeft = !now.isJoint()
                 && !(now.voters().containsAll(before.voters()) && now.voters().containsAll(before.votersOutgoing()));
         MemberHistory next = new MemberHistory(Set.copyOf(gone), Set.copyOf(withoutVote), awaitsNotice || hasVoterLeft);

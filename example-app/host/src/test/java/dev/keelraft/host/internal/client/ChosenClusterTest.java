@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.internal.protocol.ClusterIdentity;
 import dev.keelraft.host.internal.protocol.ClusterIdentity.Mark;
+import dev.keelraft.host.internal.protocol.Greeting;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ChosenClusterTest {
@@ -78,5 +80,24 @@ class ChosenClusterTest {
         cluster.shows(0, ClusterIdentity.NONE);
         cluster.shows(0, ClusterIdentity.of(new Mark(3, 0, 0xd, true)));
         assertThat(cluster.objection(0)).isPresent();
+    }
+
+    @Test
+    void a_member_without_an_identity_gets_no_request_unless_it_cannot_have_one() {
+        Greeting empty = Greeting.of(ClusterIdentity.NONE, 7);
+        cluster.greets(0, Greeting.of(OWN, 1));
+        cluster.greets(1, empty);
+        cluster.stopWaiting();
+        cluster.use();
+        cluster.served(0, 1);
+        assertThat(cluster.objection(1, 1)).isEmpty();
+        for (int position : List.of(0, 2)) {
+            cluster.greets(position, empty);
+            assertThat(cluster.objection(position, 1)).isPresent();
+            cluster.greets(position, Greeting.NONE);
+            assertThat(cluster.objection(position, 1)).as("release 0.4.0").isEmpty();
+            cluster.greets(position, Greeting.of(OWN, 8));
+            assertThat(cluster.objection(position, 1)).isEmpty();
+        }
     }
 }

@@ -10,6 +10,7 @@ import dev.keelraft.host.internal.disk.LostMembers;
 import dev.keelraft.host.internal.protocol.ClusterIdentity;
 import dev.keelraft.host.internal.protocol.Greeting;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -60,5 +61,11 @@ class CopiesTest {
         assertThat(copies.found()).isEqualTo(SECOND.process());
         assertThatThrownBy(() -> copies.refuseKnown(OWN, 2, SECOND))
                 .hasMessageContaining("two processes run as member 2");
+    }
+
+    @Test
+    void a_process_that_has_closed_its_log_and_still_answers_is_no_original() throws IOException {
+        probeWhileSecondCalls(new Greeting(ClusterIdentity.NONE, FIRST.process(), 0, true, "", List.of(), 0));
+        assertThat(copies.found()).isZero();
     }
 }

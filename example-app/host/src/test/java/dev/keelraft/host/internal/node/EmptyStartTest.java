@@ -230,7 +230,7 @@ class EmptyStartTest {
         Standing standing = node.at(ONE).serves(1, OWN, 1, 2).standing();
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         standing.write(new DataOutputStream(bytes));
-        int oldLength = bytes.size() - 18 - standing.sender().greeting().encode().length;
+        int oldLength = bytes.size() - 19 - standing.sender().greeting().encode().length;
 
         assertThat(Standing.read(new DataInputStream(new ByteArrayInputStream(bytes.toByteArray()))))
                 .isEqualTo(standing);

@@ -17,15 +17,11 @@ import dev.keelraft.host.internal.disk.IdentityFile;
 import dev.keelraft.host.internal.node.ScriptedNode.Opened;
 import dev.keelraft.host.internal.node.ScriptedNode.Reply;
 import dev.keelraft.host.internal.protocol.ClusterIdentity;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.logging.Level;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -200,8 +196,9 @@ class RestartTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void it_never_tells_a_wildcard(boolean isListed) {
-        node.ownAddresses.add(isListed ? THREE : "other:1");
+    void it_tells_neither_a_wildcard_nor_the_name_of_another_member(boolean isListed) {
+        node.ownAddresses.add(isListed ? THREE : TWO);
+        node.at(ONE).serves(1, OWN, 1, 2, 3);
 
         assertThat(node.start("0.0.0.0:1", 3).awaitOpen().members()).containsEntry(3L, THREE);
         assertThat(node.nextQueries())
@@ -228,15 +225,38 @@ class RestartTest {
     }
 
     @Test
-    void data_that_is_set_aside_replaces_nothing(@TempDir Path directory) throws IOException {
-        Files.writeString(directory.resolve("former"), "a file of the user");
-        for (String content : List.of("first", "second")) {
-            Files.writeString(Files.createDirectory(directory.resolve("raft")).resolve("log"), content);
-            FormerData.setAside(directory);
-        }
+    void the_process_that_has_just_left_the_directory_is_no_original() {
+        node.at(THREE).serves(3, OWN, 1, 2, 3);
+        node.at(TWO).millis = 1_000;
+        node.start("moved:1", 3);
+        hosts.network.run(500);
+        node.replies.remove(THREE);
+        assertThat(node.awaitOpen().owner().memberId()).isEqualTo(3);
+    }
 
-        assertThat(directory.resolve("former")).hasContent("a file of the user");
-        assertThat(directory.resolve("former-2/raft/log")).hasContent("first");
-        assertThat(directory.resolve("former-3/raft/log")).hasContent("second");
+    @Test
+    void the_proof_of_a_member_outside_of_the_list_counts() {
+        store(3, ClusterIdentity.NONE);
+        node.list = List.of(ONE);
+        node.at(ONE).serves(7, OWN, 2, 7);
+        node.at(TWO).serves(2, OWN, 2, 7).directory = hosts.withLog(2, IdentityFile::directoryOf);
+        node.start(THREE, 3).awaitOpen();
+        assertThat(node.hasSetAside).isTrue();
+    }
+
+    @Test
+    void a_process_without_a_log_begins_again_after_its_removal() {
+        node.at(ONE).serves(1, OWN, 1).wasRemoved = true;
+        node.start("later:1", EmptyStart.FIRST_DRAWN).awaitOpen();
+        assertThat(node.hasSetAside).isTrue();
+    }
+
+    @Test
+    void another_process_without_a_log_does_not_vouch_for_a_cluster() {
+        store(EmptyStart.FIRST_DRAWN, OWN);
+        node.at(ONE).serves(1, OTHER, 1);
+        node.at(TWO).serves(EmptyStart.FIRST_DRAWN + 1, OWN).commit = 0;
+        assertThat(node.start(THREE, EmptyStart.FIRST_DRAWN).awaitOpen().identity())
+                .isEqualTo(OTHER);
     }
 }

@@ -192,7 +192,8 @@ class RunningNodeTest {
     void it_takes_the_new_address_of_a_member_only_with_its_own_identity(boolean isOwn) throws IOException {
         RaftGroup<Diary> group = startWithLeader(2);
         hosts.kill(1);
-        startAt(1, "moved:1");
+        hosts.start(1, "moved:1", HostOptions.builder(), () -> {}).join(Node.GROUP, Diary::new, Map.of(1L, "moved:1"));
+        List.of(TWO, THREE).forEach(address -> hosts.deployment.point(address, "nowhere"));
 
         ask(1, "moved:1", false, isOwn ? identity : ClusterIdentity.NONE);
         hosts.network.run(3_000);
@@ -262,7 +263,7 @@ class RunningNodeTest {
     }
 
     @Test
-    void a_process_takes_the_place_of_each_member_whose_address_leads_to_it_even_at_the_limit() throws IOException {
+    void a_process_takes_the_place_of_each_member_with_its_address_even_at_the_limit() throws IOException {
         node.list = List.of(ONE);
         RaftGroup<Diary> group = startWithLeader(3);
         hosts.kill(1);
@@ -270,9 +271,11 @@ class RunningNodeTest {
         startAt(4, FOUR);
         hosts.deployment.point(ONE, hosts.deployment.placeOf(FOUR));
 
-        askToJoin(4, FOUR);
+        assertThat(askToJoin(4, FOUR)).contains("keel-tool remove 1");
+        assertThat(idsIn(group)).containsExactly(1L, 2L, 3L, 9L);
+        askToJoin(4, ONE);
         assertThat(idsIn(group)).containsExactly(1L, 2L, 3L);
-        askToJoin(4, FOUR);
+        askToJoin(4, ONE);
         assertThat(idsIn(group)).containsExactly(2L, 3L, 4L);
     }
 
@@ -298,12 +301,12 @@ class RunningNodeTest {
             hosts.network.run(1_000);
         }
 
-        assertThat(isReplacedByFour()).isEqualTo(replaces);
+        assertThat(isReplacedByFour(FOUR)).isEqualTo(replaces);
     }
 
-    private boolean isReplacedByFour() {
+    private boolean isReplacedByFour(String address) {
         try (LogLines log = new LogLines(Admission.class, Level.INFO)) {
-            askToJoin(4, FOUR);
+            askToJoin(4, address);
             return log.messages.stream().anyMatch(line -> line.endsWith("in place of member 1"));
         }
     }
@@ -321,7 +324,7 @@ class RunningNodeTest {
             hosts.deployment.point(ONE, hosts.deployment.placeOf(FOUR));
         }
 
-        assertThat(isReplacedByFour()).isEqualTo(hasItsAddress);
+        assertThat(isReplacedByFour(hasItsAddress ? ONE : FOUR)).isEqualTo(hasItsAddress);
     }
 
     @Test
@@ -380,11 +383,8 @@ class RunningNodeTest {
     }
 
     @Test
-    void a_leader_does_not_bring_back_a_member_that_another_one_has_added() throws IOException {
+    void a_leader_believes_a_process_whose_removal_the_history_lacks() throws IOException {
         startAt(4, FOUR);
-        hosts.network.run(3_000);
-        hosts.answer(hosts.group(1).addLearner(4, FOUR));
-        hosts.answer(hosts.group(1).remove(4));
         RaftGroup<Diary> group = startWithLeader(3);
 
         Standing reply = hosts.answer(node.node().reply(new Query(CLUSTER, 4, FOUR, true, Sender.UNKNOWN, true)));
@@ -395,9 +395,9 @@ class RunningNodeTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, 4, false", "2, 4, true", "1, 5, true"})
-    void a_new_leader_refuses_only_a_process_whose_member_was_removed_after_it_had_asked(
-            long process, long removed, boolean joins) throws IOException {
+    @CsvSource({"1, 4, false", "2, 4, false", "1, 5, true"})
+    void a_new_leader_refuses_each_process_of_a_removed_member(long process, long removed, boolean joins)
+            throws IOException {
         RaftGroup<Diary> group = startWithLeader(1);
         askToJoin(4, FOUR);
         hosts.answer(group.addLearner(removed, FOUR));
@@ -574,5 +574,50 @@ class RunningNodeTest {
         assertThat(node.nextQueries())
                 .isNotEmpty()
                 .noneMatch(asked -> asked.query().joins());
+    }
+
+    @Test
+    void the_operator_cannot_add_a_removed_id_again() {
+        RaftGroup<Diary> group = startWithLeader(3);
+        hosts.answer(group.remove(1));
+        hosts.network.run(2_000);
+        assertThat(hosts.thrown(hosts.group(2).addLearner(1, ONE))).hasMessageContaining("never gets its id back");
+    }
+
+    @Test
+    void a_demoted_member_and_its_replacement_ask_for_a_vote_in_vain() throws IOException {
+        RaftGroup<Diary> group = startWithLeader(3);
+        hosts.answer(group.addLearner(1, ONE));
+        askToJoin(1, ONE);
+        hosts.kill(1);
+        startAt(4, ONE);
+        askToJoin(4, ONE);
+        askToJoin(4, ONE);
+        assertThat(group.status().members()).hasSize(3).contains(new GroupMember(4, ONE, false));
+    }
+
+    @Test
+    void a_member_without_an_identity_is_believed_if_the_group_knows_its_directory() throws IOException {
+        startWithLeader(2);
+        hosts.kill(1);
+        long directory = hosts.withLog(1, IdentityFile::directoryOf);
+        startAt(1, "moved:1");
+        List.of(TWO, THREE).forEach(address -> hosts.deployment.point(address, "nowhere"));
+        Greeting greeting = new Greeting(ClusterIdentity.NONE, 1, directory, false, "moved:1", List.of(), 0);
+        hosts.answer(node.node().reply(new Query(CLUSTER, 1, "moved:1", false, new Sender(CLUSTER, 1, greeting))));
+        hosts.until(() -> hosts.transport(3).isReachable(1));
+    }
+
+    @Test
+    void a_stale_name_serves_as_a_detour_and_is_not_stored() throws IOException {
+        node.list = List.of(ONE, TWO, FOUR);
+        RaftGroup<Diary> group = startWithLeader(3);
+        hosts.kill(1);
+        List.of(TWO, THREE).forEach(address -> hosts.deployment.point(address, "nowhere"));
+        startAt(1, FOUR);
+        node.at(FOUR).serves(1, identity, 1, 2, 3).address = ONE;
+        hosts.network.run(5_000);
+        assertThat(hosts.transport(3).isReachable(1)).isTrue();
+        assertThat(group.status().members()).contains(new GroupMember(1, ONE, true));
     }
 }

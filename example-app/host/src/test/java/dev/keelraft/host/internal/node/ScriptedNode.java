@@ -47,6 +47,7 @@ final class ScriptedNode implements Node.Surroundings {
         String address = "";
         List<Long> givenUp = List.of();
         boolean isCurrent;
+        boolean wasRemoved;
         boolean isOldRelease;
         long term;
         long commit;
@@ -75,7 +76,8 @@ final class ScriptedNode implements Node.Surroundings {
         }
 
         Standing standing() {
-            return new Standing(process, cluster, list, term > 0, isCurrent, term, commit, members, refusal, sender());
+            return new Standing(
+                    process, cluster, list, term > 0, isCurrent, term, commit, members, refusal, sender(), wasRemoved);
         }
     }
 

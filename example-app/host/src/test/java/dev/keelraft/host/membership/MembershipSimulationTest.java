@@ -1,0 +1,33 @@
+package dev.keelraft.host.membership;
+
+import dev.keelraft.host.fixtures.Fleet;
+import dev.keelraft.host.fixtures.QuietHosts;
+import dev.keelraft.testsupport.Sampled;
+import dev.keelraft.testsupport.Seeds;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Nodes under stale names, moves, overlapping processes and interrupted joins. {@link Rules} says what must hold. */
+@ExtendWith(QuietHosts.class)
+class MembershipSimulationTest {
+    @Test
+    @Sampled
+    void only_the_operator_and_a_lost_disk_change_the_members() {
+        Fleet.simulate(Seeds.of(5, 20), (fleet, dice) -> {
+            Events events = new Events(fleet, dice);
+            for (int step = 0; step < 3; step++) {
+                events.play(events.any(List.of(Events.Kind.values())));
+            }
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @Sampled
+    void each_event_alone(Events.Kind kind) {
+        Fleet.simulate(Seeds.of(1, 4), (fleet, dice) -> new Events(fleet, dice).play(kind));
+    }
+}
