@@ -59,6 +59,7 @@
                 <include>CommandsTest</include>
                 <include>MigrationTest</include>
                 <include>FilesTest</include>
+                <include>RulesTest</include>
               </includes>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>org.xerial:sqlite-jdbc</classpathDependencyExclude>

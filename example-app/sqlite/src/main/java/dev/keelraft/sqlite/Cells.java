@@ -20,12 +20,39 @@ final class Cells {
     static final int MAX_READ_BYTES = 32 << 20;
 
     /** The driver hides this method. Without it, the results are the same, but each value must fit into the heap. */
-    private static final @Nullable Method IN_PLACE = Stream.of(NativeDB.class.getDeclaredMethods())
-            .filter(method -> method.getName().equals("column_text_utf8") && method.trySetAccessible())
-            .findAny()
-            .orElse(null);
+    private static final @Nullable Method IN_PLACE = hidden("column_text_utf8");
+
+    private static final @Nullable Method ARGUMENT_IN_PLACE = hidden("value_text_utf8");
 
     private Cells() {}
+
+    private static @Nullable Method hidden(String name) {
+        return Stream.of(NativeDB.class.getDeclaredMethods())
+                .filter(method -> method.getName().equals(name) && method.trySetAccessible())
+                .findAny()
+                .orElse(null);
+    }
+
+    static SQLException refusal(int bytes) {
+        return new Delegate.Refusal("reading a value of " + bytes + " bytes is not allowed: the limit in a command is "
+                + MAX_READ_BYTES + ". Read it in parts with substr, or in a query");
+    }
+
+    /** Throws if a text that a function has got is over the limit. */
+    static void checkArgument(DB db, Delegate function, int position) throws SQLException {
+        try {
+            ByteBuffer text =
+                    ARGUMENT_IN_PLACE == null ? null : (ByteBuffer) ARGUMENT_IN_PLACE.invoke(db, function, position);
+            int bytes = text != null
+                    ? text.remaining()
+                    : requireNonNullElse(db.value_blob(function, position), new byte[0]).length;
+            if (bytes > MAX_READ_BYTES) {
+                throw refusal(bytes);
+            }
+        } catch (ReflectiveOperationException e) {
+            throw new SQLException("cannot read an argument", e);
+        }
+    }
 
     /** Returns the type of a value, as one of the {@link Codes}. */
     static int type(ResultSet row, int column) throws SQLException {

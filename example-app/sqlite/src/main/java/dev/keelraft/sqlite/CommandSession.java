@@ -81,8 +81,7 @@ final class CommandSession extends Session {
             }
             if (thrown == null && all.has(Effect.WRITES_VIRTUAL_TABLE)) {
                 // A full-text index keeps its changes in memory until then, and writing them can fail.
-                link.step("SAVEPOINT keel_flush");
-                link.step("RELEASE keel_flush");
+                writer.flushVirtualTables();
             }
         } catch (SQLException e) {
             failed(e);
@@ -237,6 +236,14 @@ final class CommandSession extends Session {
         if (storedDates != null && verdict == null && writer.isInTransaction()) {
             verdict = storedDates.check().orElse(null);
         }
+        if (writer.follows(Rule.FRESH_CONNECTION) && writer.isInTransaction()) {
+            if (program.has(Effect.INSTRUCTS_SEARCH)) {
+                writer.stopMergesAtCommits(true);
+            } else if (program.has(Effect.CREATES_VIRTUAL_TABLE)) {
+                // Until it has seen a savepoint, SQLite does not notify a new table of a rollback.
+                writer.flushVirtualTables();
+            }
+        }
         lastInsert = hasSucceeded && program.has(Effect.GENERATES_KEY) ? statement : lastInsert;
         if (program.has(Effect.CHANGES_SCHEMA)) {
             writer.forgetSchema();
@@ -270,9 +277,7 @@ final class CommandSession extends Session {
     void reads(ResultSet row, int column) throws SQLException {
         int bytes = writer.follows(Rule.BOUNDED_VALUES) ? Cells.size(row, column) : 0;
         if (bytes > Cells.MAX_READ_BYTES) {
-            verdict =
-                    new SQLException("reading a value of " + bytes + " bytes is not allowed: the limit in a command is "
-                            + Cells.MAX_READ_BYTES + ". Read it in parts with substr, or in a query");
+            verdict = Cells.refusal(bytes);
             throw verdict;
         }
     }

@@ -38,17 +38,20 @@ final class Delegate extends Function {
 
     private final Link link;
     private final String name;
+    private final boolean isBounded;
     private final Filter filter;
 
-    private Delegate(Link link, String name, Filter filter) {
+    private Delegate(Link link, String name, boolean isBounded, Filter filter) {
+        this.isBounded = isBounded;
         this.link = link;
         this.name = name;
         this.filter = filter;
     }
 
     /** Replaces a function with so many arguments; -1 stands for any number. */
-    static void create(Link link, String name, int count, int flags, Filter filter) throws SQLException {
-        create(link.connection, name, new Delegate(link, name, filter), count, flags);
+    static void create(Link link, String name, int count, int flags, boolean isBounded, Filter filter)
+            throws SQLException {
+        create(link.connection, name, new Delegate(link, name, isBounded, filter), count, flags);
     }
 
     @Override
@@ -80,7 +83,12 @@ final class Delegate extends Function {
             case Codes.SQLITE_NULL -> null;
             case Codes.SQLITE_INTEGER -> value_long(position);
             case Codes.SQLITE_FLOAT -> value_double(position);
-            default -> requireNonNullElse(value_text(position), "");
+            default -> {
+                if (isBounded) {
+                    Cells.checkArgument(link.connection.getDatabase(), this, position);
+                }
+                yield requireNonNullElse(value_text(position), "");
+            }
         };
     }
 }

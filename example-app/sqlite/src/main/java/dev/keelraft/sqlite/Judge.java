@@ -306,6 +306,7 @@ final class Judge {
                 case "MustBeInt" -> program.add(Effect.ASSIGNS_ROWID, true);
                 case "MemMax" -> program.add(Effect.USES_AUTOINCREMENT, true);
                 case "FkCounter" -> program.add(Effect.DEFERS_KEYS, step.getInt("p1") != 0);
+                case "VCreate" -> program.add(Effect.CREATES_VIRTUAL_TABLE, true);
                 case "VOpen" -> {
                     virtualTables.add(step.getString("p4"));
                     virtualCursors.put(step.getInt("p1"), step.getString("p4"));
@@ -319,10 +320,7 @@ final class Judge {
                 case "VUpdate" -> {
                     program.effects.addAll(
                             List.of(Effect.WRITES_VIRTUAL_TABLE, Effect.ASSIGNS_ROWID, Effect.SETS_LAST_ROWID));
-                    // FTS5 takes its options through this column, and keeps them even after a rollback.
-                    program.add(
-                            Effect.NEEDS_RELOAD,
-                            sql.tokens().stream().anyMatch(token -> token.name().equals("rank")));
+                    noteInstructions();
                     checkOnError(step.getInt("p5"));
                 }
                 case "Halt", "HaltIfNull" -> checkOnError(step.getInt("p2"));
@@ -338,7 +336,27 @@ final class Judge {
             }
         }
 
+        /*
+         * A search index takes instructions through the column with its own name, and FTS5 its options through rank. Both
+         * keep their options even after a rollback, and FTS3 can create a table for them.
+         */
+        private void noteInstructions() {
+            for (int i = 0; i < sql.tokens().size(); i++) {
+                boolean isInList = sql.at(i - 1).is("(") || sql.at(i - 1).is(",");
+                boolean instructs =
+                        isInList && catalog.named(sql.at(i).name() + "_segdir").isPresent();
+                program.add(Effect.INSTRUCTS_SEARCH, instructs);
+                program.add(
+                        Effect.NEEDS_RELOAD,
+                        instructs || (isInList && sql.at(i).name().equals("rank")));
+            }
+        }
+
         private void note(String call, Set<String> calls) throws SQLException {
+            // The only function that writes.
+            if (call.startsWith("optimize(") && Rule.FRESH_CONNECTION.holdsIn(format)) {
+                program.effects.addAll(List.of(Effect.SETS_LAST_ROWID, Effect.INSTRUCTS_SEARCH, Effect.NEEDS_RELOAD));
+            }
             // The driver cannot replace the functions of extensions.
             if (call.startsWith("fts3_tokenizer(") || call.startsWith("fts5_source_id(")) {
                 throw differs(call);

@@ -41,12 +41,18 @@ final class LocalFunctions {
     private long callsWithNow;
 
     /** The action runs at each call that costs far more than a step of SQLite. */
-    LocalFunctions(Link link, Runnable called) throws SQLException {
+    LocalFunctions(Link link, boolean boundsValues, Runnable called) throws SQLException {
         for (String name : OF_DATES) {
-            Delegate.create(link, name, name.equals("timediff") ? 2 : -1, Function.FLAG_DETERMINISTIC, arguments -> {
-                called.run();
-                replaceClock(name, arguments);
-            });
+            Delegate.create(
+                    link,
+                    name,
+                    name.equals("timediff") ? 2 : -1,
+                    Function.FLAG_DETERMINISTIC,
+                    boundsValues,
+                    arguments -> {
+                        called.run();
+                        replaceClock(name, arguments);
+                    });
         }
         // With the flag, SQLite would allow these in an index, and other connections could not read the schema.
         Function.create(link.connection, "current_date", new Current(0, 10), 0, 0);
@@ -54,7 +60,7 @@ final class LocalFunctions {
         Function.create(link.connection, "current_timestamp", new Current(0, 19), 0, 0);
         for (String refused : REFUSED) {
             String[] parts = refused.split("/", -1);
-            Delegate.create(link, parts[0], Integer.parseInt(parts[1]), 0, arguments -> {
+            Delegate.create(link, parts[0], Integer.parseInt(parts[1]), 0, boundsValues, arguments -> {
                 throw new Refusal(parts[0] + " would differ between the members: put the value into the command");
             });
         }

@@ -25,7 +25,10 @@ final class Program {
         /** It is PRAGMA defer_foreign_keys, which the session executes in its place. */
         DEFERS_ALL_KEYS,
         USES_AUTOINCREMENT,
+        CREATES_VIRTUAL_TABLE,
         WRITES_VIRTUAL_TABLE,
+        /** It can give a table of FTS3 or FTS4 an instruction, such as 'merge', in place of a row. */
+        INSTRUCTS_SEARCH,
         ROLLS_BACK
     }
 

@@ -68,7 +68,7 @@ final class Writer {
         this.limits = limits;
         this.logBytes = logBytes;
         this.statements = new Statements(link, this::judge);
-        this.functions = new LocalFunctions(link, this::spendCall);
+        this.functions = new LocalFunctions(link, follows(Rule.BOUNDED_VALUES), this::spendCall);
         link.stopQueryingKeys();
         if (follows(Rule.WHOLE_BUDGET)) {
             link.checkEvery(Budget.STEPS_PER_COUNT);
@@ -76,6 +76,9 @@ final class Writer {
         link.connection.setLimit(SQLiteLimits.SQLITE_LIMIT_LENGTH, MAX_VALUE_BYTES);
         listen();
         link.run(TEMPORARIES);
+        if (follows(Rule.FRESH_CONNECTION)) {
+            stopMergesAtCommits(false);
+        }
         begin(true);
     }
 
@@ -158,6 +161,30 @@ final class Writer {
         forgetSchema();
         if (follows(Rule.FRESH_CONNECTION)) {
             link.run("PRAGMA writable_schema = RESET; SELECT 1 FROM sqlite_schema LIMIT 1");
+        }
+    }
+
+    /** Makes the search indexes write the changes that they keep in memory. */
+    void flushVirtualTables() throws SQLException {
+        link.step("SAVEPOINT keel_flush");
+        link.step("RELEASE keel_flush");
+    }
+
+    /**
+     * Switches automerge of FTS3 and FTS4 off. It works during a commit, and fails that if its table is gone by then.
+     *
+     * @param evenIfOff after an instruction, an index would otherwise look the option up during the commit
+     */
+    void stopMergesAtCommits(boolean evenIfOff) throws SQLException {
+        for (Catalog.Table table : new Catalog(link).tables()) {
+            if (table.isShadow()
+                    && table.name().endsWith("_stat")
+                    && (evenIfOff
+                            || !link.texts("SELECT 1 FROM main." + Sql.quoted(table.name()) + " WHERE id = 2 AND value")
+                                    .isEmpty())) {
+                String name = Sql.quoted(table.owner());
+                link.run("INSERT INTO main." + name + " (" + name + ") VALUES ('automerge=0')");
+            }
         }
     }
 

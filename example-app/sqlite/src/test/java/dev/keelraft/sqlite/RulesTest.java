@@ -52,6 +52,7 @@ class RulesTest extends Stores {
             SELECT 40 + lower_quartile(id) FROM roles -> 41 -> lower_quartile is not allowed
             SELECT 'found', * FROM usual -> found|1 -> mode is not allowed
             SELECT reverse('ab'), variance(id), strfilter('a1', '1') FROM roles -> ba|0.5|1 -> ba|0.5|1
+            SELECT date(zeroblob(33554433)) -> null -> in parts with substr
             SELECT rightstr('abc', -1) -> needs more memory -> use substr
             SELECT strfilter('abc', lower('BC')) -> bc -> use replace
             CREATE INDEX i ON users (keel_searched(role)) -> changed -> reserved
@@ -146,6 +147,27 @@ class RulesTest extends Stores {
         Store store = open(SCHEMA, temporary, "INSERT INTO sqlite_sequence VALUES ('roles', 9);" + temporary);
         assertThat(store.raise(3)).isEmpty();
         assertThat(store.run(counters)).isEqualTo("9");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {5, 6})
+    void a_search_index_leaves_no_work_to_the_commit_and_no_rowid_to_the_next_command(int firstFormat)
+            throws IOException {
+        Store store = filled(firstFormat, "");
+        store.run("CREATE VIRTUAL TABLE f USING fts4(a)");
+        store.run("INSERT INTO f (f) VALUES (?) <- automerge=2");
+        store.save();
+        store.hooks.useFormat(6);
+        for (int i = 0; i < 2; i++) {
+            store.run("WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 9000) INSERT INTO f SELECT i FROM n");
+        }
+        assertThat(store.run("SELECT optimize(f) FROM f LIMIT 1")).isEqualTo("Index optimized");
+        assertThat(store.run("SELECT last_insert_rowid()")).isEqualTo("0");
+        store.run("ALTER TABLE f RENAME TO g");
+        store.run(db -> db.createStatement()
+                .executeUpdate("CREATE VIRTUAL TABLE h USING fts4(a); INSERT INTO h VALUES (1); nonsense"));
+        store.save();
+        assertThat(store.ask("SELECT count(*) FROM g")).isEqualTo("18000");
     }
 
     @Test
