@@ -22,7 +22,7 @@ record Advice(String cause, String remedy) {
                     "Drop that view or trigger first and create it again afterwards, or begin the version with PRAGMA legacy_alter_table = ON"),
             new Advice(
                     "FOREIGN KEY constraint",
-                    "Correct the rows that refer to others first. If the version does that later, begin it with PRAGMA defer_foreign_keys = ON"),
+                    "Correct the rows that refer to others first. If the version does that later, begin it with PRAGMA defer_foreign_keys = ON, which also switches RESTRICT off"),
             new Advice("keel-sqlite manages", "Remove the statement from the version"),
             new Advice("are reserved", "Choose another name"),
             new Advice("too long|more memory", "Commands can move the rows in parts, between two versions"),

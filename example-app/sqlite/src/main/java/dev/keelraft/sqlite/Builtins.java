@@ -6,13 +6,14 @@ import java.sql.SQLException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.sqlite.core.Codes;
 
 /**
  * The functions and virtual tables that SQL may use. They are native code, and a crash in a command would end all
  * members, again after each restart. So whatever else a driver has is refused, in queries too.
  */
 final class Builtins {
-    /* The driver's mode, median and quartiles are missing: they recurse once for each rising value. */
+    /* The driver's mode, median and quartiles recurse once for each rising value. optimize writes from a SELECT. */
     private static final String FUNCTIONS = """
             abs changes char coalesce concat concat_ws format glob hex if ifnull iif instr last_insert_rowid length like
             likelihood likely lower ltrim max min nullif octet_length printf quote replace round rtrim sign sqlite_log
@@ -33,7 +34,7 @@ final class Builtins {
             json_type json_valid jsonb jsonb_array jsonb_array_insert jsonb_extract jsonb_group_array jsonb_group_object
             jsonb_insert jsonb_object jsonb_patch jsonb_remove jsonb_replace jsonb_set
 
-            bm25 fts5_get_locale fts5_insttoken fts5_locale fts5_source_id highlight match matchinfo offsets optimize
+            bm25 fts5_get_locale fts5_insttoken fts5_locale fts5_source_id highlight match matchinfo offsets
             rtreecheck rtreedepth rtreenode snippet
 
             atn2 charindex cot coth difference leftstr padc padl padr proper replicate reverse rightstr square stdev
@@ -44,6 +45,8 @@ final class Builtins {
 
     private static final Set<String> CALLS = Set.of("Function", "PureFunc", "AggStep");
     private static final Set<String> WITH_LENGTH = Set.of("replicate", "padl", "padr", "padc");
+
+    private static final Set<String> CHECKED_LATER = Set.of("rightstr", "strfilter");
 
     /** What the driver has beyond the list. The internal functions of ALTER TABLE are in neither. */
     private static final Set<String> UNLISTED = unlisted();
@@ -70,21 +73,61 @@ final class Builtins {
     static void checkCalls(Sql sql, Link link) throws SQLException {
         try (PreparedStatement explain = link.connection.prepareStatement("EXPLAIN " + sql.text())) {
             for (ResultSet step = explain.executeQuery(); step.next(); ) {
-                checkCall(step.getString("opcode"), step);
+                checkStep(step.getString("opcode"), step, link);
             }
         }
     }
 
     /** Checks one row of EXPLAIN. */
-    static void checkCall(String opcode, ResultSet step) throws SQLException {
+    static void checkStep(String opcode, ResultSet step, Link link) throws SQLException {
         if (CALLS.contains(opcode)) {
-            String call = step.getString("p4");
-            String name = call.substring(0, call.lastIndexOf('('));
-            Judge.checkReserved(name);
-            if (UNLISTED.contains(name)) {
-                throw new SQLException("the function " + name + " is not allowed: it is not known to be safe."
-                        + " Compute the value with other SQL, such as ORDER BY with LIMIT and OFFSET, or in Java");
+            checkCall(step.getString("p4"), link);
+        } else if (opcode.equals("VOpen") || opcode.equals("VUpdate")) {
+            checkContentViews(link);
+        }
+    }
+
+    private static void checkCall(String call, Link link) throws SQLException {
+        String name = call.substring(0, call.lastIndexOf('('));
+        Judge.checkReserved(name);
+        if (UNLISTED.contains(name)) {
+            throw new SQLException("the function " + name + " is not allowed: it is not known to be safe. "
+                    + (name.equals("optimize")
+                            ? "Use INSERT INTO t (t) VALUES ('optimize')"
+                            : "Compute the value with other SQL, such as ORDER BY with LIMIT and OFFSET, or in Java"));
+        }
+        if (WITH_LENGTH.contains(name) || CHECKED_LATER.contains(name)) {
+            // The call can be in a view or trigger that was imported, or created under earlier rules.
+            for (String text : link.texts("SELECT sql FROM sqlite_schema WHERE instr(lower(sql), ?)", name)) {
+                checkArguments(Sql.first(text), Rule.NEWEST_FORMAT);
             }
+        }
+    }
+
+    /* A search index reads its content with a statement of its own, which no program shows. */
+    private static void checkContentViews(Link link) throws SQLException {
+        for (String text : link.texts("SELECT sql FROM sqlite_schema WHERE type = 'table' AND rootpage = 0")) {
+            Sql table = Sql.first(text);
+            int option = table.find("content", "=");
+            for (List<String> step : option < 0
+                    ? List.<List<String>>of()
+                    : programOf(table.at(option + 2).name(), link)) {
+                if (CALLS.contains(step.get(1))) {
+                    checkCall(step.get(5), link);
+                }
+            }
+        }
+    }
+
+    /** Returns no steps if there is no such table or view, or if it is invalid. */
+    private static List<List<String>> programOf(String view, Link link) throws SQLException {
+        try {
+            return link.rows("EXPLAIN SELECT * FROM " + Sql.quoted(view));
+        } catch (SQLException e) {
+            if (e.getErrorCode() != Codes.SQLITE_ERROR) {
+                throw e;
+            }
+            return List.of();
         }
     }
 
@@ -96,7 +139,7 @@ final class Builtins {
         for (int i = 0; i < sql.tokens().size(); i++) {
             String name = sql.at(i + 1).is("(") ? sql.at(i).name() : "";
             boolean isChecked = WITH_LENGTH.contains(name)
-                    || (Rule.LISTED_FUNCTIONS.holdsIn(format) && (name.equals("rightstr") || name.equals("strfilter")));
+                    || (Rule.LISTED_FUNCTIONS.holdsIn(format) && CHECKED_LATER.contains(name));
             if (!isChecked || sql.at(i - 1).name().matches("into|table|exists|references")) {
                 continue;
             }

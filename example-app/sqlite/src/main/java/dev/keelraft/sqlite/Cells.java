@@ -19,10 +19,12 @@ final class Cells {
     /** The limit for a value that a command reads. The end of the heap would be another limit on each member. */
     static final int MAX_READ_BYTES = 32 << 20;
 
-    /** The driver hides this method. Without it, the results are the same, but each value must fit into the heap. */
+    /** The driver hides these methods. Without them, each value must fit into the heap. */
     private static final @Nullable Method IN_PLACE = hidden("column_text_utf8");
 
     private static final @Nullable Method ARGUMENT_IN_PLACE = hidden("value_text_utf8");
+
+    private static final @Nullable Method MESSAGE_IN_PLACE = hidden("errmsg_utf8");
 
     private Cells() {}
 
@@ -40,17 +42,27 @@ final class Cells {
 
     /** Throws if a text that a function has got is over the limit. */
     static void checkArgument(DB db, Delegate function, int position) throws SQLException {
+        ByteBuffer text = inPlace(ARGUMENT_IN_PLACE, db, function, position);
+        int bytes = text != null
+                ? text.remaining()
+                : requireNonNullElse(db.value_blob(function, position), new byte[0]).length;
+        if (bytes > MAX_READ_BYTES) {
+            throw refusal(bytes);
+        }
+    }
+
+    /** Returns the bytes of the last error message; 0 if the driver hides them. */
+    static int messageSize(DB db) throws SQLException {
+        ByteBuffer message = inPlace(MESSAGE_IN_PLACE, db);
+        return message == null ? 0 : message.remaining();
+    }
+
+    private static @Nullable ByteBuffer inPlace(@Nullable Method method, DB db, Object... arguments)
+            throws SQLException {
         try {
-            ByteBuffer text =
-                    ARGUMENT_IN_PLACE == null ? null : (ByteBuffer) ARGUMENT_IN_PLACE.invoke(db, function, position);
-            int bytes = text != null
-                    ? text.remaining()
-                    : requireNonNullElse(db.value_blob(function, position), new byte[0]).length;
-            if (bytes > MAX_READ_BYTES) {
-                throw refusal(bytes);
-            }
+            return method == null ? null : (ByteBuffer) method.invoke(db, arguments);
         } catch (ReflectiveOperationException e) {
-            throw new SQLException("cannot read an argument", e);
+            throw DB.newSQLException(Codes.SQLITE_NOMEM, "cannot read a value: " + e.getCause());
         }
     }
 
@@ -63,12 +75,8 @@ final class Cells {
     /** Passes the bytes of a value to a function, which must not keep them. A blob then has the type of a text. */
     static <T> T read(ResultSet row, int column, Function<ByteBuffer, T> reader) throws SQLException {
         return ((CoreStatement) row.getStatement()).pointer.safeRun((db, pointer) -> {
-            try {
-                ByteBuffer bytes = IN_PLACE == null ? null : (ByteBuffer) IN_PLACE.invoke(db, pointer, column - 1);
-                return reader.apply(bytes != null ? bytes : ByteBuffer.wrap(copy(row, column)));
-            } catch (ReflectiveOperationException e) {
-                throw DB.newSQLException(Codes.SQLITE_NOMEM, "cannot read a value: " + e.getCause());
-            }
+            ByteBuffer bytes = inPlace(IN_PLACE, db, pointer, column - 1);
+            return reader.apply(bytes != null ? bytes : ByteBuffer.wrap(copy(row, column)));
         });
     }
 

@@ -144,7 +144,8 @@ final class CommandSession extends Session {
 
     @Override
     void failed(SQLException failure) {
-        if (storeFailure == null && Cells.isOutOfMemory(failure)) {
+        if (storeFailure == null
+                && (Cells.isOutOfMemory(failure) || (link.hasFailedFunction && writer.follows(Rule.BOUNDED_VALUES)))) {
             storeFailure = failure;
         }
         // The driver's own errors have no code.
@@ -275,7 +276,15 @@ final class CommandSession extends Session {
 
     @Override
     void reads(ResultSet row, int column) throws SQLException {
-        int bytes = writer.follows(Rule.BOUNDED_VALUES) ? Cells.size(row, column) : 0;
+        checkSize(writer.follows(Rule.BOUNDED_VALUES) ? Cells.size(row, column) : 0);
+    }
+
+    @Override
+    void checkMessage() throws SQLException {
+        checkSize(writer.follows(Rule.BOUNDED_VALUES) ? Cells.messageSize(link.connection.getDatabase()) : 0);
+    }
+
+    private void checkSize(int bytes) throws SQLException {
         if (bytes > Cells.MAX_READ_BYTES) {
             verdict = Cells.refusal(bytes);
             throw verdict;

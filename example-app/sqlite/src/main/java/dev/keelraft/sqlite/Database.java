@@ -65,6 +65,7 @@ final class Database {
     private @Nullable Commands commands;
 
     private int format = Rule.NEWEST_FORMAT;
+    private boolean hasHost;
     private boolean hasGate;
     private boolean syncsEachCommit = true;
     private volatile Optional<Instant> gateTime = Optional.empty();
@@ -128,6 +129,7 @@ final class Database {
     void useFormat(int next) {
         boolean changesRules = Stream.of(Rule.values()).anyMatch(rule -> rule.holdsIn(next) != rule.holdsIn(format));
         format = next;
+        hasHost = true;
         if (changesRules && old == null) {
             run("begin new rules", () -> {
                 // A wrapper may have closed this store, and opened another one.
@@ -215,10 +217,14 @@ final class Database {
                     link().run("PRAGMA application_id = " + markOfFirstVersion());
                     return;
                 }
+                // A snapshot is about to replace this store if its group has rules that refuse the schema.
+                int ofGroup = format;
+                format = hasHost ? Math.min(format, schema.newestFormat()) : format;
                 leaveOldRules();
                 for (int next = 1; next <= version; next++) {
                     migrateAlone(next, hasGate ? Optional.of(Schema.TRIAL_TIME) : time);
                 }
+                format = ofGroup;
             }
             commit();
         });
@@ -295,8 +301,9 @@ final class Database {
         boolean isUntouched =
                 version == 1 && mark != 0 && !(wasOld && link().number("SELECT count(*) FROM keel_rowid") > 0);
         leaveOldRules();
-        if (isUntouched && schema.needsTimeAtFirst()) {
-            // Version 1 has run when the store was created, before any entry could give it the time.
+        boolean hasCascaded = wasOld && schema.needsKeysOffAtFirst() && Rule.NEW_FIRST_VERSION.holdsIn(format);
+        if (isUntouched && (schema.needsTimeAtFirst() || hasCascaded)) {
+            // Version 1 has run when the store was created, before any entry could give it the time and the rules.
             orThrow(migrate(
                     0,
                     List.of(Migration.dropsOf("main", link())

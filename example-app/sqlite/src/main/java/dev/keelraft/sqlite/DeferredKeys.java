@@ -12,6 +12,8 @@ import java.util.Optional;
 final class DeferredKeys {
     private final Writer writer;
     private boolean hasAsked;
+    private boolean hasBegun;
+    private boolean hasWritten;
     private boolean areDeferred;
 
     /** Whether SQLite has forgotten a violation, as it does when it stops deferring. */
@@ -25,9 +27,15 @@ final class DeferredKeys {
     void before(Sql sql) throws SQLException {
         if (sql.sets("defer_foreign_keys")) {
             hasAsked = sql.switchesOn();
+            hasWritten = false;
         } else if (sql.at(0).is("COMMIT") || sql.at(0).is("END")) {
             check();
+        } else if (sql.at(0).is("BEGIN") || (sql.at(0).is("RELEASE") && !hasBegun)) {
+            // Plain SQLite would have committed the statements that the pragma has covered so far.
+            hasAsked &= sql.at(0).is("BEGIN") && !hasWritten;
+            hasBegun = sql.at(0).is("BEGIN");
         } else if (sql.changesRows()) {
+            hasWritten = true;
             Program program = writer.statements.of(sql.text()).program;
             // Older versions of SQLite have a second count for the keys that the schema defers.
             defer(hasAsked
@@ -55,6 +63,7 @@ final class DeferredKeys {
     /** Does what a commit would do: stops deferring, and throws if a key is violated. */
     void check() throws SQLException {
         hasAsked = false;
+        hasBegun = false;
         defer(false);
         Optional<Exception> violation =
                 needsFullCheck || isViolated() ? Migration.checkKeys(writer.link) : Optional.empty();

@@ -56,6 +56,15 @@ final class Delegate extends Function {
 
     @Override
     protected void xFunc() throws SQLException {
+        try {
+            call();
+        } catch (VirtualMachineError e) {
+            link.hasFailedFunction = true;
+            throw e;
+        }
+    }
+
+    private void call() throws SQLException {
         List<@Nullable Object> arguments = new ArrayList<>();
         for (int i = 0; i < args(); i++) {
             arguments.add(argument(i));

@@ -167,6 +167,7 @@ class Guarded implements InvocationHandler {
                     ? new Guarded(session, result, statement).as(type)
                     : result;
         } catch (ReflectiveOperationException e) {
+            session.checkMessage();
             if (e.getCause() instanceof SQLException thrown) {
                 throw thrown;
             } else if (e.getCause() instanceof Error thrown) {

@@ -241,6 +241,9 @@ final class Judge {
 
         private final Map<Integer, String> virtualColumns = new HashMap<>();
 
+        /** How the program names the trigger that is being read. */
+        private String trigger = "";
+
         Reading(Sql sql, Program program) {
             this.sql = sql;
             this.program = program;
@@ -274,11 +277,14 @@ final class Judge {
         private void read(ResultSet step) throws SQLException {
             String opcode = step.getString("opcode");
             if (Rule.LISTED_FUNCTIONS.holdsIn(format)) {
-                Builtins.checkCall(opcode, step);
+                Builtins.checkStep(opcode, step, link);
             }
             switch (opcode) {
                 // The program of a trigger has its own cursors.
-                case "Init" -> cursors.clear();
+                case "Init" -> {
+                    cursors.clear();
+                    trigger = String.valueOf(step.getString("p4"));
+                }
                 case "Transaction" -> {
                     boolean writes = step.getInt("p2") != 0;
                     program.add(Effect.CHANGES_ROWS, writes && !isDefinition);
@@ -320,7 +326,11 @@ final class Judge {
                 case "VUpdate" -> {
                     program.effects.addAll(
                             List.of(Effect.WRITES_VIRTUAL_TABLE, Effect.ASSIGNS_ROWID, Effect.SETS_LAST_ROWID));
-                    noteInstructions();
+                    noteInstructions(sql);
+                    for (String text :
+                            link.texts("SELECT sql FROM sqlite_schema WHERE '-- TRIGGER ' || name = ?", trigger)) {
+                        noteInstructions(Sql.first(text));
+                    }
                     checkOnError(step.getInt("p5"));
                 }
                 case "Halt", "HaltIfNull" -> checkOnError(step.getInt("p2"));
@@ -340,23 +350,22 @@ final class Judge {
          * A search index takes instructions through the column with its own name, and FTS5 its options through rank. Both
          * keep their options even after a rollback, and FTS3 can create a table for them.
          */
-        private void noteInstructions() {
-            for (int i = 0; i < sql.tokens().size(); i++) {
-                boolean isInList = sql.at(i - 1).is("(") || sql.at(i - 1).is(",");
-                boolean instructs =
-                        isInList && catalog.named(sql.at(i).name() + "_segdir").isPresent();
+        private void noteInstructions(Sql text) {
+            List<String> columns = IntStream.range(0, text.tokens().size())
+                    .filter(i -> text.at(i - 1).is("(") || text.at(i - 1).is(","))
+                    .filter(i -> text.at(i + 1).is(")") || text.at(i + 1).is(","))
+                    .mapToObj(i -> text.at(i).name())
+                    .toList();
+            for (String column : columns) {
+                boolean instructs = catalog.named(column + "_segdir").isPresent();
                 program.add(Effect.INSTRUCTS_SEARCH, instructs);
                 program.add(
                         Effect.NEEDS_RELOAD,
-                        instructs || (isInList && sql.at(i).name().equals("rank")));
+                        instructs || (catalog.named(column + "_config").isPresent() && columns.contains("rank")));
             }
         }
 
         private void note(String call, Set<String> calls) throws SQLException {
-            // The only function that writes.
-            if (call.startsWith("optimize(") && Rule.FRESH_CONNECTION.holdsIn(format)) {
-                program.effects.addAll(List.of(Effect.SETS_LAST_ROWID, Effect.INSTRUCTS_SEARCH, Effect.NEEDS_RELOAD));
-            }
             // The driver cannot replace the functions of extensions.
             if (call.startsWith("fts3_tokenizer(") || call.startsWith("fts5_source_id(")) {
                 throw differs(call);

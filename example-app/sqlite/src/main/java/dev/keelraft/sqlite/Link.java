@@ -32,6 +32,9 @@ final class Link implements AutoCloseable {
 
     final SQLiteConnection connection;
 
+    /** Whether the JVM has failed in a function. The driver reports that like a mistake in the SQL. */
+    boolean hasFailedFunction;
+
     private final Map<String, PreparedStatement> kept = new HashMap<>();
     private BooleanSupplier mustStop = NEVER;
     private boolean queriesKeys = true;

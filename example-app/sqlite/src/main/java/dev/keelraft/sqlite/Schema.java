@@ -20,6 +20,7 @@ final class Schema {
     private final long[] fingerprints;
     private final int oldVersions;
     private boolean needsTimeAtFirst;
+    private boolean needsKeysOffAtFirst;
 
     /** Why the newest rules refuse this SQL. A group may have run it under earlier ones. */
     private final Optional<String> refusal;
@@ -65,7 +66,7 @@ final class Schema {
 
     /** Runs all versions on an empty database, under the newest rules that accept them. */
     void createIn(Link memory) throws SQLException {
-        Optional<String> failure = run(memory, refusal.isEmpty() ? Rule.NEWEST_FORMAT : TimedEntry.FORMAT);
+        Optional<String> failure = run(memory, newestFormat());
         if (failure.isPresent()) {
             throw new IllegalArgumentException("invalid SQL: " + failure.get());
         }
@@ -83,6 +84,9 @@ final class Schema {
                 return format < Rule.NEWEST_FORMAT && isOld(version) ? Optional.empty() : failure;
             }
             needsTimeAtFirst |= version == 1 && writer.functions.hasUsedTime();
+            needsKeysOffAtFirst |= version == 1
+                    && format == Rule.NEWEST_FORMAT
+                    && memory.texts("PRAGMA foreign_keys").contains("0");
             memory.run("COMMIT; BEGIN");
         }
         return Optional.empty();
@@ -105,6 +109,16 @@ final class Schema {
     /** Returns whether version 1 reads the clock, as for a row with a default. */
     boolean needsTimeAtFirst() {
         return needsTimeAtFirst;
+    }
+
+    /** Returns whether version 1 runs with foreign keys off, which release 0.4.0 never does. */
+    boolean needsKeysOffAtFirst() {
+        return needsKeysOffAtFirst;
+    }
+
+    /** Returns the newest format whose rules accept all versions. */
+    int newestFormat() {
+        return refusal.isEmpty() ? Rule.NEWEST_FORMAT : TimedEntry.FORMAT;
     }
 
     /** Returns the hash of the SQL up to a version. Comments and spaces do not count. */

@@ -110,6 +110,9 @@ abstract class Session {
     /** Comes before the driver copies a value into the heap. */
     void reads(ResultSet row, int column) throws SQLException {}
 
+    /** Comes after a failure of the driver. SQLite's message can quote a value, and may not have fitted into the heap. */
+    void checkMessage() throws SQLException {}
+
     /** Notes a rollback to a savepoint. */
     void rolledBack() throws SQLException {}
 

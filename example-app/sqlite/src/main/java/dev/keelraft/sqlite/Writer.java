@@ -160,7 +160,8 @@ final class Writer {
     void reloadSchema() throws SQLException {
         forgetSchema();
         if (follows(Rule.FRESH_CONNECTION)) {
-            link.run("PRAGMA writable_schema = RESET; SELECT 1 FROM sqlite_schema LIMIT 1");
+            // table_list connects all virtual tables, which would otherwise happen at their first use.
+            link.run("PRAGMA writable_schema = RESET; SELECT 1 FROM sqlite_schema LIMIT 1; PRAGMA table_list");
         }
     }
 

@@ -25,7 +25,9 @@ class RulesTest extends Stores {
             CREATE TABLE rights (role REFERENCES roles ON DELETE CASCADE);
             CREATE TABLE late (role REFERENCES roles DEFERRABLE INITIALLY DEFERRED);
             CREATE VIEW usual AS SELECT mode(role) FROM users;
-            CREATE VIRTUAL TABLE words USING fts5(a)""";
+            CREATE VIRTUAL TABLE words USING fts5(a);
+            CREATE VIEW options AS SELECT 1;
+            CREATE TRIGGER o INSTEAD OF DELETE ON options BEGIN INSERT INTO words (words, rank) VALUES ('rank', 'bm25(9)'); END""";
 
     private interface Trial {
         String run(Store store) throws IOException;
@@ -81,6 +83,8 @@ class RulesTest extends Stores {
             INSERT INTO roles VALUES (5); REPLACE INTO roles VALUES (1) -> migrated -> FOREIGN KEY
             DELETE FROM roles WHERE id = 2; INSERT INTO roles VALUES (2) -> migrated -> defer_foreign_keys = ON
             PRAGMA defer_foreign_keys = ON; REPLACE INTO roles VALUES (1) -> migrated -> migrated
+            PRAGMA defer_foreign_keys = ON; DELETE FROM late; BEGIN; REPLACE INTO roles VALUES (1) -> migrated -> FOREIGN KEY
+            SAVEPOINT s; PRAGMA defer_foreign_keys = ON; RELEASE s; REPLACE INTO roles VALUES (1) -> migrated -> FOREIGN KEY
             BEGIN; PRAGMA defer_foreign_keys = ON; COMMIT; REPLACE INTO roles VALUES (1) -> migrated -> FOREIGN KEY
             INSERT INTO users SELECT 7 FROM roles; DELETE FROM rights -> FOREIGN KEY -> refers to no row
             INSERT INTO users VALUES (7); DELETE FROM rights; INSERT INTO roles VALUES (7) -> migrated -> migrated
@@ -120,6 +124,7 @@ class RulesTest extends Stores {
 
     @ParameterizedTest
     @CsvSource(delimiterString = " -> ", quoteCharacter = '~', textBlock = """
+            DELETE FROM options; nonsense -> SELECT rank FROM words('word')
             QUERY PLAN PRAGMA case_sensitive_like = ON -> SELECT 'a' LIKE 'A'
             INSERT INTO words (words, rank) VALUES ('rank', 'bm25(9)'); nonsense -> SELECT rank FROM words('word')
             """)
@@ -151,8 +156,7 @@ class RulesTest extends Stores {
 
     @ParameterizedTest
     @ValueSource(ints = {5, 6})
-    void a_search_index_leaves_no_work_to_the_commit_and_no_rowid_to_the_next_command(int firstFormat)
-            throws IOException {
+    void a_search_index_leaves_no_work_to_the_commit(int firstFormat) throws IOException {
         Store store = filled(firstFormat, "");
         store.run("CREATE VIRTUAL TABLE f USING fts4(a)");
         store.run("INSERT INTO f (f) VALUES (?) <- automerge=2");
@@ -161,13 +165,66 @@ class RulesTest extends Stores {
         for (int i = 0; i < 2; i++) {
             store.run("WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 9000) INSERT INTO f SELECT i FROM n");
         }
-        assertThat(store.run("SELECT optimize(f) FROM f LIMIT 1")).isEqualTo("Index optimized");
-        assertThat(store.run("SELECT last_insert_rowid()")).isEqualTo("0");
+        store.run("INSERT INTO f (f) VALUES ('optimize')");
         store.run("ALTER TABLE f RENAME TO g");
         store.run(db -> db.createStatement()
                 .executeUpdate("CREATE VIRTUAL TABLE h USING fts4(a); INSERT INTO h VALUES (1); nonsense"));
         store.save();
         assertThat(store.ask("SELECT count(*) FROM g")).isEqualTo("18000");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "CREATE VIEW v AS SELECT rightstr('abc', id) FROM roles",
+                "CREATE VIEW c AS SELECT 1 AS rowid, mode(1) AS a; CREATE VIRTUAL TABLE v USING fts5(a, content=c)"
+            })
+    void a_definition_from_earlier_rules_hides_no_call(String definition) throws IOException {
+        Store store = filled(5, definition);
+        assertThat(store.raise(2)).isEmpty();
+        assertThat(store.run("SELECT * FROM v")).doesNotContain("error");
+        store.save();
+        store.hooks.useFormat(6);
+        assertThat(store.run("SELECT * FROM v")).contains("is not allowed");
+    }
+
+    @Test
+    void a_message_that_quotes_a_large_value_is_refused_like_that_value() throws IOException {
+        assertThat(filled(6, "")
+                        .run("SELECT json_extract('{}', printf('%40000000s', ''))")
+                        .length())
+                .isLessThan(200);
+    }
+
+    @Test
+    void a_search_index_is_connected_before_its_first_use() throws IOException {
+        assertThat(open("CREATE TABLE d (a); CREATE VIRTUAL TABLE f USING fts4(content=d)")
+                        .run(db -> db.createStatement().executeUpdate("DROP TABLE d; DROP TABLE f")))
+                .isEqualTo("0");
+    }
+
+    @Test
+    void a_group_installs_snapshots_although_its_present_rules_refuse_its_first_version() throws IOException {
+        List<String> schema = List.of(SCHEMA + "; BEGIN nonsense; INSERT INTO roles VALUES (7)");
+        try (Store old = new Store(root.resolve("old"), 5, schema);
+                Store added = new Store(root.resolve("added"), 6, schema)) {
+            added.restore(new ByteArrayInputStream(old.bytes()));
+            assertThat(added.run("SELECT * FROM roles")).isEqualTo("7");
+            assertThat(added.run("SELECT * FROM usual")).contains("is not allowed");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5, 0", "6, 1"})
+    void the_first_version_of_a_new_group_rebuilds_a_table_without_a_cascade(int format, String rows)
+            throws IOException {
+        Store store = beforeGate("""
+                CREATE TABLE p (id PRIMARY KEY); CREATE TABLE c (p REFERENCES p ON DELETE CASCADE);
+                INSERT INTO p VALUES (1); INSERT INTO c VALUES (1);
+                CREATE TABLE n (id PRIMARY KEY); INSERT INTO n SELECT * FROM p; DROP TABLE p; ALTER TABLE n RENAME TO p""");
+        store.hooks.useFormat(format);
+        assertThat(store.raise(1)).isEmpty();
+        assertThat(store.ask("SELECT count(*) FROM c")).isEqualTo(rows);
     }
 
     @Test

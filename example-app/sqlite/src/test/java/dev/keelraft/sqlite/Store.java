@@ -37,6 +37,15 @@ final class Store extends SqliteStateMachine {
         useVersion(version);
     }
 
+    /** Opens a store as a host does whose group has a format. */
+    Store(Path directory, int format, List<String> schema) throws IOException {
+        super(Files.createDirectories(directory), SMALL, Schema.of(schema));
+        this.directory = directory;
+        hooks.attach(true);
+        hooks.useFormat(format);
+        useVersion(1);
+    }
+
     Store(Path directory, String... schema) throws IOException {
         this(directory, SMALL, false, 1, List.of(schema));
     }

@@ -28,7 +28,10 @@ class VirtualTablesTest extends Stores {
             INSERT INTO f(f) VALUES ('automerge=2')
             INSERT INTO f(f) VALUES ('optimize')
             INSERT INTO f(f) VALUES ('integrity-check')
-            SELECT optimize(f) FROM f LIMIT 1
+            INSERT INTO f(f) VALUES ('merge=10,2')
+            CREATE VIRTUAL TABLE f USING fts4(content=u)
+            CREATE TRIGGER o AFTER INSERT ON u BEGIN INSERT INTO f(f, rank) VALUES ('rank', 'bm25(7)'); END
+            INSERT INTO u VALUES (1)
             DELETE FROM f WHERE rowid=2
             SELECT rank FROM f('d')
             SELECT hex(matchinfo(f, 'nal')) FROM f WHERE f MATCH 'a'
