@@ -2,6 +2,7 @@ package dev.keelraft.tool;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.keelraft.tool.internal.wal.WalCommand;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.io.PrintWriter;
@@ -17,7 +18,7 @@ import picocli.CommandLine.ScopeType;
         mixinStandardHelpOptions = true,
         scope = ScopeType.INHERIT,
         versionProvider = KeelTool.Version.class,
-        description = "Administers a service that runs on keel-host.",
+        description = "Administers a service that runs on keel-host, and the log of any host.",
         subcommands = {
             RunningCommands.Status.class,
             RunningCommands.Health.class,
@@ -29,9 +30,10 @@ import picocli.CommandLine.ScopeType;
             RunningCommands.RaiseVersion.class,
             StoppedCommands.Inspect.class,
             StoppedCommands.RestoreFounder.class,
-            StoppedCommands.RescueMember.class
+            StoppedCommands.RescueMember.class,
+            WalCommand.class
         },
-        exitCodeListHeading = "%nExit codes:%n",
+        exitCodeListHeading = "%nExit codes (wal has its own):%n",
         exitCodeList = {
             "0:success",
             "1:refused, failed, or not ready",

@@ -29,7 +29,7 @@ final class InspectCommand implements Callable<Integer> {
             if (log.json()) {
                 out.line(Json.report(report));
             } else {
-                Texts.report(out, report, log.directory());
+                Texts.report(out, report, log);
             }
             return LogArgument.exitCode(report.verdict().kind());
         });

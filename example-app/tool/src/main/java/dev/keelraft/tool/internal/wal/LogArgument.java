@@ -19,9 +19,7 @@ final class LogArgument {
     @Spec(Spec.Target.MIXEE)
     private CommandSpec spec = CommandSpec.create();
 
-    @Parameters(
-            paramLabel = "DIRECTORY",
-            description = "the member's data directory (NAME.keel, unless --data-dir says otherwise)")
+    @Parameters(paramLabel = "DIRECTORY", description = "the member's data directory, which contains the folder raft")
     private Path directory = Path.of("");
 
     @Option(names = "--json", description = "print JSON, one object per line")
@@ -46,8 +44,7 @@ final class LogArgument {
             }
         }
         if (Files.exists(directory) && !Files.isDirectory(directory)) {
-            throw wrong(directory + " is a file: name the member's data directory (NAME.keel, unless --data-dir says"
-                    + " otherwise)");
+            throw wrong(directory + " is a file: name the member's data directory, which contains the folder raft");
         }
         Path parent = directory.toAbsolutePath().getParent();
         if (parent != null
@@ -61,6 +58,11 @@ final class LogArgument {
 
     private static boolean isLog(Path path) {
         return Files.exists(path.resolve("MARK"));
+    }
+
+    /** Returns the command that repairs this log, with the name of the program that runs. */
+    String repairCommand() {
+        return spec.root().name() + " wal repair " + directory();
     }
 
     boolean json() {

@@ -73,6 +73,6 @@ final class RepairCommand implements Callable<Integer> {
         if (outcome.done().isEmpty()) {
             Texts.field(out, "done", "nothing" + (outcome.isWhole() ? ": the log needs no repair." : "."));
         }
-        Texts.verdict(out, outcome.left(), log.directory());
+        Texts.verdict(out, outcome.left(), log);
     }
 }

@@ -5,7 +5,6 @@ import dev.keelraft.wal.SnapshotFile;
 import dev.keelraft.wal.WalRecord;
 import dev.keelraft.wal.WalReport;
 import dev.keelraft.wal.WalVerdict;
-import java.nio.file.Path;
 import java.util.Locale;
 
 /** Formats logs for people. Positions have no separators, so that they can be copied into a command. */
@@ -18,7 +17,7 @@ final class Texts {
     // ---------------------------------------------------------------- report
 
     /** Writes the whole report. */
-    static void report(Output out, WalReport report, Path directory) {
+    static void report(Output out, WalReport report, LogArgument log) {
         field(out, "log", report.directory().toString());
         report.identity().ifPresent(identity -> {
             field(out, "member", identity.member().toString());
@@ -39,7 +38,7 @@ final class Texts {
                                 + (mark.bootCount() == 1 ? "once" : mark.bootCount() + " times") + ", "
                                 + (mark.closed() ? "closed" : "not closed")));
         out.line("");
-        verdict(out, report, directory);
+        verdict(out, report, log);
         section(out, "Segments", segments(report));
         section(out, "Groups", groups(report));
         section(out, "Snapshots", snapshots(report));
@@ -110,14 +109,14 @@ final class Texts {
     // ---------------------------------------------------------------- verdict
 
     /** Writes the verdict on a log, and what to do if the log is damaged. */
-    static void verdict(Output out, WalReport report, Path directory) {
+    static void verdict(Output out, WalReport report, LogArgument log) {
         WalVerdict verdict = report.verdict();
         wrapped(out, "verdict", verdict.kind() + ": " + verdict.text());
         if (!verdict.file().isEmpty()) {
             field(out, "where", verdict.file() + ", offset " + verdict.offset());
         }
         if (verdict.kind() == WalVerdict.Kind.CORRUPT) {
-            damage(out, report, directory);
+            damage(out, report, log);
         }
         report.identity()
                 .filter(identity -> identity.damagedCopy() > 0)
@@ -149,7 +148,7 @@ final class Texts {
         return content != WalReport.Content.WHOLE && content != WalReport.Content.NOT_READ;
     }
 
-    private static void damage(Output out, WalReport report, Path directory) {
+    private static void damage(Output out, WalReport report, LogArgument log) {
         WalVerdict verdict = report.verdict();
         field(out, "good up to", "position " + verdict.endPosition());
         field(
@@ -196,7 +195,7 @@ final class Texts {
         }
         if (verdict.cutPosition() >= 0) {
             field(out, "cut", "only to examine what is left, or if no other member has the data:");
-            field(out, "", "keel-kv wal repair " + directory + " --cut-at " + verdict.cutPosition() + " --accept-loss");
+            field(out, "", log.repairCommand() + " --cut-at " + verdict.cutPosition() + " --accept-loss");
         } else {
             wrapped(out, "cut", "the log cannot be cut: " + verdict.cutProblem() + ".");
         }

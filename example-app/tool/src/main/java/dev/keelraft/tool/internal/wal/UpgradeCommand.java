@@ -34,7 +34,7 @@ final class UpgradeCommand implements Callable<Integer> {
             } else if (verdict.opens()) {
                 out.line(version);
             } else {
-                Texts.verdict(out, outcome.report(), log.directory());
+                Texts.verdict(out, outcome.report(), log);
             }
             return verdict.opens() ? 0 : LogArgument.exitCode(verdict.kind());
         });

@@ -43,7 +43,7 @@ final class VerifyCommand implements Callable<Integer> {
             if (log.json()) {
                 out.line(Json.verdict(report));
             } else {
-                Texts.verdict(out, report, log.directory());
+                Texts.verdict(out, report, log);
             }
             boolean bad = report.snapshots().stream().anyMatch(saved -> Texts.isBad(saved.content()));
             return snapshots && bad && report.verdict().opens()

@@ -1,0 +1,31 @@
+package dev.keelraft.tool;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.keelraft.wal.Wal;
+import dev.keelraft.wal.WalIdentity;
+import dev.keelraft.wal.WalOptions;
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests {@code wal} as a part of keel-tool. keel-kv's {@code WalToolTest} has the cases of each command. */
+class LogCommandsTest {
+    @ParameterizedTest
+    @ValueSource(strings = {"inspect", "dump", "verify", "repair", "upgrade"})
+    void a_command_for_logs_has_the_exit_codes_of_logs(String command, @TempDir Path directory) {
+        assertThat(Call.of("wal", command, "--help").succeeded().out())
+                .contains("a newer version wrote the log")
+                .doesNotContain("no member answers");
+        Call.of("wal", command).failed(2, "See keel-tool wal " + command + " --help");
+        Call.of("wal", command, directory).failed(4, "keel-tool wal " + command + ": there is no log in");
+
+        Wal.create(
+                        directory,
+                        new WalIdentity(1, 1),
+                        WalOptions.defaults().withSegmentBytes(WalOptions.MIN_SEGMENT_BYTES))
+                .close();
+        Call.of("wal", command, directory).succeeded();
+    }
+}
