@@ -39,6 +39,10 @@ public final class Certificates {
         Process process = new ProcessBuilder(
                         keytool.toString(),
                         "-J-XX:TieredStopAtLevel=1",
+                        // By default, each use of the password takes 10,000 rounds of hashing.
+                        "-J-Dkeystore.pkcs12.keyPbeIterationCount=1",
+                        "-J-Dkeystore.pkcs12.certPbeIterationCount=1",
+                        "-J-Dkeystore.pkcs12.macIterationCount=1",
                         "-genkeypair",
                         "-alias",
                         name,
