@@ -62,7 +62,11 @@
     <!-- Surefire's @{argLine} must resolve also where the coverage agent, which sets it, is off. -->
     <argLine/>
     <keel.test.phase>test</keel.test.phase>
-    <!-- How many JVMs run the tests of a module at a time. -->
+    <keel.jar.test.phase>integration-test</keel.jar.test.phase>
+    <!--
+      How many JVMs run the tests of a module at a time. With several, the test engines first look for tests in Maven's own JVM:
+      the last two lines of .mvn/jvm.config keep their loggers quiet there.
+    -->
     <keel.test.forks>1</keel.test.forks>
     <!-- The same order on each machine. A module whose longest classes would come last reverses it. -->
     <surefire.runOrder>alphabetical</surefire.runOrder>
@@ -130,12 +134,6 @@
         <groupId>dev.keelraft</groupId>
         <artifactId>keel-kernel</artifactId>
         <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.keelraft</groupId>
-        <artifactId>keel-kernel</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
       </dependency>
       <dependency>
         <groupId>dev.keelraft</groupId>
@@ -423,24 +421,124 @@
             <quiet>true</quiet>
             <notimestamp>true</notimestamp>
             <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
-            <excludePackageNames>dev.keelraft.confchange:dev.keelraft.quorum:dev.keelraft.tracker:dev.keelraft.wal.files:dev.keelraft.host.internal.*:dev.keelraft.simulator.internal:dev.keelraft.testkit.internal</excludePackageNames>
+            <excludePackageNames>dev.keelraft.confchange:dev.keelraft.quorum:dev.keelraft.tracker:dev.keelraft.wal.files:dev.keelraft.host.internal.*:dev.keelraft.simulator.internal:dev.keelraft.testkit.internal:dev.keelraft.tool.internal.*</excludePackageNames>
             <!-- Tags that only repeat the sentence before them are left out. -->
             <doclint>all,-missing</doclint>
           </configuration>
         </plugin>
         <plugin>
+          <!-- A jar that runs by itself. Its module sets keel.runnable.jar and keel.runnable.main. -->
           <artifactId>maven-shade-plugin</artifactId>
           <version>3.6.2</version>
+          <executions>
+            <execution>
+              <id>runnable</id>
+              <goals>
+                <goal>shade</goal>
+              </goals>
+              <configuration>
+                <outputFile>${keel.runnable.jar}</outputFile>
+              </configuration>
+            </execution>
+          </executions>
+          <configuration>
+            <createDependencyReducedPom>false</createDependencyReducedPom>
+            <filters>
+              <filter>
+                <artifact>*:*</artifact>
+                <excludes>
+                  <exclude>META-INF/*.SF</exclude>
+                  <exclude>META-INF/*.DSA</exclude>
+                  <exclude>META-INF/*.RSA</exclude>
+                  <exclude>META-INF/MANIFEST.MF</exclude>
+                  <exclude>**/module-info.class</exclude>
+                </excludes>
+              </filter>
+            </filters>
+            <transformers>
+              <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
+              <transformer implementation="org.apache.maven.plugins.shade.resource.ApacheLicenseResourceTransformer"/>
+              <transformer implementation="org.apache.maven.plugins.shade.resource.ApacheNoticeResourceTransformer"/>
+              <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+                <resource>LICENSE</resource>
+                <file>${maven.multiModuleProjectDirectory}/LICENSE</file>
+              </transformer>
+              <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
+                <mainClass>${keel.runnable.main}</mainClass>
+                <manifestEntries>
+                  <Implementation-Version>${project.version}</Implementation-Version>
+                  <Multi-Release>true</Multi-Release>
+                  <!-- Without it netty's loading of its native transport prints warnings on 24 and later. -->
+                  <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
+                </manifestEntries>
+              </transformer>
+            </transformers>
+          </configuration>
         </plugin>
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
           <version>3.10.3</version>
+          <configuration>
+            <sourceDirectories>
+              <sourceDirectory>src/main/proto</sourceDirectory>
+            </sourceDirectories>
+          </configuration>
+          <executions>
+            <execution>
+              <goals>
+                <goal>generate</goal>
+              </goals>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.jacoco</groupId>
           <artifactId>jacoco-maven-plugin</artifactId>
           <version>0.8.15</version>
+          <executions>
+            <execution>
+              <id>agent</id>
+              <goals>
+                <goal>prepare-agent</goal>
+              </goals>
+              <configuration>
+                <!-- What an earlier build has reached does not count; all tests on a second JVM replace those on the first. -->
+                <append>false</append>
+              </configuration>
+            </execution>
+            <execution>
+              <id>report</id>
+              <phase>verify</phase>
+              <goals>
+                <goal>report</goal>
+              </goals>
+            </execution>
+            <execution>
+              <id>floor</id>
+              <phase>verify</phase>
+              <goals>
+                <goal>check</goal>
+              </goals>
+              <configuration>
+                <rules>
+                  <rule>
+                    <element>BUNDLE</element>
+                    <limits>
+                      <limit>
+                        <counter>LINE</counter>
+                        <minimum>${keel.coverage.lines}</minimum>
+                      </limit>
+                      <limit>
+                        <counter>BRANCH</counter>
+                        <minimum>0.95</minimum>
+                      </limit>
+                    </limits>
+                  </rule>
+                </rules>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <!-- What users of a release have written must still compile, and run: src/compat has the jars of the last release. -->
@@ -476,6 +574,7 @@
                 <exclude>dev.keelraft.host.internal</exclude>
                 <exclude>dev.keelraft.simulator.internal</exclude>
                 <exclude>dev.keelraft.testkit.internal</exclude>
+                <exclude>dev.keelraft.tool.internal</exclude>
                 <!-- The records in an interface are public, even if the interface is not. -->
                 <exclude>dev.keelraft.host.tcp.Frame*</exclude>
               </excludes>
@@ -541,7 +640,7 @@
             <systemPropertyVariables>
               <keel.long>${keel.long}</keel.long>
               <keel.test.logs>${project.build.directory}/test-logs</keel.test.logs>
-              <!-- For the test that builds the tutorial. -->
+              <!-- For the tests that build programs from the release bundle. -->
               <keel.maven.home>${maven.home}</keel.maven.home>
               <keel.maven.repository>${settings.localRepository}</keel.maven.repository>
             </systemPropertyVariables>
@@ -650,7 +749,10 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- Named here for the order: the kernel packs the sources of its testkit with it. -->
+        <!-- This plugin and the next are named here for their order: the kernel compiles and packs its testkit with them. -->
+        <artifactId>maven-compiler-plugin</artifactId>
+      </plugin>
+      <plugin>
         <artifactId>maven-jar-plugin</artifactId>
       </plugin>
       <plugin>
@@ -785,6 +887,7 @@
       </activation>
       <properties>
         <keel.test.phase>none</keel.test.phase>
+        <keel.jar.test.phase>none</keel.jar.test.phase>
         <keel.versions.phase>none</keel.versions.phase>
       </properties>
     </profile>

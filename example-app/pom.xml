@@ -21,6 +21,7 @@
     <module>micrometer</module>
     <module>bank</module>
     <module>tool</module>
+    <module>kv/proto</module>
     <module>kv</module>
   </modules>
 

@@ -78,13 +78,40 @@
         </executions>
       </plugin>
       <plugin>
+        <!-- The main code of other modules needs the testkit, so "mvn compile" makes its jar. The tests here have their own copy. -->
         <artifactId>maven-compiler-plugin</artifactId>
         <executions>
           <execution>
-            <id>default-testCompile</id>
+            <id>testkit</id>
+            <phase>compile</phase>
+            <goals>
+              <goal>testCompile</goal>
+            </goals>
             <configuration>
-              <!-- Also with -Dmaven.test.skip: the testkit is made of these classes, and would be installed empty. -->
               <skip>false</skip>
+              <useModulePath>false</useModulePath>
+              <compileSourceRoots>${project.basedir}/src/testkit/java</compileSourceRoots>
+              <outputDirectory>${project.build.directory}/testkit-classes</outputDirectory>
+              <!-- Error Prone checks that copy. -->
+              <compilerArgs combine.self="override">-XDstringConcat=inline</compilerArgs>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-resources-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>testkit</id>
+            <phase>process-resources</phase>
+            <goals>
+              <goal>copy-resources</goal>
+            </goals>
+            <configuration>
+              <outputDirectory>${project.build.directory}/testkit-classes</outputDirectory>
+              <resources>
+                <resource><directory>src/testkit/resources</directory></resource>
+              </resources>
             </configuration>
           </execution>
         </executions>
@@ -162,21 +189,14 @@
             </goals>
           </execution>
           <execution>
-            <!--
-              The conformance kit, for users too. Made as soon as its classes are there: before "package" Maven finds a jar with
-              a classifier in another module of the build only if it exists, and wal's tests are compiled against it.
-            -->
             <id>testkit</id>
-            <phase>test-compile</phase>
+            <phase>compile</phase>
             <goals>
               <goal>jar</goal>
             </goals>
             <configuration>
               <classifier>testkit</classifier>
-              <classesDirectory>${project.build.testOutputDirectory}</classesDirectory>
-              <includes>
-                <include>dev/keelraft/testkit/**</include>
-              </includes>
+              <classesDirectory>${project.build.directory}/testkit-classes</classesDirectory>
               <archive>
                 <manifestEntries>
                   <Automatic-Module-Name>dev.keelraft.testkit</Automatic-Module-Name>
@@ -316,6 +336,7 @@
       <!-- What the tests reach: target/site/jacoco/index.html. -->
       <id>coverage</id>
       <properties>
+        <keel.coverage.lines>0.98</keel.coverage.lines>
         <!-- Of two JVMs at once, the last one would overwrite what the other one has reached. -->
         <keel.test.forks>1</keel.test.forks>
         <keel.tests.excluded>faults</keel.tests.excluded>
@@ -327,49 +348,6 @@
           <plugin>
             <groupId>org.jacoco</groupId>
             <artifactId>jacoco-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>agent</id>
-                <goals>
-                  <goal>prepare-agent</goal>
-                </goals>
-                <configuration>
-                  <!-- What an earlier build has reached does not count; all tests on a second JVM replace those on the first. -->
-                  <append>false</append>
-                </configuration>
-              </execution>
-              <execution>
-                <id>report</id>
-                <phase>verify</phase>
-                <goals>
-                  <goal>report</goal>
-                </goals>
-              </execution>
-              <execution>
-                <id>floor</id>
-                <phase>verify</phase>
-                <goals>
-                  <goal>check</goal>
-                </goals>
-                <configuration>
-                  <rules>
-                    <rule>
-                      <element>BUNDLE</element>
-                      <limits>
-                        <limit>
-                          <counter>LINE</counter>
-                          <minimum>0.98</minimum>
-                        </limit>
-                        <limit>
-                          <counter>BRANCH</counter>
-                          <minimum>0.95</minimum>
-                        </limit>
-                      </limits>
-                    </rule>
-                  </rules>
-                </configuration>
-              </execution>
-            </executions>
           </plugin>
         </plugins>
       </build>

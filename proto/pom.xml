@@ -100,17 +100,7 @@
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
           <protoc>${protobuf.oldest.version}</protoc>
-          <sourceDirectories>
-            <sourceDirectory>src/main/proto</sourceDirectory>
-          </sourceDirectories>
         </configuration>
-        <executions>
-          <execution>
-            <goals>
-              <goal>generate</goal>
-            </goals>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>

@@ -123,13 +123,21 @@
                 <source>src/example/java</source>
                 <source>tutorial/src/main/java</source>
                 <!-- keel-simulator needs this module, and the fixtures here need its network. -->
-                <source>../simulator/src/main/java/dev/keelraft/simulator/internal</source>
+                <source>../simulator/src/main/java</source>
                 <!-- So does keel-sqlite, which the simulations here use. -->
                 <source>../sqlite/src/main/java</source>
               </sources>
             </configuration>
           </execution>
         </executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <configuration>
+          <testExcludes>
+            <testExclude>dev/keelraft/simulator/*.java</testExclude>
+          </testExcludes>
+        </configuration>
       </plugin>
       <plugin>
         <groupId>com.github.siom79.japicmp</groupId>
@@ -169,14 +177,24 @@
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
+            <!--
+              The contract of transports, and the fixtures of other modules. Made before the tests: without a jar, "mvn test" would give
+              these modules all test classes, with the copy of keel-sqlite.
+            -->
+            <phase>test-compile</phase>
             <goals>
-              <!-- The contract of transports, which the example server's passes too. -->
               <goal>test-jar</goal>
             </goals>
             <configuration>
               <includes>
                 <include>dev/keelraft/host/TransportContract*</include>
                 <include>dev/keelraft/host/FaultyProxy*</include>
+                <include>dev/keelraft/host/fixtures/**</include>
+                <include>dev/keelraft/host/bank/HeapBank*</include>
+                <include>dev/keelraft/host/bank/MvStoreBank*</include>
+                <include>dev/keelraft/host/tcp/Certificates*</include>
+                <include>locks/**</include>
+                <include>rocks/**</include>
                 <include>dev/keelraft/testsupport/Await*</include>
                 <include>dev/keelraft/testsupport/LongRun*</include>
               </includes>

@@ -15,6 +15,8 @@
   <description>Embeds the kernel and the log, with its own thread, clock and sockets. It is not published.</description>
 
   <properties>
+    <keel.runnable.jar>${project.build.directory}/map.jar</keel.runnable.jar>
+    <keel.runnable.main>dev.keelraft.map.Main</keel.runnable.main>
     <keel.mutants.skip>false</keel.mutants.skip>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
@@ -50,39 +52,13 @@
     <plugins>
       <plugin>
         <artifactId>maven-shade-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals>
-              <goal>shade</goal>
-            </goals>
-            <configuration>
-              <outputFile>${project.build.directory}/map.jar</outputFile>
-              <createDependencyReducedPom>false</createDependencyReducedPom>
-              <filters>
-                <filter>
-                  <artifact>*:*</artifact>
-                  <excludes>
-                    <exclude>**/module-info.class</exclude>
-                    <exclude>META-INF/MANIFEST.MF</exclude>
-                    <exclude>META-INF/LICENSE</exclude>
-                  </excludes>
-                </filter>
-              </filters>
-              <transformers>
-                <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
-                  <mainClass>dev.keelraft.map.Main</mainClass>
-                </transformer>
-              </transformers>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <executions>
           <execution>
             <id>packaged-jar</id>
-            <phase>integration-test</phase>
+            <phase>${keel.jar.test.phase}</phase>
             <goals>
               <goal>test</goal>
             </goals>

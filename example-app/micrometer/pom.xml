@@ -25,10 +25,9 @@
       <version>${micrometer.version}</version>
     </dependency>
 
-    <!-- Await. -->
     <dependency>
       <groupId>dev.keelraft</groupId>
-      <artifactId>keel-kernel</artifactId>
+      <artifactId>keel-host</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
@@ -36,35 +35,6 @@
 
   <build>
     <plugins>
-      <plugin>
-        <!-- A state machine. -->
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>build-helper-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>fixtures-of-keel-host</id>
-            <phase>generate-test-sources</phase>
-            <goals>
-              <goal>add-test-source</goal>
-            </goals>
-            <configuration>
-              <sources>
-                <source>../host/src/test/java</source>
-              </sources>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <configuration>
-          <testIncludes>
-            <testInclude>dev/keelraft/micrometer/**</testInclude>
-            <testInclude>dev/keelraft/testsupport/**</testInclude>
-            <testInclude>**/fixtures/Diary.java</testInclude>
-          </testIncludes>
-        </configuration>
-      </plugin>
       <plugin>
         <groupId>com.github.siom79.japicmp</groupId>
         <artifactId>japicmp-maven-plugin</artifactId>

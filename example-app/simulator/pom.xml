@@ -30,7 +30,13 @@
       <classifier>testkit</classifier>
     </dependency>
 
-    <!-- The stores of the bank. -->
+    <!-- The banks and the locks of keel-host, and their stores. -->
+    <dependency>
+      <groupId>dev.keelraft</groupId>
+      <artifactId>keel-host</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>com.h2database</groupId>
       <artifactId>h2-mvstore</artifactId>
@@ -45,39 +51,6 @@
 
   <build>
     <plugins>
-      <plugin>
-        <!-- The banks and the locks of keel-host. -->
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>build-helper-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>fixtures-of-keel-host</id>
-            <phase>generate-test-sources</phase>
-            <goals>
-              <goal>add-test-source</goal>
-            </goals>
-            <configuration>
-              <sources>
-                <source>../host/src/example/java</source>
-                <source>../host/src/test/java</source>
-              </sources>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <configuration>
-          <testIncludes>
-            <testInclude>dev/keelraft/simulator/**</testInclude>
-            <testInclude>dev/keelraft/testsupport/**</testInclude>
-            <testInclude>rocks/*.java</testInclude>
-            <testInclude>locks/*.java</testInclude>
-            <testInclude>**/MvStoreBank.java</testInclude>
-            <testInclude>**/HeapBank.java</testInclude>
-          </testIncludes>
-        </configuration>
-      </plugin>
       <plugin>
         <groupId>com.github.siom79.japicmp</groupId>
         <artifactId>japicmp-maven-plugin</artifactId>

@@ -63,6 +63,7 @@
               </includes>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>org.xerial:sqlite-jdbc</classpathDependencyExclude>
+                <classpathDependencyExclude>org.slf4j:slf4j-api</classpathDependencyExclude>
               </classpathDependencyExcludes>
               <additionalClasspathDependencies>
                 <additionalClasspathDependency>

@@ -15,6 +15,8 @@
   <description>The command line tool for operators of any service on keel-host.</description>
 
   <properties>
+    <keel.runnable.jar>${project.build.directory}/keel-tool.jar</keel.runnable.jar>
+    <keel.runnable.main>dev.keelraft.tool.KeelTool</keel.runnable.main>
     <!-- The tests wait for processes and timeouts. -->
     <keel.test.forks>2</keel.test.forks>
     <surefire.runOrder>reversealphabetical</surefire.runOrder>
@@ -40,77 +42,32 @@
       <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>dev.keelraft</groupId>
+      <artifactId>keel-host</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
     <plugins>
       <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>build-helper-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>examples</id>
-            <phase>generate-test-sources</phase>
-            <goals>
-              <goal>add-test-source</goal>
-            </goals>
-            <configuration>
-              <sources>
-                <source>../host/src/test/java</source>
-              </sources>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <groupId>com.github.siom79.japicmp</groupId>
         <artifactId>japicmp-maven-plugin</artifactId>
       </plugin>
       <plugin>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <configuration>
-          <testIncludes>
-            <testInclude>dev/keelraft/tool/**</testInclude>
-            <testInclude>dev/keelraft/testsupport/**</testInclude>
-            <testInclude>**/fixtures/JavaProcess.java</testInclude>
-            <testInclude>**/tcp/Certificates.java</testInclude>
-          </testIncludes>
-        </configuration>
-      </plugin>
-      <plugin>
-        <!-- target/keel-tool.jar has all that the tool needs. -->
         <artifactId>maven-shade-plugin</artifactId>
         <executions>
           <execution>
-            <phase>package</phase>
+            <!-- The same jar as an artifact. The plain artifact stays without libraries, because keel-kv depends on it. -->
+            <id>published</id>
             <goals>
               <goal>shade</goal>
             </goals>
             <configuration>
-              <outputFile>${project.build.directory}/keel-tool.jar</outputFile>
-              <createDependencyReducedPom>false</createDependencyReducedPom>
-              <filters>
-                <filter>
-                  <artifact>*:*</artifact>
-                  <excludes>
-                    <exclude>**/module-info.class</exclude>
-                    <exclude>META-INF/MANIFEST.MF</exclude>
-                  </excludes>
-                </filter>
-              </filters>
-              <transformers>
-                <transformer implementation="org.apache.maven.plugins.shade.resource.ApacheLicenseResourceTransformer"/>
-                <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
-                  <resource>LICENSE</resource>
-                  <file>${maven.multiModuleProjectDirectory}/LICENSE</file>
-                </transformer>
-                <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
-                  <mainClass>dev.keelraft.tool.KeelTool</mainClass>
-                  <manifestEntries>
-                    <Implementation-Version>${project.version}</Implementation-Version>
-                  </manifestEntries>
-                </transformer>
-              </transformers>
+              <shadedArtifactAttached>true</shadedArtifactAttached>
+              <shadedClassifierName>all</shadedClassifierName>
             </configuration>
           </execution>
         </executions>

@@ -63,6 +63,17 @@
         <artifactId>keel-sqlite</artifactId>
         <version>${project.version}</version>
       </dependency>
+      <dependency>
+        <groupId>dev.keelraft</groupId>
+        <artifactId>keel-tool</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.keelraft</groupId>
+        <artifactId>keel-tool</artifactId>
+        <version>${project.version}</version>
+        <classifier>all</classifier>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 
