@@ -34,6 +34,10 @@ public final class BankServer {
     private BankServer() {}
 
     public static void main(String[] arguments) throws IOException {
+        if (arguments.length != 5) {
+            System.err.println("usage: BankServer DIRECTORY ADDRESS INITIAL_MEMBERS CLIENT_ADDRESS ADMIN_ADDRESS");
+            System.exit(2);
+        }
         run(arguments, Bank::new);
     }
 
@@ -42,10 +46,7 @@ public final class BankServer {
         // A member may return at another IP address. By default, the JVM keeps a lookup for 30 s, or 10 s if it failed.
         Security.setProperty("networkaddress.cache.ttl", "2");
         Security.setProperty("networkaddress.cache.negative.ttl", "1");
-        long cluster = Long.parseLong(System.getenv()
-                .getOrDefault("CLUSTER_ID", Long.toString(CLUSTER))
-                .strip());
-        RaftNode<Bank> node = RaftNode.builder(cluster, Path.of(arguments[0]), arguments[1], List.of(arguments[2]))
+        RaftNode<Bank> node = RaftNode.builder(cluster(), Path.of(arguments[0]), arguments[1], List.of(arguments[2]))
                 .options(HostOptions.builder().raiseVersionOnRequest(true).build())
                 .tcp(trusting("members.p12"))
                 .clusterExists(!System.getenv()
@@ -67,6 +68,12 @@ public final class BankServer {
             }
             node.ended().join();
         }
+    }
+
+    static long cluster() {
+        return Long.parseLong(System.getenv()
+                .getOrDefault("CLUSTER_ID", Long.toString(CLUSTER))
+                .strip());
     }
 
     private static TcpOptions trusting(String authority) throws IOException {
