@@ -12,7 +12,6 @@ permissions:
   contents: read
 
 jobs:
-  # The stage "releases" needs data that is not in the repository, and reports itself as skipped here.
   linux:
     strategy:
       fail-fast: false
@@ -20,7 +19,7 @@ jobs:
         # A change is tested with fixed seeds. New seeds and the planted faults run every night, and on request.
         stage: >-
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
-          && '["short", "long", "javadoc", "benchmarks", "releases"]' || '["soak", "mutants"]') }}
+          && '["short", "long", "javadoc", "benchmarks", "bundle", "releases"]' || '["soak", "mutants"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ (matrix.stage == 'soak' || matrix.stage == 'mutants') && 240 || 30 }}
     steps:

@@ -1,5 +1,6 @@
 package dev.keelraft.example;
 
+import static dev.keelraft.example.Checkout.ROOT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -25,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
@@ -34,9 +36,6 @@ import org.junit.jupiter.api.Test;
  * that the pages name in backquotes.
  */
 class DocumentationTest {
-    private static final Path ROOT =
-            Path.of(System.getProperty("basedir", ""), "../..").toAbsolutePath().normalize();
-
     private static final Pattern CODE_BLOCK = Pattern.compile("^```.*?^```$", Pattern.MULTILINE | Pattern.DOTALL);
     private static final Pattern CODE = Pattern.compile("`([^`\n]+)`");
     private static final Pattern LINK = Pattern.compile("]\\((?!https?:)([^)#\\s]*)(?:#([^)\\s]+))?\\)");
@@ -49,6 +48,8 @@ class DocumentationTest {
     private static final Pattern CONSTANT = Pattern.compile("(?<![\\w-])[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+(?![\\w*])");
 
     private final List<Path> files = filesOf(ROOT);
+    private final Map<String, List<Path>> filesByName =
+            files.stream().collect(Collectors.groupingBy(file -> String.valueOf(file.getFileName())));
     private final List<Path> pages =
             files.stream().filter(file -> file.toString().endsWith(".md")).toList();
     private final Map<Path, Set<String>> declared = new HashMap<>();
@@ -145,8 +146,7 @@ class DocumentationTest {
     }
 
     private void checkClass(String name, String members, List<String> problems) throws IOException {
-        List<Path> sources =
-                files.stream().filter(file -> file.endsWith(name + ".java")).toList();
+        List<Path> sources = filesByName.getOrDefault(name + ".java", List.of());
         if (sources.isEmpty()) {
             if (!isOfJdk(name)) {
                 problems.add("no class " + name);
