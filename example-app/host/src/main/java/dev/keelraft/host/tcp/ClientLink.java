@@ -160,7 +160,7 @@ final class ClientLink implements FrameChannel.Receiver {
     }
 
     private void take(byte[] greeting) throws IOException {
-        cluster.greets(place, Greeting.decode(greeting));
+        cluster.greets(place, greeting);
         Optional<String> objection = cluster.objection(place);
         if (objection.isPresent()) {
             throw new RefusedException(objection.get());

@@ -2,6 +2,7 @@ package dev.keelraft.host.internal.client;
 
 import dev.keelraft.host.internal.protocol.ClusterIdentity;
 import dev.keelraft.host.internal.protocol.Greeting;
+import java.io.IOException;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -43,9 +44,9 @@ public final class ChosenCluster {
     }
 
     /** Notes a greeting of the member at a position. */
-    public synchronized void greets(int position, Greeting member) {
-        shows(position, member.identity());
-        if (!member.equals(Greeting.NONE)) {
+    public synchronized void greets(int position, byte[] bytes) throws IOException {
+        shows(position, Greeting.decode(bytes).identity());
+        if (bytes.length > 0) {
             greeting.add(position);
         }
     }

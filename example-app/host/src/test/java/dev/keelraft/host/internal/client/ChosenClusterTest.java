@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.keelraft.host.internal.protocol.ClusterIdentity;
 import dev.keelraft.host.internal.protocol.ClusterIdentity.Mark;
 import dev.keelraft.host.internal.protocol.Greeting;
+import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -83,9 +84,9 @@ class ChosenClusterTest {
     }
 
     @Test
-    void a_member_without_an_identity_gets_no_request_unless_it_cannot_have_one() {
-        Greeting empty = Greeting.of(ClusterIdentity.NONE, 7);
-        cluster.greets(0, Greeting.of(OWN, 1));
+    void a_member_without_an_identity_gets_no_request_unless_it_cannot_have_one() throws IOException {
+        byte[] empty = Greeting.NONE.encode();
+        cluster.greets(0, Greeting.of(OWN, 0).encode());
         cluster.greets(1, empty);
         cluster.stopWaiting();
         cluster.use();
@@ -94,9 +95,9 @@ class ChosenClusterTest {
         for (int position : List.of(0, 2)) {
             cluster.greets(position, empty);
             assertThat(cluster.objection(position, 1)).isPresent();
-            cluster.greets(position, Greeting.NONE);
+            cluster.greets(position, new byte[0]);
             assertThat(cluster.objection(position, 1)).as("release 0.4.0").isEmpty();
-            cluster.greets(position, Greeting.of(OWN, 8));
+            cluster.greets(position, Greeting.of(OWN, 0).encode());
             assertThat(cluster.objection(position, 1)).isEmpty();
         }
     }
