@@ -10,6 +10,7 @@ import dev.keelraft.host.fixtures.LogLines;
 import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.host.internal.member.GroupContext;
+import dev.keelraft.model.MessageType;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import org.junit.jupiter.api.Test;
@@ -31,7 +31,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CommandTimeTest {
     private final Map<Long, RaftGroup<Diary>> groups = new TreeMap<>();
     private boolean holdsBack;
-    private VirtualHosts hosts = newHosts(1);
+    private final VirtualHosts hosts =
+            new VirtualHosts(1, options -> options.snapshotLogBytes(2_000).holdBackNewFormats(holdsBack));
 
     private static final class Timed extends Diary implements TimedStateMachine {
         final List<Optional<Instant>> calls = new ArrayList<>();
@@ -40,11 +41,6 @@ class CommandTimeTest {
         public void useTime(Optional<Instant> time) {
             calls.add(time);
         }
-    }
-
-    private VirtualHosts newHosts(long seed) {
-        groups.clear();
-        return new VirtualHosts(seed, options -> options.snapshotLogBytes(2_000).holdBackNewFormats(holdsBack));
     }
 
     private void start(long id, Supplier<Diary> code) throws IOException {
@@ -107,26 +103,15 @@ class CommandTimeTest {
     }
 
     @Test
-    void the_first_command_has_a_time_whenever_a_founder_fails() throws IOException {
-        for (int millis = 0; millis < 60; millis += 2) {
-            hosts = newHosts(millis);
-            startAll();
-            hosts.network.run(millis);
-            long failed = millis % 3 + 1L;
-            hosts.kill(failed);
-            long other = failed % 3 + 1;
-            CompletableFuture<?> first;
-            do {
-                first = at(other).propose(Diary.bytes("a"));
-                hosts.until(first::isDone);
-                hosts.network.run(100);
-            } while (first.isCompletedExceptionally() && hosts.network.millis() < 30_000);
+    void the_first_commands_have_a_time_although_a_founder_stores_entries_and_does_not_report() throws IOException {
+        hosts.network.drop(message -> message.from() == 3 && message.type() != MessageType.APPEND_RESPONSE);
+        startAll();
+        hosts.until(() -> at(1).status().leader() != 0);
 
-            assertThat(callsAt(other))
-                    .as("a failure after %d ms", millis)
-                    .isNotEmpty()
-                    .allMatch(Optional::isPresent);
-        }
+        List.of(at(1).propose(Diary.bytes("a")), at(2).propose(Diary.bytes("b")))
+                .forEach(hosts::answer);
+
+        assertThat(callsAt(1)).hasSize(2).allMatch(Optional::isPresent);
     }
 
     @Test

@@ -83,11 +83,12 @@ final class AvailabilityRun {
         // The leader of an old release does not know that a member has no state, and a founder no older history.
         themes.removeIf(theme -> theme == Theme.OLD_RELEASE && (has(Theme.LOST_STORES) || has(Theme.SOLE_FOUNDER)));
         snapshotLogBytes = any(List.of(300, 1_500, 1 << 20));
-        sqlite = SqlitePath.of(seed);
+        // Many databases are slow, and a difference is planted in the ledger's own digest.
+        Set<Theme> withoutSqlite = EnumSet.of(Theme.MANY_GROUPS, Theme.DIFFERENCE);
+        sqlite = SqlitePath.of(seed, Collections.disjoint(themes, withoutSqlite));
         if (sqlite != SqlitePath.NONE) {
-            // Many databases are slow, and a difference is planted in the ledger's own digest. Migrations need new
-            // code.
-            themes.removeAll(EnumSet.of(Theme.MANY_GROUPS, Theme.DIFFERENCE));
+            themes.removeAll(withoutSqlite);
+            // Migrations need new code.
             if (allowed.contains(Theme.OLD_CODE)) {
                 themes.add(Theme.OLD_CODE);
             }

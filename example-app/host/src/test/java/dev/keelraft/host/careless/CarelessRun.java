@@ -67,7 +67,7 @@ final class CarelessRun {
         mistakes = EnumSet.of(possible.get(dice.nextInt(possible.size())));
         possible.stream().filter(any -> dice.nextBoolean()).forEach(mistakes::add);
         requiresAllFounders = dice.chance(250);
-        sqlite = SqlitePath.of(seed);
+        sqlite = SqlitePath.of(seed, true);
         clients = new CarelessClients(this);
     }
 

@@ -12,7 +12,8 @@
  *   <li>{@link dev.keelraft.host.internal.group.Reads} lets linearizable reads wait for the leader's confirmation.
  *   <li>{@link dev.keelraft.host.internal.group.Forwarding} is the way of both to the leader.
  *   <li>{@link dev.keelraft.host.internal.group.LocalReads} lets reads wait for an index, and asks no other member.
- *   <li>{@link dev.keelraft.host.internal.group.Waiters} repeats queries until their results change.
+ *   <li>{@link dev.keelraft.host.internal.group.Waiters} repeats queries until their results change, in the
+ *       order of {@code WaiterQueue}.
  *   <li>{@link dev.keelraft.host.internal.group.HealthCheck} finds out whether this member is ready, or why not.
  *   <li>{@link dev.keelraft.host.internal.group.LeaderWork} runs a job in each term that this member leads.
  *   <li>{@link dev.keelraft.host.internal.group.Storing} has the Readys on their way to the disk.
