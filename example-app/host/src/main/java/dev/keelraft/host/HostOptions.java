@@ -396,8 +396,8 @@ public final class HostOptions {
 
         /**
          * Sets whether this member prevents its groups from switching to a data format that earlier releases cannot
-         * read. A group that is busy or {@linkplain TimedStateMachine needs the time} switches automatically once all of
-         * its members read the format.
+         * read. A group that is busy, {@linkplain TimedStateMachine needs the time}, or belongs to a {@code RaftNode}
+         * switches automatically once all of its members read the format.
          * After the switch, no member can be downgraded to an earlier release, so hold the formats back
          * until you trust an upgrade. This setting does not undo a switch. Default: false.
          *
