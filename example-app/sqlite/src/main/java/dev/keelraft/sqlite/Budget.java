@@ -39,8 +39,13 @@ final class Budget {
     /** By how much a count can be wrong: a cached statement continues to count where an earlier command has left it. */
     static final long TOLERANCE = (Statements.MAX_IDLE + 64L) * Link.STEPS_PER_CHECK;
 
-    /** How finely steps are counted. SQLite reports none of a statement that has fewer, unless it is reused. */
-    static final int STEPS_PER_COUNT = 100;
+    /*
+     * SQLite reports steps in units, and loses the rest when a statement closes. A report costs nearly as much as a fine
+     * unit of steps. So only a command with many statements gets that unit.
+     */
+    static final int FINE_UNIT = 100;
+    private static final int COARSE_UNIT = 1_000;
+    private static final int MANY_STATEMENTS = 1_000;
 
     private static final long MEASURE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -51,6 +56,7 @@ final class Budget {
     private final LongSupplier logBytes;
     private final boolean isWhole;
     private long steps;
+    private long statements;
     private long measuredNanos = System.nanoTime();
     private boolean isMeasuring;
     private long firstNanos;
@@ -76,9 +82,19 @@ final class Budget {
         }
     }
 
+    /** Notes that a statement starts, which can change the {@link #unit}. */
+    void starts() {
+        statements++;
+    }
+
+    /** Returns after how many steps SQLite must call {@link #check}. */
+    int unit() {
+        return !isWhole ? Link.STEPS_PER_CHECK : statements < MANY_STATEMENTS ? COARSE_UNIT : FINE_UNIT;
+    }
+
     /** Counts the steps that SQLite reports, and returns whether the budget is used up. */
     boolean check() {
-        spend(isWhole ? STEPS_PER_COUNT : Link.STEPS_PER_CHECK);
+        spend(unit());
         if (!isWhole) {
             measure();
         }

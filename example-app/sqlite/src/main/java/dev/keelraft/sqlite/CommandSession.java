@@ -66,6 +66,7 @@ final class CommandSession extends Session {
     /** Runs the user's code. Its result counts only if there is no {@link #refusal}. */
     byte @Nullable [] run(SqliteStateMachine.Query<byte[]> work) throws SQLException {
         byte[] result = null;
+        link.checkEvery(budget.unit());
         link.stopWhen(budget::check);
         try {
             result = work.run(connection());
@@ -173,6 +174,8 @@ final class CommandSession extends Session {
     void starts(GuardedStatement statement) throws SQLException {
         Program program = statement.program();
         all.effects.addAll(program.effects);
+        budget.starts();
+        link.checkEvery(budget.unit());
 
         if (lastInsert != null
                 && (lastInsert == statement
@@ -200,7 +203,7 @@ final class CommandSession extends Session {
         }
         budget.spend(journal.calls(real, method, sql, writer.changes()) / Budget.BYTES_PER_STEP);
         if (!(real instanceof Prepared) && writer.follows(Rule.WHOLE_BUDGET)) {
-            budget.spend(Budget.STEPS_PER_COUNT);
+            budget.spend(Budget.FINE_UNIT);
         }
         Exception failure = null;
         try {

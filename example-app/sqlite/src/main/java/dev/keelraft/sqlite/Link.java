@@ -37,6 +37,7 @@ final class Link implements AutoCloseable {
 
     private final Map<String, PreparedStatement> kept = new HashMap<>();
     private BooleanSupplier mustStop = NEVER;
+    private int stepsPerCheck;
     private boolean queriesKeys = true;
     private @Nullable Link plain;
 
@@ -48,6 +49,10 @@ final class Link implements AutoCloseable {
 
     /** Sets after how many steps of a statement SQLite asks whether it must stop. */
     void checkEvery(int steps) throws SQLException {
+        if (steps == stepsPerCheck) {
+            return;
+        }
+        stepsPerCheck = steps;
         ProgressHandler.setHandler(connection, steps, new ProgressHandler() {
             @Override
             protected int progress() {

@@ -70,9 +70,7 @@ final class Writer {
         this.statements = new Statements(link, this::judge);
         this.functions = new LocalFunctions(link, follows(Rule.BOUNDED_VALUES), this::spendCall);
         link.stopQueryingKeys();
-        if (follows(Rule.WHOLE_BUDGET)) {
-            link.checkEvery(Budget.STEPS_PER_COUNT);
-        }
+
         link.connection.setLimit(SQLiteLimits.SQLITE_LIMIT_LENGTH, MAX_VALUE_BYTES);
         listen();
         link.run(TEMPORARIES);

@@ -182,7 +182,7 @@ class CommandsTest extends Stores {
         Store cold = open(limits, false, TABLE);
         String sql = "WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT ?) SELECT min(i) FROM n <- ";
         Set<String> results = new HashSet<>();
-        for (int rows = 1_000; rows < 4_000; rows += 70) {
+        for (int rows = 1_000; rows < 2_500; rows += 7) {
             String result = cold.run("/* " + rows + " */" + sql + rows);
             assertThat(warm.run(sql + rows)).isEqualTo(result);
             results.add(result);

@@ -259,8 +259,8 @@ class RulesTest extends Stores {
     void short_statements_count_for_the_limit() throws IOException {
         SqliteStateMachine.Query<String> loop = db -> {
             Statement statement = db.createStatement();
-            for (int i = 0; i < 2_000; i++) {
-                statement.execute("WITH n(i) AS (SELECT 1 UNION ALL SELECT i FROM n LIMIT 300) SELECT sum(i) FROM n");
+            for (int i = 0; i < 12_000; i++) {
+                statement.execute("WITH n(i) AS (SELECT 1 UNION ALL SELECT i FROM n LIMIT 45) SELECT sum(i) FROM n");
             }
             return "done";
         };
