@@ -210,4 +210,14 @@ class BusyWaitersTest {
 
         assertEndWithin(SECOND, true, waits);
     }
+
+    @Test
+    void a_lone_waiter_sees_each_command_of_a_busy_thread_that_has_no_backlog() {
+        var unused = await(busy, 1, 150, DAY);
+        load(1, 700, 1_000);
+
+        run(SECOND, () -> false);
+
+        assertThat(microsInQueries / 150).isGreaterThan(900);
+    }
 }

@@ -191,12 +191,12 @@ public final class Waiters implements WaiterShare.Group {
         }
         long begin = now();
         long stepNanos = 0;
+        boolean isDrained = context.applied().index() == context.storage().lastIndex();
+        long freeNanos = isIdleTime ? Long.MAX_VALUE : isDrained ? share.freeNanos(queue.size()) : 0;
         boolean hasViews = state().hooks().isPresent();
         if (!state().isCommitted() && !(hasViews && queue.hasWork(visibleIndex))) {
             // A busy store keeps its transaction open, until the next tick at the latest.
-            if (!isIdleTime
-                    && !queue.hasOverdue()
-                    && context.applied().index() < context.storage().lastIndex()) {
+            if (!isIdleTime && !queue.hasOverdue() && !isDrained) {
                 return false;
             }
             state().commit();
@@ -206,15 +206,15 @@ public final class Waiters implements WaiterShare.Group {
         visibleIndex = state().isCommitted() ? context.applied().index() : visibleIndex;
         queue.continuePass(visibleIndex);
         if (hasViews) {
-            sendSliceAway(isIdleTime);
+            sendSliceAway(freeNanos);
         } else {
             share.expectSteps(Math.max(stepNanos, runQueries(isIdleTime)));
         }
-        share.spend(isIdleTime ? 0 : now() - begin);
+        share.spend(Math.max(0, now() - begin - freeNanos));
         return true;
     }
 
-    private void sendSliceAway(boolean isIdleTime) {
+    private void sendSliceAway(long freeNanos) {
         long left = now();
         slicesAway++;
         leftNanos = left;
@@ -225,7 +225,7 @@ public final class Waiters implements WaiterShare.Group {
             context.loop().inbox().add(() -> {
                 slicesAway--;
                 leftNanos -= leftNanos == left ? context.timing().tickNanos() : 0;
-                share.spend(isIdleTime ? 0 : nanos);
+                share.spend(Math.max(0, nanos - freeNanos));
                 context.scheduler().requestTurn();
             });
         });

@@ -16,6 +16,8 @@ public final class WaiterShare {
     /** The waiters of a busy thread get one part of the time in so many. */
     private static final int PARTS = 25;
 
+    private static final int FEW_WAITERS = 16;
+
     /** One slow query, or a pause of the JVM, uses up the share for no longer than this. */
     private static final long MAX_DEBT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -119,6 +121,11 @@ public final class WaiterShare {
     /** Returns whether the share of busy time allows a slice. */
     public boolean hasCredit() {
         return clock.nanos() - paidNanos >= 0;
+    }
+
+    /** Returns how much of a slice does not count while no entry waits: a few short queries cost no more than reads. */
+    public long freeNanos(int waiters) {
+        return waiters <= FEW_WAITERS && line.isEmpty() ? SLICE_NANOS : 0;
     }
 
     /** Counts busy time that the waiters have spent. */
