@@ -70,6 +70,8 @@
     <keel.test.forks>1</keel.test.forks>
     <!-- The same order on each machine. A module whose longest classes would come last reverses it. -->
     <surefire.runOrder>alphabetical</surefire.runOrder>
+    <!-- Unlike surefire.includes, this leaves the lists for other JVMs and other versions of libraries alone. -->
+    <keel.test.classes>**/*Test.java</keel.test.classes>
     <!-- Which tests run, by their tags, and with how many cases. The profile "long" changes these. -->
     <keel.tests.only/>
     <keel.tests.excluded>long | faults</keel.tests.excluded>
@@ -624,6 +626,9 @@
             <execution>
               <id>default-test</id>
               <phase>${keel.test.phase}</phase>
+              <configuration>
+                <includes><include>${keel.test.classes}</include></includes>
+              </configuration>
             </execution>
           </executions>
           <configuration>
