@@ -96,7 +96,9 @@ class RollingUpgradeTest {
             checkRules(NEW, customers);
             SqlClient.selectEverywhere(set, "SELECT rowid, name FROM sqlite_schema");
 
-            operate(oldTool, "of-new-members");
+            // The tool reads the head of a backup, so an old one refuses a later format.
+            oldTool.run("backup", directory.resolve("refused"), set.at()).failed(1, "the snapshot has the format 4");
+            operate(words -> words[0].equals("backup") ? Call.of(words) : oldTool.run(words), "of-new-members");
             assertThat(oldTool.run("raise-version", "3", "--yes", "--json", set.at())
                             .succeeded()
                             .column("version"))

@@ -251,4 +251,17 @@ class NodesTest {
         pods.forEach(Pod::start);
         fleet.requireVoters(pods, pods);
     }
+
+    @Test
+    void a_demotion_outlasts_snapshots_and_a_restart_of_all() {
+        List<Pod> pods = fleet.start(4);
+        RaftGroup<Diary> group = pods.get(0).group().orElseThrow();
+        List<GroupMember> members = fleet.hosts.answer(group.addLearner(pods.get(3).id, pods.get(3).address));
+        fleet.hosts.answer(group.propose(new byte[5_000]));
+        fleet.pass(1_000);
+        pods.forEach(Pod::kill);
+        pods.forEach(Pod::start);
+        fleet.pass(10_000);
+        assertThat(pods.get(0).group().orElseThrow().status().members()).isEqualTo(members);
+    }
 }
