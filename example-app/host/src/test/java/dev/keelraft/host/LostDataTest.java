@@ -279,6 +279,8 @@ class LostDataTest {
         hosts.close(3);
         hosts.answer(group(1).remove(3));
         hosts.answer(group(1).remove(2));
+        // A late heartbeat for the earlier member would end the new one with LOG_LOSS.
+        hosts.network.run(ELECTION_MILLIS);
         if (deletes) {
             hosts.answer(hosts.host(2).delete(GROUP));
         } else {
