@@ -2,6 +2,7 @@ package dev.keelraft.wal;
 
 import static java.util.Collections.disjoint;
 
+import dev.keelraft.Applied;
 import dev.keelraft.ForcedConfiguration;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.HardState;
@@ -43,12 +44,14 @@ final class CallChecks {
     static void checkSnapshot(GroupState state, Snapshot created) {
         checkIndexAndTerm(state, created);
         checkMembers(created, USE_APPLIED_MEMBERS);
-        Snapshot before = state.newestSnapshot().snapshot();
+        Snapshot newest = state.newestSnapshot().snapshot();
+        Applied before = newest.isNone() ? state.confChanges().firstVoters() : Applied.of(newest);
         if (!created.confState().equals(before.confState())
+                && created.index() >= before.index()
                 && isUsable(before.confState())
                 && !state.confChanges().mayBeBetween(before.index(), created.index())) {
             throw new WalAppendRefused(
-                    "the snapshot at " + created.index() + " has " + created.confState() + ", but the one at "
+                    "the snapshot at " + created.index() + " has " + created.confState() + ", but the log at "
                             + before.index() + " has " + before.confState()
                             + ", and no entry between them changes the members",
                     USE_APPLIED_MEMBERS);

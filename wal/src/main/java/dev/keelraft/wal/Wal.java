@@ -862,7 +862,7 @@ public final class Wal implements AutoCloseable {
             Entry entry = entries.get(i);
             records.entry(entry);
             if (entry.type().isConfChange()) {
-                confChanges.add(entry.index());
+                confChanges.add(entry);
             }
         }
         if (!batch.hardState().isEmpty()) {

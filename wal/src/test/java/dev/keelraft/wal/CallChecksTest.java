@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.keelraft.ForcedConfiguration;
 import dev.keelraft.MemoryStorage;
+import dev.keelraft.RaftConfig;
+import dev.keelraft.RawNode;
 import dev.keelraft.Readys;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
@@ -16,6 +18,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 import net.jqwik.api.Example;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -86,6 +89,28 @@ class CallChecksTest {
         append(new HardState(2, 1, 9), change(9));
         assertRefused(() -> save(8, ONE), "no entry between them");
         save(9, ONE);
+    }
+
+    @Example
+    void the_first_snapshot_has_the_first_voters() throws IOException {
+        for (boolean savesAmongThem : List.of(false, true)) {
+            MemoryFiles disk = new MemoryFiles();
+            Wal founded = Driver.create(disk, Driver.smallOptions(1));
+            Path path = founded.snapshotDirectory().resolve("state");
+            disk.put(path, DATA);
+            SnapshotFile state = SnapshotFile.of(disk, path);
+            RaftConfig config = RaftConfig.builder(1, new SplittableRandom(1)).build();
+            founded.append(
+                    RawNode.bootstrap(config, founded.storage(), TWO.voters()).ready());
+            founded.append(Readys.of(new HardState(2, 1, 3), Snapshot.NONE, List.of(Entry.normal(2, 3, DATA))));
+            assertThatThrownBy(() -> founded.saveSnapshot(snapshot(3, ONE), state))
+                    .isInstanceOf(WalAppendRefused.class)
+                    .hasMessageContainingAll("at 3 has " + ONE, "at 2 has " + TWO);
+            if (savesAmongThem) {
+                founded.saveSnapshot(new Snapshot(1, 1, ONE, DATA), state);
+            }
+            founded.saveSnapshot(snapshot(3, TWO), state);
+        }
     }
 
     @Example
