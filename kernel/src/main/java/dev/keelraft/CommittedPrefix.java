@@ -1,10 +1,9 @@
 package dev.keelraft;
 
 import dev.keelraft.model.Body;
-import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.Entry;
-import dev.keelraft.model.EntryType;
 import dev.keelraft.model.Message;
+import dev.keelraft.model.NodeId;
 import dev.keelraft.model.Snapshot;
 import java.util.List;
 
@@ -49,7 +48,9 @@ final class CommittedPrefix {
 
     private static boolean contradicts(Raft raft, Body.Append append) {
         long last = append.prevIndex() + append.entries().size();
-        long index = Math.min(Math.min(last, append.commit()), raft.log().committed());
+        // Even a deposed leader has the entries of the bootstrap.
+        long certain = isOnlyBootstrap(raft) ? last : Math.min(last, append.commit());
+        long index = Math.min(certain, raft.log().committed());
         if (index < append.prevIndex()) {
             return false;
         }
@@ -74,7 +75,7 @@ final class CommittedPrefix {
             return false;
         }
         if (isOnlyBootstrap(raft) || hasElectedItselfAlone(raft)) {
-            throw wrongBootstrap(raft, "the leader's committed entry " + index + " has term " + term + ", not " + own);
+            throw wrongBootstrap(raft, "the leader's entry " + index + " has term " + term + ", not " + own);
         }
         // Nothing shows which of the two logs is the wrong one, so this node continues.
         return true;
@@ -82,9 +83,18 @@ final class CommittedPrefix {
 
     /** Returns whether the log has one entry for each first voter, and none from an elected leader. */
     static boolean isOnlyBootstrap(Raft raft) {
+        return raft.log().lastIndex() == raft.membership().size() && hasOnlyFirstTerm(raft);
+    }
+
+    /** Returns whether the log may be only a bootstrap, whose voters the node does not know yet after a restart. */
+    static boolean awaitsFirstVoters(Raft raft) {
         RaftLog log = raft.log();
-        return log.lastIndex() == raft.membership().size()
-                && log.committed() == log.lastIndex()
+        return log.lastIndex() > raft.membership().size() && hasOnlyFirstTerm(raft) && log.hasUnappliedConfChange();
+    }
+
+    private static boolean hasOnlyFirstTerm(Raft raft) {
+        RaftLog log = raft.log();
+        return log.committed() == log.lastIndex()
                 && log.firstIndex() == 1
                 && log.lastTerm() == 1
                 && raft.config().deviates(Deviation.HEARTBEAT_NAMES_COMMIT_TERM);
@@ -103,16 +113,11 @@ final class CommittedPrefix {
 
     /* The first entries of all groups have the same indexes and terms. Only their contents differ. */
     private static void checkFounder(Raft raft, Entry entry) {
-        if (entry.term() == 1 && entry.type() == EntryType.CONF_CHANGE) {
-            long founder = ConfChange.decode(entry)
-                    .map(change -> change.changes().get(0).nodeId())
-                    .orElse(raft.id());
-            if (!raft.membership().contains(founder)) {
-                throw wrongBootstrap(
-                        raft,
-                        "the leader's entry " + entry.index() + " adds the first voter "
-                                + Long.toUnsignedString(founder));
-            }
+        long founder = FirstVoters.addedBy(entry);
+        if (founder != NodeId.NONE && !raft.membership().contains(founder)) {
+            throw wrongBootstrap(
+                    raft,
+                    "the leader's entry " + entry.index() + " adds the first voter " + Long.toUnsignedString(founder));
         }
     }
 

@@ -92,9 +92,12 @@ final class Follower extends Role {
     private void append(long leader, Body.Append append) {
         RaftLog log = raft.log();
         raft.catchUp().heard(append.commit());
-        if (append.prevIndex() < log.committed()) {
-            // An old message. The follower's committed entries match the log of any leader.
-            acknowledge(leader, log.committed());
+        if (append.prevIndex() < log.committed() && !CommittedPrefix.isOnlyBootstrap(raft)) {
+            // An old message. The follower's committed entries match the log of any leader. Those of its own bootstrap
+            // may not, so it acknowledges only the ones that it has compared.
+            if (!CommittedPrefix.awaitsFirstVoters(raft)) {
+                acknowledge(leader, log.committed());
+            }
             return;
         }
         if (log.appendIfMatching(append.prevIndex(), append.prevTerm(), append.entries())) {
@@ -111,7 +114,7 @@ final class Follower extends Role {
             return;
         }
         long hint = log.lastPossibleMatch(Math.min(append.prevIndex(), log.lastIndex()), append.prevTerm());
-        if (CommittedPrefix.isOnlyBootstrap(raft)) {
+        if (CommittedPrefix.isOnlyBootstrap(raft) || CommittedPrefix.awaitsFirstVoters(raft)) {
             // The leader then sends its first entries, which show whether the group had the same first voters.
             hint = 0;
         }

@@ -9,7 +9,6 @@ import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.NodeId;
-import dev.keelraft.quorum.JointConfig;
 import dev.keelraft.quorum.VoteAnswer;
 import dev.keelraft.quorum.VoteResult;
 import java.util.ArrayList;
@@ -17,6 +16,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.function.LongPredicate;
 
 /**
  * The data that a member must store to continue without the members that its group has permanently lost.
@@ -39,7 +39,9 @@ public record ForcedConfiguration(List<Entry> entries, HardState hardState, Conf
     static ForcedConfiguration of(
             long id, CheckedStorage storage, HardState hardState, Applied applied, Collection<Long> lost) {
         Membership newest = membersAt(Long.MAX_VALUE, storage, applied);
-        check(id, newest, lost);
+        Membership committed = membersAt(hardState.commit(), storage, applied);
+        check(id, committed, newest, lost);
+        checkNoRivals(id, committed, newest, lost);
         Plan plan = new Plan(newest);
         if (newest.voters().isJoint()) {
             plan.make(ConfChange.leave());
@@ -60,6 +62,10 @@ public record ForcedConfiguration(List<Entry> entries, HardState hardState, Conf
         for (ConfChange change : plan.changes) {
             entries.add(new Entry(term, lastIndex + 1 + entries.size(), change.entryType(), change.encode()));
         }
+        if (entries.isEmpty()) {
+            // The log's own change removes the lost members. Only the new term makes this log the best one.
+            entries.add(Entry.empty(term, lastIndex + 1));
+        }
         return new ForcedConfiguration(
                 List.copyOf(entries), new HardState(term, 0, lastIndex + entries.size()), plan.membership.confState());
     }
@@ -71,23 +77,46 @@ public record ForcedConfiguration(List<Entry> entries, HardState hardState, Conf
         return inLog.membership;
     }
 
-    private static void check(long id, Membership members, Collection<Long> lost) {
-        if (!members.contains(id) || lost.contains(id)) {
+    /* The group elects with the committed members, and then has those at the end of the log. */
+    private static void check(long id, Membership committed, Membership members, Collection<Long> lost) {
+        LongPredicate isMember = node -> members.contains(node) || committed.contains(node);
+        if (!isMember.test(id) || lost.contains(id)) {
             throw new IllegalArgumentException("node " + Long.toUnsignedString(id)
                     + " must be a member that is not lost; the members are " + members.confState() + ", lost " + lost);
         }
         for (long member : lost) {
-            if (!members.contains(member)) {
+            if (!isMember.test(member)) {
                 throw new IllegalArgumentException("node " + Long.toUnsignedString(member)
                         + " is named as lost, but is not a member of " + members.confState());
             }
         }
-        JointConfig voters = members.voters();
-        if (voters.voteResult(voter -> lost.contains(voter) ? VoteAnswer.REJECTED : VoteAnswer.GRANTED)
-                == VoteResult.WON) {
+        LongPredicate remains = voter -> !lost.contains(voter);
+        if (isQuorum(committed, remains) && isQuorum(members, remains)) {
             throw new IllegalStateException("without " + lost + " there is still a quorum of " + members.confState()
                     + ": start its members, and remove the lost ones by configuration changes");
         }
+    }
+
+    /** The other members use the committed configuration until they hear from this one. */
+    private static void checkNoRivals(long id, Membership committed, Membership newest, Collection<Long> lost) {
+        List<Long> rivals = new ArrayList<>();
+        for (int i = 0; i < committed.size(); i++) {
+            long member = committed.member(i);
+            if (member != id && !lost.contains(member) && committed.voters().contains(member)) {
+                rivals.add(member);
+            }
+        }
+        if (!rivals.isEmpty() && isQuorum(committed, rivals::contains)) {
+            throw new IllegalStateException("the change from " + committed.confState() + " to " + newest.confState()
+                    + " is not committed, so the members " + rivals + " could elect a leader without node "
+                    + Long.toUnsignedString(id)
+                    + ", and split the group. Name them as lost too, and replace them afterwards");
+        }
+    }
+
+    private static boolean isQuorum(Membership members, LongPredicate votes) {
+        return members.voters().voteResult(voter -> votes.test(voter) ? VoteAnswer.GRANTED : VoteAnswer.REJECTED)
+                == VoteResult.WON;
     }
 
     /** A configuration, and the changes that are applied to it one after the other. */

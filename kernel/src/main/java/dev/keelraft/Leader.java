@@ -67,9 +67,11 @@ final class Leader extends Role implements LongFunction<VoteAnswer> {
         Membership membership = raft.membership();
         long[] ids = new long[membership.size()];
         Progress[] progress = new Progress[ids.length];
+        // The first leader sends the entries of the bootstrap too, so that the others compare the first voters.
+        long next = CommittedPrefix.isOnlyBootstrap(raft) ? 1 : raft.log().lastIndex() + 1;
         for (int i = 0; i < ids.length; i++) {
             ids[i] = membership.member(i);
-            progress[i] = newProgress(raft.log().lastIndex() + 1);
+            progress[i] = newProgress(next);
         }
         this.peers = new Peers(ids, progress);
     }

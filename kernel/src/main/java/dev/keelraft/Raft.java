@@ -396,7 +396,13 @@ final class Raft {
             if (isCampaignAgainstActiveLeader(message)) {
                 return StepResult.LEADER_ALIVE;
             }
+            boolean isOutrun = isOutrunBy(message);
             adoptTerm(message);
+            if (isOutrun) {
+                // Also without the setting: the voter's term may have a healthy leader.
+                campaign(Campaign.PRE_ELECTION);
+                return StepResult.HANDLED;
+            }
         } else if (message.term() < term && message.term() != 0) {
             return stepOldTerm(message);
         }
@@ -428,6 +434,20 @@ final class Raft {
         }
         boolean leaderIsActive = config.checkQuorum() && lead != NodeId.NONE && !timer.isPastElectionTicks();
         return (leaderIsActive || promisedTicks > 0) && !((Body.Vote) message.body()).transfer();
+    }
+
+    /**
+     * Returns whether a voter that lags has refused this candidate only for its term. That voter may not know of this one,
+     * and may begin terms faster than this node times out. So this node must ask again at once.
+     */
+    private boolean isOutrunBy(Message message) {
+        long askedTerm = role.kind() == RaftRole.PRE_CANDIDATE ? term + 1 : term;
+        return role instanceof Candidate
+                && message.body() instanceof Body.VoteResponse answer
+                && answer.rejected()
+                && message.term() > askedTerm
+                && answer.commit() < log.committed()
+                && config.deviates(Deviation.OLD_LEADER_HEARS_OF_NEW_TERM);
     }
 
     // Leases: the promises that this node gives to a leader

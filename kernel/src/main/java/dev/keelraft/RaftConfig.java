@@ -332,8 +332,8 @@ public final class RaftConfig {
          * back.
          *
          * <p>Members may differ; change it by a rolling restart. Each member answers pre-votes, whatever its own
-         * setting. Give a member without pre-votes no lower {@link #electionTicks} than the others. If it has missed a
-         * configuration change, it could otherwise begin new terms faster than a new voter can ask for its vote.
+         * setting, and asks for them once when a voter that lags has refused it for its term. A member without pre-votes
+         * can prevent elections unless its {@link #electionTicks} last for several round trips.
          */
         public Builder preVote(boolean on) {
             preVote = on;
@@ -402,7 +402,10 @@ public final class RaftConfig {
          * </ul>
          *
          * <p>As with every configuration change, a member that has not applied the change yet still uses the old
-         * incarnation: it does not help to elect the new one, but it does follow it. Do not use incarnations in a group
+         * incarnation: it does not count the votes of the new one. But it follows the new one, and may vote for it,
+         * since the request shows a higher commit index than its own.
+         *
+         * <p>Do not use incarnations in a group
          * that has members with etcd's library. Such members neither store nor check them, and their snapshots would
          * make other members forget them at different times.
          *

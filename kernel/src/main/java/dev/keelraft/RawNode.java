@@ -1,8 +1,8 @@
 package dev.keelraft;
 
 import dev.keelraft.confchange.Membership;
+import dev.keelraft.model.Body;
 import dev.keelraft.model.ConfChange;
-import dev.keelraft.model.ConfChange.ChangeType;
 import dev.keelraft.model.ConfChangeRefusal;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
@@ -14,7 +14,6 @@ import dev.keelraft.model.NodeId;
 import dev.keelraft.model.RaftRole;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.model.SoftState;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -125,13 +124,9 @@ public final class RawNode {
             throw new IllegalArgumentException(
                     "node " + Long.toUnsignedString(config.id()) + " is not one of the first voters " + voters);
         }
-        List<Entry> entries = new ArrayList<>();
-        for (long voter : confState.voters()) {
-            ConfChange add = ConfChange.v1(0, ChangeType.ADD_VOTER, voter, new byte[0]);
-            entries.add(new Entry(1, entries.size() + 1L, EntryType.CONF_CHANGE, add.encode()));
-        }
+        List<Entry> entries = FirstVoters.entries(confState.voters());
         Raft raft = new Raft(config, checked, Membership.of(confState));
-        raft.bootstrap(List.copyOf(entries));
+        raft.bootstrap(entries);
         RawNode node = new RawNode(config, raft, HardState.EMPTY);
         node.bootstrapBytes = Math.toIntExact(Entry.wireBytes(entries));
         return node;
@@ -194,7 +189,8 @@ public final class RawNode {
      *       Otherwise they keep another state, and drop its appends as {@link StepResult#MALFORMED}.
      *       Make the call on one member only.
      *   <li>If a configuration change was in progress, the other remaining members may still be a quorum by their own
-     *       logs, and elect another leader. {@code kernel/docs/host.md} says when to count them as lost too.
+     *       logs, and elect another leader. The call refuses that if this log shows it, but cannot see their logs.
+     *       {@code kernel/docs/host.md} says how to check those.
      * </ul>
      *
      * <p>Committed changes that the application would reject ({@link #rejectConfChange}) count as applied.
@@ -202,9 +198,9 @@ public final class RawNode {
      * @param id this member; a learner becomes a voter
      * @param storage the durable state of this member
      * @param applied the index up to which its state machine has applied the log, and the members at that index
-     * @param lost members that will never come back
+     * @param lost members that will never come back, including those whose removal is not committed
      * @throws IllegalStateException if the members that are not lost still have a quorum: then the group can change its
-     *     members itself
+     *     members itself. Also if the others among them are a quorum before an uncommitted change
      * @throws IllegalArgumentException if this node is not a member or is among the lost, or if {@code lost} names a
      *     node that is not a member
      * @throws RaftFailedException if the storage contradicts itself, has lost entries, or cannot be read
@@ -367,13 +363,23 @@ public final class RawNode {
         if (message.type().isResponse() && !raft.membership().contains(from)) {
             return StepResult.UNKNOWN_PEER;
         }
-        // A node that catches up knows only former incarnations. Like an empty one, it answers any candidate.
         if (asksToCount(message.type())
-                && !raft.catchUp().isBehind()
-                && raft.membership().isOtherIncarnation(from, message.incarnation())) {
+                && raft.membership().isOtherIncarnation(from, message.incarnation())
+                && !mayHaveMissedIncarnation(message)) {
             return StepResult.WRONG_INCARNATION;
         }
         return StepResult.HANDLED;
+    }
+
+    /**
+     * Returns whether this node's configuration is too old to judge the sender. A node that catches up knows only former
+     * incarnations. A candidate with a higher commit index has a configuration that is at least as new, and campaigns only
+     * if that one allows its incarnation. It may need this node's vote.
+     */
+    private boolean mayHaveMissedIncarnation(Message message) {
+        return raft.catchUp().isBehind()
+                || (message.body() instanceof Body.Vote request
+                        && request.commit() > raft.log().committed());
     }
 
     /**
@@ -905,7 +911,11 @@ public final class RawNode {
 
     /** Returns the node's state. This call allocates memory; hosts that ask often use {@link Ready#softState()}. */
     public Status status() {
-        return guarded(() -> Status.of(raft, dropped, diskStallTicks));
+        // Observing a node must not change when it next asks its storage.
+        boolean hadNoReady = hasNoReady;
+        Status status = guarded(() -> Status.of(raft, dropped, diskStallTicks));
+        hasNoReady = hadNoReady;
+        return status;
     }
 
     /**

@@ -1,16 +1,12 @@
 package dev.keelraft;
 
 import dev.keelraft.model.ConfChange;
-import dev.keelraft.model.ConfChange.Change;
-import dev.keelraft.model.ConfChange.ChangeType;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
-import dev.keelraft.model.EntryType;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.NodeId;
 import dev.keelraft.model.Snapshot;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -68,7 +64,7 @@ final class StartChecks {
             return;
         }
         Snapshot snapshot = storage.snapshot();
-        Applied stored = snapshot.isNone() ? firstVoters(storage) : Applied.of(snapshot);
+        Applied stored = snapshot.isNone() ? FirstVoters.in(storage) : Applied.of(snapshot);
         if (stored.confState().voters().isEmpty() || stored.index() < storage.firstIndex() - 1) {
             return;
         }
@@ -96,26 +92,6 @@ final class StartChecks {
                     + ", and no change in between explains that. Pass the members that were stored with the state:"
                     + " those of the snapshot, or of the last applyConfChange");
         }
-    }
-
-    /** Returns the voters of the bootstrap; none if the log does not begin with one. */
-    private static Applied firstVoters(CheckedStorage storage) {
-        Set<Long> voters = new TreeSet<>();
-        for (long index = 1;
-                index >= storage.firstIndex() && index <= storage.lastIndex() && storage.term(index) == 1;
-                index++) {
-            Entry entry = storage.page(index, index + 1, 0).get(0);
-            Optional<Change> addition = entry.type() == EntryType.CONF_CHANGE
-                    ? ConfChange.decode(entry)
-                            .map(change -> change.changes().get(0))
-                            .filter(change -> change.type() == ChangeType.ADD_VOTER)
-                    : Optional.empty();
-            if (addition.isEmpty() || !NodeId.isValid(addition.get().nodeId())) {
-                return Applied.NOTHING;
-            }
-            voters.add(addition.get().nodeId());
-        }
-        return new Applied(voters.size(), ConfState.of(List.copyOf(voters)));
     }
 
     /** Returns the members that differ, and {@link #JOINT} if the outgoing halves do. */

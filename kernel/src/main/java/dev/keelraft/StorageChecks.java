@@ -121,12 +121,13 @@ final class StorageChecks {
         }
         checkTerm(log, created);
         checkMembers(created);
-        Snapshot before = log.snapshot();
+        Applied before = log.snapshot().isNone() ? FirstVoters.in(new CheckedStorage(log)) : Applied.of(log.snapshot());
         if (!created.confState().equals(before.confState())
+                && created.index() >= before.index()
                 && isUsable(before.confState())
                 && !mayChangeMembers(log, before.index(), created.index())) {
             throw refusal(
-                    "the snapshot at " + created.index() + " has " + created.confState() + ", but the one at "
+                    "the snapshot at " + created.index() + " has " + created.confState() + ", but the log at "
                             + before.index() + " has " + before.confState()
                             + ", and no entry between them changes the members",
                     USE_APPLIED_MEMBERS);

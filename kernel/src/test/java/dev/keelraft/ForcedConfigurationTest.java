@@ -139,4 +139,41 @@ class ForcedConfigurationTest {
                 .isInstanceOf(RaftFailedException.class)
                 .hasMessageStartingWith("LOG_LOSS");
     }
+
+    @Test
+    void members_that_are_a_quorum_before_an_uncommitted_change_must_be_named_as_lost() {
+        ConfState members = ConfState.of(List.of(2L, 3L, 5L), List.of(1L));
+        ConfChange demotion = ConfChange.of(new Change(ChangeType.ADD_LEARNER, 3));
+        List<Entry> log = List.of(new Entry(1, 1, demotion.entryType(), demotion.encode()));
+        assertThatThrownBy(() -> revive(disk(0, log), members, List.of(2L)))
+                .isInstanceOf(IllegalStateException.class)
+                .hasMessageContainingAll("members [3, 5]", "as lost too");
+        assertThat(revive(disk(0, log), members, List.of(2L, 3L, 5L)).members().voters())
+                .containsExactly(1L);
+        assertThat(revive(disk(1, log), members, List.of(2L)).members().voters())
+                .containsExactly(1L, 5L);
+    }
+
+    @Test
+    void a_voter_counts_as_a_rival_until_its_removal_is_committed() {
+        ConfState members = ConfState.of(List.of(2L, 3L, 4L), List.of(1L));
+        assertThatThrownBy(() -> revive(removing(3), members, List.of(4L))).hasMessageContaining("members [2, 3]");
+        assertThat(revive(removing(3), members, List.of(2L, 3L, 4L)).members()).isEqualTo(TestNode.confState(1));
+    }
+
+    @Test
+    void a_removal_that_cannot_commit_prevents_no_rescue() {
+        for (long leaving = 1; leaving <= 2; leaving++) {
+            TestNode node = revive(removing(leaving), TestNode.confState(2), List.of(2L))
+                    .win();
+            node.propose("x");
+            assertThat(node.appliedTexts()).endsWith("x");
+            assertThat(node.raw.isRemoved()).isFalse();
+        }
+    }
+
+    private static MemoryStorage removing(long member) {
+        ConfChange removal = ConfChange.of(new Change(ChangeType.REMOVE, member));
+        return disk(0, List.of(new Entry(1, 1, removal.entryType(), removal.encode())));
+    }
 }

@@ -155,4 +155,15 @@ class StorageChecksTest {
     private static Snapshot snapshot(long index, long term) {
         return new Snapshot(index, term, THREE, DATA);
     }
+
+    @Test
+    void the_first_snapshot_has_the_first_voters() {
+        MemoryStorage founded = new MemoryStorage();
+        founded.append(FirstVoters.entries(THREE.voters()));
+        founded.append(entries(4, 2));
+        assertThatThrownBy(() -> founded.saveSnapshot(new Snapshot(4, 2, FOUR, DATA)))
+                .hasMessageContainingAll("4 has " + FOUR, "3 has " + THREE);
+        founded.saveSnapshot(new Snapshot(2, 1, TestNode.confState(2), DATA));
+        founded.saveSnapshot(snapshot(4, 2));
+    }
 }

@@ -12,6 +12,7 @@ import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.model.RaftRole;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -139,5 +140,60 @@ class UnequalMembersTest {
         node.raw.advance(slow);
         node.run().raw.passTicks(1);
         assertThat(node.raw.campaign()).isEqualTo(CampaignResult.STARTED);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_slow_new_voter_is_elected_by_a_fast_member_that_has_missed_its_addition(boolean preVote) {
+        TestCluster group = new TestCluster(List.of(
+                founder(defaults(1)),
+                founder(defaults(2)),
+                founder(TestNode.plain(3)),
+                TestNode.fresh(defaults(4).electionTicks(50).preVote(preVote))));
+        group.elect(1);
+        group.isolate(3);
+        change(group, ChangeType.ADD_VOTER, 4, 0);
+        change(group, ChangeType.REMOVE, 2, 0);
+        group.isolate(1);
+        group.isolate(2);
+        group.reconnect(3);
+        group.tick(300);
+        assertThat(group.leaders()).containsExactly(4L);
+    }
+
+    @Test
+    void a_voter_that_has_missed_a_new_incarnation_helps_to_elect_it() {
+        List<TestNode> nodes = new ArrayList<>();
+        for (long id = 1; id <= 5; id++) {
+            nodes.add(TestNode.fresh(defaults(id).incarnation(id), 1L, 2L, 3L, 4L, 5L));
+        }
+        TestCluster group = new TestCluster(nodes);
+        group.elect(1);
+        change(group, ChangeType.UPDATE, 2, 2);
+        group.isolate(3);
+        group.isolate(2);
+        change(group, ChangeType.ADD_LEARNER, 2, 22);
+        group.nodes.set(1, TestNode.fresh(defaults(2).incarnation(22)));
+        group.reconnect(2);
+        group.tick(3);
+        change(group, ChangeType.ADD_VOTER, 2, 0);
+        group.isolate(4);
+        group.propose(1, "x");
+        group.isolate(1);
+        group.isolate(5);
+        group.reconnect(3);
+        group.reconnect(4);
+        group.tick(300);
+        assertThat(group.leaders()).containsExactly(2L);
+        assertThat(group.node(3).appliedTexts()).contains("x");
+    }
+
+    @Test
+    void a_candidate_that_was_outrun_asks_before_it_begins_another_term() {
+        TestNode node = founder(TestNode.plain(1)).run();
+        node.raw.campaign();
+        node.step(MessageType.VOTE_RESPONSE, 2, 9, new Body.VoteResponse(true, 1, 1));
+        assertThat(node.role()).isEqualTo(RaftRole.PRE_CANDIDATE);
+        assertThat(node.term()).isEqualTo(9);
     }
 }

@@ -13,6 +13,7 @@ import dev.keelraft.model.ConfChange.ChangeType;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
+import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.model.RaftRole;
 import dev.keelraft.model.Snapshot;
@@ -185,5 +186,32 @@ class WrongStartTest {
                 .containsOnly(StepResult.MALFORMED);
         assertThat(leader.role()).isEqualTo(RaftRole.LEADER);
         assertThat(leader.sent()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 1 << 20})
+    void a_founder_with_other_voters_fails_before_it_acknowledges_a_new_entry(int messageBytes) {
+        for (Long[] other : new Long[][] {{3L, 4L, 5L}, {1L, 3L, 4L}, {1L, 3L}, {1L, 2L, 3L, 4L}}) {
+            TestCluster group = new TestCluster(List.of(
+                    TestNode.fresh(defaults(1).maxMessageBytes(messageBytes), 1L, 2L, 3L),
+                    TestNode.fresh(defaults(2), 1L, 2L, 3L),
+                    TestNode.fresh(defaults(3), other)));
+            assertThatThrownBy(() -> group.elect(1))
+                    .hasMessageContainingAll(List.of(other).toString(), "the same voters");
+            assertThat(group.node(1).peer(3).match()).isLessThan(4);
+        }
+    }
+
+    @Test
+    void a_founder_that_restarts_acknowledges_nothing_before_it_knows_its_first_voters() {
+        MemoryStorage storage = TestNode.fresh(defaults(1), 1L, 4L, 5L).run().storage;
+        RawNode node = RawNode.restart(CONFIG, storage, Applied.NOTHING);
+        Message first =
+                new Message(MessageType.APPEND, 2, 1, 2, new Body.Append(0, 0, 3, FirstVoters.entries(THREE.voters())));
+        node.step(first);
+        Ready ready = node.ready();
+        assertThat(ready.messagesAfterPersist()).isEmpty();
+        ready.committedEntries().forEach(node::applyConfChange);
+        assertThatThrownBy(() -> node.step(first)).hasMessageContainingAll("[1, 4, 5]", "first voter 2");
     }
 }

@@ -58,21 +58,10 @@ final class Core {
     private boolean isQuorum(ConfState members, Set<Long> some) {
         Set<Long> voters = new TreeSet<>();
         for (SimulatedMember member : cluster.members().values()) {
-            if (some.contains(member.id()) && Members.votesIn(members, member) && isUnobstructed(member, some)) {
+            if (some.contains(member.id()) && Members.votesIn(members, member)) {
                 voters.add(member.id());
             }
         }
         return Members.isQuorum(members, voters);
-    }
-
-    private boolean isUnobstructed(SimulatedMember voter, Set<Long> some) {
-        for (SimulatedMember other : cluster.members().values()) {
-            long commit = other.expectedLog().written().hardState().commit();
-            ConfState known = cluster.safetyChecker().configurations().at(commit);
-            if (some.contains(other.id()) && Members.obstructs(other, known, voter)) {
-                return false;
-            }
-        }
-        return true;
     }
 }

@@ -39,19 +39,6 @@ final class Members {
         return incarnation != 0 && incarnation != member.incarnation();
     }
 
-    /**
-     * Returns whether a member with an outdated configuration can keep a voter from ever being elected. It drops the
-     * requests of another incarnation. Or it has no pre-vote, does not ask the voter, and starts terms faster than the voter
-     * can follow.
-     */
-    static boolean obstructs(SimulatedMember member, ConfState known, SimulatedMember voter) {
-        boolean outruns = !member.hasPreVote()
-                && member.electionTicks() < voter.electionTicks()
-                && isVoter(known, member.id())
-                && !isVoter(known, voter.id());
-        return member != voter && (outruns || namesOtherDisk(known, voter));
-    }
-
     /** Returns all members of a configuration, each once. */
     static Set<Long> all(ConfState members) {
         Set<Long> all = new TreeSet<>(members.voters());

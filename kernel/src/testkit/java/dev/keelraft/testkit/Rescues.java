@@ -78,11 +78,18 @@ final class Rescues {
         survivors.removeIf(member -> !Members.namesDisk(members, member));
         List<SimulatedMember> named = List.copyOf(survivors);
         survivors.removeIf(member -> member != chosen && !canFollow(member, chosen, named));
+        if (!canFollow(chosen, chosen, survivors)) {
+            survivors.retainAll(List.of(chosen)); // as the kernel's refusal says
+        }
         Set<Long> remaining = ids(survivors);
-        if (!survivors.contains(chosen) || Members.isQuorum(members, remaining)) {
+        ConfState committed = RawNode.membersAt(commit(log(chosen)), log(chosen), applied);
+        if (!survivors.contains(chosen)
+                || (Members.isQuorum(members, remaining)
+                        && (committed.voters().isEmpty() || Members.isQuorum(committed, remaining)))) {
             return; // the kernel refuses such a rescue
         }
         Set<Long> lost = Members.all(members);
+        lost.addAll(Members.all(committed));
         lost.removeAll(remaining);
         ForcedConfiguration forced = RawNode.forceConfiguration(chosen.id(), log(chosen), applied, lost);
         new RescuedGroup(survivors, chosen.id(), forced, dice).check();
@@ -94,7 +101,7 @@ final class Rescues {
 
     /**
      * Returns whether a member can stay; otherwise the operator names it as lost. In each configuration that it may use
-     * before it hears the chosen member, it must obstruct no survivor, and have no majority without that member.
+     * before it hears the chosen member, there must be no majority without that member.
      */
     private static boolean canFollow(SimulatedMember member, SimulatedMember chosen, List<SimulatedMember> survivors) {
         Storage log = log(member);
@@ -103,8 +110,7 @@ final class Rescues {
         for (long index = commit(log); index <= log.lastIndex(); index++) {
             if (index == commit(log) || MemoryLogs.entry(log, index).type().isConfChange()) {
                 ConfState members = RawNode.membersAt(index, log, RescuedGroup.appliedAtStart(log));
-                if (Members.isQuorum(members, others)
-                        || survivors.stream().anyMatch(other -> Members.obstructs(member, members, other))) {
+                if (Members.isQuorum(members, others)) {
                     return false;
                 }
             }
