@@ -5,6 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalIdentity;
 import dev.keelraft.wal.WalOptions;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.Reader;
+import java.io.Writer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,5 +33,23 @@ class LogCommandsTest {
                         WalOptions.defaults().withSegmentBytes(WalOptions.MIN_SEGMENT_BYTES))
                 .close();
         Call.of("wal", command, directory).succeeded();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"inspect", "verify"})
+    void damage_decides_the_exit_code_even_if_the_output_fails(String command, @TempDir Path parent)
+            throws IOException {
+        Path directory = parent.resolve("my data");
+        Wal.create(
+                        directory,
+                        new WalIdentity(1, 1),
+                        WalOptions.defaults().withSegmentBytes(WalOptions.MIN_SEGMENT_BYTES))
+                .close();
+        Files.delete(directory.resolve("raft/MARK"));
+        PrintWriter closed = new PrintWriter(Writer.nullWriter());
+        closed.close();
+        assertThat(KeelTool.run(
+                        new BufferedReader(Reader.nullReader()), closed, closed, "wal", command, directory.toString()))
+                .isEqualTo(2);
     }
 }

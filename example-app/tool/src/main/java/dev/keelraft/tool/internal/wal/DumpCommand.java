@@ -57,5 +57,6 @@ final class DumpCommand implements Callable<Integer> {
 
     private void print(Output out, WalRecord record) {
         out.line(log.json() ? Json.record(record, payload) : Texts.record(record, payload));
+        out.stopIfClosed();
     }
 }

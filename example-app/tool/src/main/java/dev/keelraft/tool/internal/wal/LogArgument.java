@@ -62,7 +62,8 @@ final class LogArgument {
 
     /** Returns the command that repairs this log, with the name of the program that runs. */
     String repairCommand() {
-        return spec.root().name() + " wal repair " + directory();
+        String path = directory().toString();
+        return spec.root().name() + " wal repair " + (path.contains(" ") ? '"' + path + '"' : path);
     }
 
     boolean json() {
@@ -71,7 +72,7 @@ final class LogArgument {
 
     /**
      * Runs a command, and returns the exit code. A reader that closes the output early, as {@code head} does, is no
-     * error.
+     * error, and does not hide a verdict.
      */
     int run(Body body) {
         ProgressBar progress = ProgressBar.onErrorStream(spec.commandLine().getErr());

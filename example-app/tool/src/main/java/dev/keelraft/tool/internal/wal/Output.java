@@ -9,6 +9,7 @@ final class Output {
     private final PrintWriter out;
     private final Runnable beforeWrite;
     private final StringBuilder buffer = new StringBuilder();
+    private boolean isClosed;
 
     /**
      * Creates an empty buffer.
@@ -25,11 +26,7 @@ final class Output {
         private static final long serialVersionUID = 1;
     }
 
-    /**
-     * Adds a line, and writes the buffer if it is full.
-     *
-     * @throws ClosedException if the reader has closed the pipe
-     */
+    /** Adds a line, and writes the buffer if it is full. */
     void line(String text) {
         buffer.append(text.stripTrailing()).append(System.lineSeparator());
         if (buffer.length() >= BUFFER_CHARS) {
@@ -37,16 +34,17 @@ final class Output {
         }
     }
 
-    /**
-     * Writes the buffered lines.
-     *
-     * @throws ClosedException if the reader has closed the pipe
-     */
+    /** Writes the buffered lines. */
     void flush() {
         beforeWrite.run();
         out.print(buffer);
         buffer.setLength(0);
-        if (out.checkError()) {
+        isClosed = out.checkError();
+    }
+
+    /** Ends a command whose only purpose is its output, with {@link ClosedException}, if the last write has failed. */
+    void stopIfClosed() {
+        if (isClosed) {
             throw new ClosedException();
         }
     }
