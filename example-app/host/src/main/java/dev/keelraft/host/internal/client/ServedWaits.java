@@ -1,6 +1,5 @@
 package dev.keelraft.host.internal.client;
 
-
 import dev.keelraft.host.RequestFailedException;
 import dev.keelraft.host.RequestFailure;
 import java.time.Duration;
