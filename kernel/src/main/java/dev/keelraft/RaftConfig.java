@@ -405,9 +405,8 @@ public final class RaftConfig {
          * incarnation: it does not count the votes of the new one. But it follows the new one, and may vote for it,
          * since the request shows a higher commit index than its own.
          *
-         * <p>Do not use incarnations in a group
-         * that has members with etcd's library. Such members neither store nor check them, and their snapshots would
-         * make other members forget them at different times.
+         * <p>Do not use incarnations in a group that has members with etcd's library. Such members neither store nor
+         * check them, and their snapshots would make other members forget them at different times.
          *
          * <p>Each member has its own number, and keeps it for as long as it keeps its directory. To introduce
          * incarnations, set them by a rolling restart, and then propose an {@code UPDATE} for each member. Use an id

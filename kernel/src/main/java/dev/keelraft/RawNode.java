@@ -189,8 +189,8 @@ public final class RawNode {
      *       Otherwise they keep another state, and drop its appends as {@link StepResult#MALFORMED}.
      *       Make the call on one member only.
      *   <li>If a configuration change was in progress, the other remaining members may still be a quorum by their own
-     *       logs, and elect another leader. The call refuses that if this log shows it, but cannot see their logs.
-     *       {@code kernel/docs/host.md} says how to check those.
+     *       logs, and elect another leader. The call refuses that while this member has not committed the change.
+     *       It cannot see whether the others have: {@code kernel/docs/host.md} says how to check their logs.
      * </ul>
      *
      * <p>Committed changes that the application would reject ({@link #rejectConfChange}) count as applied.
