@@ -1,5 +1,6 @@
 package dev.keelraft;
 
+import dev.keelraft.confchange.ChangeHistory;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.Message;
@@ -49,13 +50,14 @@ final class CommittedPrefix {
     private static boolean contradicts(Raft raft, Body.Append append) {
         long last = append.prevIndex() + append.entries().size();
         // Even a deposed leader has the entries of the bootstrap.
-        long certain = isOnlyBootstrap(raft) ? last : Math.min(last, append.commit());
+        boolean isOnlyBootstrap = isOnlyBootstrap(raft);
+        long certain = isOnlyBootstrap ? last : Math.min(last, append.commit());
         long index = Math.min(certain, raft.log().committed());
         if (index < append.prevIndex()) {
             return false;
         }
         int count = (int) (index - append.prevIndex());
-        if (isOnlyBootstrap(raft)) {
+        if (isOnlyBootstrap) {
             append.entries().subList(0, count).forEach(entry -> checkFounder(raft, entry));
         }
         return contradicts(
@@ -113,7 +115,7 @@ final class CommittedPrefix {
 
     /* The first entries of all groups have the same indexes and terms. Only their contents differ. */
     private static void checkFounder(Raft raft, Entry entry) {
-        long founder = FirstVoters.addedBy(entry);
+        long founder = ChangeHistory.founderIn(entry);
         if (founder != NodeId.NONE && !raft.membership().contains(founder)) {
             throw wrongBootstrap(
                     raft,

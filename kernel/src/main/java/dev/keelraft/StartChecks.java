@@ -1,21 +1,16 @@
 package dev.keelraft;
 
-import dev.keelraft.model.ConfChange;
-import dev.keelraft.model.ConfState;
+import dev.keelraft.confchange.ChangeHistory;
+import dev.keelraft.confchange.Membership;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
-import dev.keelraft.model.NodeId;
 import dev.keelraft.model.Snapshot;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.Optional;
 
 /** Compares what a host says about a member with the member's storage, before a node is created. */
 final class StartChecks {
     private static final long PAGE_BYTES = 1 << 20;
-
-    /** Represents the joint part of a configuration in a set of member ids. */
-    private static final long JOINT = NodeId.NONE;
 
     private StartChecks() {}
 
@@ -55,75 +50,44 @@ final class StartChecks {
         }
     }
 
-    /**
-     * Compares the members with those of the snapshot, or with the first voters. The host may have rejected any change in
-     * between, so a difference is wrong only if no change explains it.
-     */
     private static void checkMembers(CheckedStorage storage, Applied applied) {
-        if (applied.index() == 0) {
-            return;
-        }
-        Snapshot snapshot = storage.snapshot();
-        Applied stored = snapshot.isNone() ? FirstVoters.in(storage) : Applied.of(snapshot);
-        if (stored.confState().voters().isEmpty() || stored.index() < storage.firstIndex() - 1) {
-            return;
-        }
-        Set<Long> unexplained = differences(stored.confState(), applied.confState());
-        // A node that bootstraps knows all first voters before it has applied their entries.
-        int founders = snapshot.term() == 1
-                ? Math.max(
-                        stored.confState().voters().size(),
-                        applied.confState().voters().size())
-                : 0;
-        long last = Math.min(storage.lastIndex(), Math.max(Math.max(applied.index(), stored.index()), founders));
-        long index = Math.min(stored.index(), applied.index()) + 1;
-        while (!unexplained.isEmpty() && index <= last) {
-            for (Entry entry : storage.page(index, last + 1, PAGE_BYTES)) {
-                if (entry.type().isConfChange()) {
-                    ConfChange.decode(entry).ifPresent(change -> explain(change, unexplained));
-                }
-                index++;
-            }
-        }
-        if (!unexplained.isEmpty()) {
+        contradicting(storage, applied).ifPresent(stored -> {
             throw new IllegalArgumentException("the members at the applied index " + applied.index() + " are given as "
                     + applied.confState() + ", but at index " + stored.index() + " the storage has "
                     + stored.confState()
                     + ", and no change in between explains that. Pass the members that were stored with the state:"
                     + " those of the snapshot, or of the last applyConfChange");
-        }
+        });
     }
 
-    /** Returns the members that differ, and {@link #JOINT} if the outgoing halves do. */
-    private static Set<Long> differences(ConfState one, ConfState other) {
-        Set<Long> ids = new TreeSet<>();
-        for (ConfState members : List.of(one, other)) {
-            ids.addAll(members.voters());
-            ids.addAll(members.learners());
-            ids.addAll(members.learnersNext());
+    /** Returns the members of the snapshot, or the first voters, if the log cannot lead from them to the given ones. */
+    static Optional<Applied> contradicting(CheckedStorage storage, Applied given) {
+        if (given.index() == 0) {
+            return Optional.empty();
         }
-        ids.removeIf(id -> Part.of(id, one).equals(Part.of(id, other)));
-        if (!one.votersOutgoing().equals(other.votersOutgoing()) || one.autoLeave() != other.autoLeave()) {
-            ids.add(JOINT);
+        Snapshot snapshot = storage.snapshot();
+        Applied stored = snapshot.isNone() ? FirstVoters.in(storage) : Applied.of(snapshot);
+        if (!Membership.isUsable(stored.confState())
+                || stored.index() < storage.firstIndex() - 1
+                || stored.confState().equals(given.confState())) {
+            return Optional.empty();
         }
-        return ids;
+        long last = Math.min(storage.lastIndex(), Math.max(horizon(stored), horizon(given)));
+        long index = Math.min(stored.index(), given.index()) + 1;
+        ChangeHistory history = new ChangeHistory();
+        while (!history.explains(stored.index(), stored.confState(), given.index(), given.confState())) {
+            if (index > last) {
+                return Optional.of(stored);
+            }
+            List<Entry> page = storage.page(index, last + 1, PAGE_BYTES);
+            page.forEach(history::add);
+            index += page.size();
+        }
+        return Optional.empty();
     }
 
-    /** What only a change that names a member can alter. */
-    private record Part(boolean votes, boolean learns, long incarnation) {
-        static Part of(long id, ConfState members) {
-            return new Part(
-                    members.voters().contains(id),
-                    members.learners().contains(id) || members.learnersNext().contains(id),
-                    members.incarnation(id));
-        }
-    }
-
-    private static void explain(ConfChange change, Set<Long> unexplained) {
-        if (change.entersJoint() || change.isLeave()) {
-            unexplained.remove(JOINT);
-        }
-        change.changes().forEach(each -> unexplained.remove(each.nodeId()));
+    private static long horizon(Applied applied) {
+        return ChangeHistory.horizon(applied.index(), applied.confState());
     }
 
     private static void checkHasAll(CheckedStorage storage, String what, long index) {

@@ -121,17 +121,13 @@ final class StorageChecks {
         }
         checkTerm(log, created);
         checkMembers(created);
-        Applied before = log.snapshot().isNone() ? FirstVoters.in(new CheckedStorage(log)) : Applied.of(log.snapshot());
-        if (!created.confState().equals(before.confState())
-                && created.index() >= before.index()
-                && isUsable(before.confState())
-                && !mayChangeMembers(log, before.index(), created.index())) {
+        StartChecks.contradicting(new CheckedStorage(log), Applied.of(created)).ifPresent(before -> {
             throw refusal(
                     "the snapshot at " + created.index() + " has " + created.confState() + ", but the log at "
                             + before.index() + " has " + before.confState()
-                            + ", and no entry between them changes the members",
+                            + ", and no entry between them explains that",
                     USE_APPLIED_MEMBERS);
-        }
+        });
     }
 
     private static void checkNotOlder(Storage log, Snapshot snapshot) {
@@ -153,25 +149,11 @@ final class StorageChecks {
 
     private static void checkMembers(Snapshot snapshot) {
         ConfState members = snapshot.confState();
-        if (!isUsable(members)) {
+        if (!Membership.isUsable(members)) {
             String defect = members.voters().isEmpty() ? "no voters" : "an invalid configuration";
             throw refusal(
                     "the snapshot at " + snapshot.index() + " has " + defect + ": " + members, USE_APPLIED_MEMBERS);
         }
-    }
-
-    private static boolean isUsable(ConfState members) {
-        return !members.voters().isEmpty() && Membership.isValid(members);
-    }
-
-    /** Returns whether an entry in {@code (after, through]} is a configuration change, or is gone. */
-    private static boolean mayChangeMembers(Storage log, long after, long through) {
-        for (long index = after + 1; index <= through; index++) {
-            if (index < log.firstIndex() || entryAt(index, log).type().isConfChange()) {
-                return true;
-            }
-        }
-        return false;
     }
 
     private static Entry entryAt(long index, Storage log) {

@@ -271,8 +271,9 @@ class ArchitectureTest {
             module = ModuleDescriptor.read(file);
         }
         assertThat(module.name()).isEqualTo("dev.keelraft.kernel");
-        assertThat(module.exports()).extracting(Exports::source).containsExactlyInAnyOrder(FRONT, FRONT + ".model");
-        assertThat(module.exports()).noneMatch(Exports::isQualified);
+        assertThat(module.exports())
+                .extracting(Exports::toString)
+                .containsExactlyInAnyOrder(FRONT, FRONT + ".model", FRONT + ".confchange to [dev.keelraft.wal]");
         assertThat(module.requires())
                 .filteredOn(required -> !required.modifiers().contains(Requires.Modifier.STATIC))
                 .extracting(Requires::name)

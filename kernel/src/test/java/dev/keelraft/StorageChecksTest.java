@@ -4,6 +4,8 @@ import static dev.keelraft.TestNode.entries;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.keelraft.model.ConfChange;
+import dev.keelraft.model.ConfChange.ChangeType;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.EntryType;
@@ -110,7 +112,9 @@ class StorageChecksTest {
 
     @Test
     void members_change_only_with_an_entry() {
-        storage.append(List.of(new Entry(5, 9, EntryType.CONF_CHANGE, DATA)));
+        ConfChange add = ConfChange.v1(0, ChangeType.ADD_VOTER, 4, DATA);
+        storage.append(List.of(new Entry(5, 9, EntryType.CONF_CHANGE, add.encode())));
+        assertRefused(() -> storage.saveSnapshot(new Snapshot(9, 5, TestNode.confState(5), DATA)), "3 has " + THREE);
         assertRefused(() -> storage.saveSnapshot(new Snapshot(8, 4, FOUR, DATA)), "8 has " + FOUR, "3 has " + THREE);
         storage.saveSnapshot(new Snapshot(9, 5, FOUR, DATA));
         assertRefused(() -> storage.saveSnapshot(snapshot(9, 5)), "no entry between them");
@@ -163,6 +167,8 @@ class StorageChecksTest {
         founded.append(entries(4, 2));
         assertThatThrownBy(() -> founded.saveSnapshot(new Snapshot(4, 2, FOUR, DATA)))
                 .hasMessageContainingAll("4 has " + FOUR, "3 has " + THREE);
+        assertThatThrownBy(() -> founded.saveSnapshot(new Snapshot(2, 1, ConfState.of(List.of(1L, 9L)), DATA)))
+                .hasMessageContaining("3 has " + THREE);
         founded.saveSnapshot(new Snapshot(2, 1, TestNode.confState(2), DATA));
         founded.saveSnapshot(snapshot(4, 2));
     }

@@ -51,6 +51,11 @@ public final class Membership {
                 : Arrays.stream(members).map(confState::incarnation).toArray();
     }
 
+    /** Returns whether a node can restart with these members, and elect a leader. */
+    public static boolean isUsable(ConfState members) {
+        return !members.voters().isEmpty() && isValid(members);
+    }
+
     /** Returns whether {@link #of} accepts a configuration. */
     public static boolean isValid(ConfState confState) {
         try {

@@ -410,9 +410,15 @@ public abstract class StorageContract {
         feed.install(2, first);
         assertEquals(first, reader.snapshot());
         assertArrayEquals(first.data(), reader.snapshot().data());
-        ConfChange leave = ConfChange.leave();
-        feed.entries(3, List.of(new Entry(3, 11, leave.entryType(), leave.encode())));
-        feed.entries(3, 12, 19);
+        long index = 11;
+        for (ConfChange change : List.of(
+                ConfChange.leave(),
+                ConfChange.of(new ConfChange.Change(ChangeType.REMOVE, 5)),
+                ConfChange.of(new ConfChange.Change(ChangeType.REMOVE, 8)),
+                ConfChange.of(new ConfChange.Change(ChangeType.ADD_VOTER, ReadyFeed.LEADER)))) {
+            feed.entries(3, List.of(new Entry(3, index++, change.entryType(), change.encode())));
+        }
+        feed.entries(3, index, 16);
         assertEquals(first, reader.snapshot());
         feed.saveSnapshot(20);
         assertEquals(ReadyFeed.snapshot(20, 3), reader.snapshot());

@@ -1,12 +1,15 @@
 package dev.keelraft.wal;
 
+import dev.keelraft.confchange.ChangeHistory;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The changes that one frame makes to a group, without the payloads. The class is used for a batch that is appended,
+ * The changes that one frame makes to a group, without the commands. The class is used for a batch that is appended,
  * and for one that is read again, so that both pass the same checks. A batch object is reused. The terms of the entries
  * are stored as runs of equal terms, usually only one, so that the checks run once for each run and not for each entry.
  */
@@ -32,7 +35,10 @@ final class Batch {
     /** The number of entries before each of the other runs. */
     private int[] runStart = NO_STARTS;
 
+    private @Nullable List<Entry> confChanges;
+
     void clear() {
+        confChanges = null;
         hardState = HardState.EMPTY;
         snapshot = SavedSnapshot.NONE;
         installed = false;
@@ -69,8 +75,26 @@ final class Batch {
             if (!entry(entry.index(), entry.term())) {
                 return false;
             }
+            if (entry.type().isConfChange()) {
+                confChange(entry);
+            }
         }
         return true;
+    }
+
+    /** Keeps the payload of an added entry that changes the members. */
+    void confChange(Entry entry) {
+        if (confChanges == null) {
+            confChanges = new ArrayList<>();
+        }
+        confChanges.add(entry);
+    }
+
+    /** Adds the changes of members in this batch to a history. */
+    void addConfChangesTo(ChangeHistory history) {
+        if (confChanges != null) {
+            confChanges.forEach(history::add);
+        }
     }
 
     /** Adds an entry. Returns false if it does not follow the entry before it. */

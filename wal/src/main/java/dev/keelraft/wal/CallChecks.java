@@ -1,9 +1,9 @@
 package dev.keelraft.wal;
 
-import static java.util.Collections.disjoint;
-
 import dev.keelraft.Applied;
 import dev.keelraft.ForcedConfiguration;
+import dev.keelraft.confchange.ChangeHistory;
+import dev.keelraft.confchange.Membership;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
@@ -45,15 +45,15 @@ final class CallChecks {
         checkIndexAndTerm(state, created);
         checkMembers(created, USE_APPLIED_MEMBERS);
         Snapshot newest = state.newestSnapshot().snapshot();
-        Applied before = newest.isNone() ? state.confChanges().firstVoters() : Applied.of(newest);
-        if (!created.confState().equals(before.confState())
-                && created.index() >= before.index()
-                && isUsable(before.confState())
-                && !state.confChanges().mayBeBetween(before.index(), created.index())) {
+        ChangeHistory history = state.confChanges();
+        Applied before =
+                newest.isNone() ? new Applied(history.bootstrapIndex(), history.firstVoters()) : Applied.of(newest);
+        if (Membership.isUsable(before.confState())
+                && !history.explains(before.index(), before.confState(), created.index(), created.confState())) {
             throw new WalAppendRefused(
                     "the snapshot at " + created.index() + " has " + created.confState() + ", but the log at "
                             + before.index() + " has " + before.confState()
-                            + ", and no entry between them changes the members",
+                            + ", and no entry between them explains that",
                     USE_APPLIED_MEMBERS);
         }
     }
@@ -81,28 +81,11 @@ final class CallChecks {
 
     private static void checkMembers(Snapshot snapshot, String remedy) {
         ConfState members = snapshot.confState();
-        if (!isUsable(members)) {
+        if (!Membership.isUsable(members)) {
             String defect = members.voters().isEmpty() ? "no voters" : "an invalid configuration";
             throw new WalAppendRefused(
                     "the snapshot at " + snapshot.index() + " has " + defect + ": " + members, remedy);
         }
-    }
-
-    /** Returns whether the kernel can restart with these members, and elect a leader. */
-    private static boolean isUsable(ConfState members) {
-        return !members.voters().isEmpty()
-                && disjoint(members.learners(), members.voters())
-                && disjoint(members.learners(), members.votersOutgoing())
-                && disjoint(members.learnersNext(), members.voters())
-                && members.votersOutgoing().containsAll(members.learnersNext())
-                && (members.isJoint() || !members.autoLeave())
-                && members.incarnations().stream().allMatch(named -> isMember(named.id(), members));
-    }
-
-    private static boolean isMember(long id, ConfState members) {
-        return members.voters().contains(id)
-                || members.votersOutgoing().contains(id)
-                || members.learners().contains(id);
     }
 
     /** Checks that the newest snapshot can replace the entries up to an index. */

@@ -91,11 +91,6 @@ final class Group {
     /** Ends the replay. The view is made when it is first needed, as a process may not use all groups of its log. */
     void open(Views opened) {
         referenced = state.snapshots();
-        if (state.lastIndex() > state.newestSnapshot().index()) {
-            // A replay does not look at the types of entries.
-            state.confChanges().add(state.newestSnapshot().index() + 1);
-            state.confChanges().add(state.lastIndex());
-        }
         views = opened;
     }
 

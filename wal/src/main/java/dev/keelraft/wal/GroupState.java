@@ -1,5 +1,6 @@
 package dev.keelraft.wal;
 
+import dev.keelraft.confchange.ChangeHistory;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
 import java.util.List;
@@ -46,7 +47,7 @@ final class GroupState {
     /** Covers all of (startIndex, lastIndex]; during a replay, only the last part of this range. */
     private final TermRuns terms;
 
-    private final ConfChangeRange confChanges = new ConfChangeRange();
+    private final ChangeHistory confChanges = new ChangeHistory();
 
     /** Creates the state of a group that has stored nothing. */
     GroupState() {
@@ -114,7 +115,7 @@ final class GroupState {
         return terms;
     }
 
-    ConfChangeRange confChanges() {
+    ChangeHistory confChanges() {
         return confChanges;
     }
 
@@ -253,12 +254,17 @@ final class GroupState {
             keep(batch.snapshot());
         }
         if (batch.entryCount() > 0) {
+            if (batch.firstIndex() <= lastIndex) {
+                confChanges.retain(startIndex, batch.firstIndex() - 1);
+            }
+            batch.addConfChangesTo(confChanges);
             terms.add(batch);
             lastIndex = batch.lastIndex();
             lastTerm = batch.lastTerm();
         }
         if (batch.compactIndex() != 0) {
             compact(batch.compactIndex(), batch.compactTerm());
+            confChanges.retain(startIndex, lastIndex);
         }
     }
 
@@ -268,6 +274,7 @@ final class GroupState {
         startTerm = installed.term();
         lastIndex = startIndex;
         lastTerm = startTerm;
+        confChanges.retain(startIndex, lastIndex);
         terms.truncateAll(startIndex + 1);
     }
 

@@ -217,7 +217,11 @@ final class Replay {
                 if (!record.addTo(batch)) {
                     throw new MalformedRecordException("its entries are not consecutive");
                 }
-                batch.more(record.passLikeThis());
+                if (record.entryType().isConfChange()) {
+                    batch.confChange(record.entry());
+                } else {
+                    batch.more(record.passLikeThis());
+                }
             }
             case RecordType.HARD_STATE -> {
                 checkOnce(batch.hardState().isEmpty());

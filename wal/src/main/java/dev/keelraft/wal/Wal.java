@@ -816,14 +816,13 @@ public final class Wal implements AutoCloseable {
         RecordWriter records = writer.begin(group, payloadBytes, reserved);
         long lsn = writer.endLsn();
         try {
-            write(records, batch, entries, group.state().confChanges());
+            write(records, batch, entries);
             writer.finish();
             group.state().apply(batch);
             if (!batch.snapshot().isNone()) {
                 List<SavedSnapshot> both = new ArrayList<>(group.referenced());
                 both.add(batch.snapshot());
                 group.reference(both);
-                group.state().confChanges().coverThrough(batch.snapshot().index());
             }
             if (!batch.snapshot().isNone() || batch.compactIndex() != 0) {
                 unsettled.add(group);
@@ -854,16 +853,12 @@ public final class Wal implements AutoCloseable {
         return bytes;
     }
 
-    private static void write(RecordWriter records, Batch batch, List<Entry> entries, ConfChangeRange confChanges) {
+    private static void write(RecordWriter records, Batch batch, List<Entry> entries) {
         if (!batch.snapshot().isNone()) {
             records.snapshot(batch.isInstalled() ? RecordType.INSTALL : RecordType.SNAPSHOT, batch.snapshot());
         }
         for (int i = 0; i < entries.size(); i++) {
-            Entry entry = entries.get(i);
-            records.entry(entry);
-            if (entry.type().isConfChange()) {
-                confChanges.add(entry);
-            }
+            records.entry(entries.get(i));
         }
         if (!batch.hardState().isEmpty()) {
             records.hardState(batch.hardState());

@@ -26,6 +26,7 @@ class ArchitectureTest {
                         "dev.keelraft.wal",
                         "dev.keelraft.wal.files",
                         "dev.keelraft",
+                        "dev.keelraft.confchange",
                         "dev.keelraft.model")
                 .check(CLASSES);
     }

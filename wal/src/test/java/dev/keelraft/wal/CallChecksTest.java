@@ -9,6 +9,8 @@ import dev.keelraft.MemoryStorage;
 import dev.keelraft.RaftConfig;
 import dev.keelraft.RawNode;
 import dev.keelraft.Readys;
+import dev.keelraft.model.ConfChange;
+import dev.keelraft.model.ConfChange.ChangeType;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.EntryType;
@@ -28,6 +30,7 @@ class CallChecksTest {
     private static final byte[] DATA = {1, 2, 3};
     private static final ConfState ONE = ConfState.of(List.of(1L));
     private static final ConfState TWO = ConfState.of(List.of(1L, 2L));
+    private static final ConfState STRANGER = ConfState.of(List.of(1L, 9L));
 
     private final MemoryFiles files = new MemoryFiles();
     private final SnapshotFile file;
@@ -106,11 +109,37 @@ class CallChecksTest {
             assertThatThrownBy(() -> founded.saveSnapshot(snapshot(3, ONE), state))
                     .isInstanceOf(WalAppendRefused.class)
                     .hasMessageContainingAll("at 3 has " + ONE, "at 2 has " + TWO);
-            if (savesAmongThem) {
-                founded.saveSnapshot(new Snapshot(1, 1, ONE, DATA), state);
+            founded.close();
+            Wal opened = Driver.open(disk, Driver.smallOptions(2));
+            for (Snapshot wrong : List.of(snapshot(3, ONE), new Snapshot(1, 1, STRANGER, DATA))) {
+                assertThatThrownBy(() -> opened.saveSnapshot(wrong, state)).hasMessageContaining("at 2 has " + TWO);
             }
-            founded.saveSnapshot(snapshot(3, TWO), state);
+            if (savesAmongThem) {
+                opened.saveSnapshot(new Snapshot(1, 1, ONE, DATA), state);
+            }
+            opened.saveSnapshot(snapshot(3, TWO), state);
         }
+    }
+
+    @Example
+    void a_change_explains_only_the_members_that_it_names() {
+        save(2, ONE);
+        assertRefused(() -> save(6, STRANGER), "at 6 has " + STRANGER, "at 2 has " + ONE);
+        wal.release(2);
+        reopen();
+        assertRefused(() -> save(6, STRANGER), "at 6 has " + STRANGER, "at 2 has " + ONE);
+        assertRefused(() -> save(4, TWO), "no entry between them");
+        save(6, TWO);
+    }
+
+    @Example
+    void a_replaced_change_explains_nothing() {
+        save(6, ONE);
+        append(HardState.EMPTY, change(9));
+        append(new HardState(3, 1, 9), Entry.normal(3, 9, DATA));
+        assertRefused(() -> wal.saveSnapshot(new Snapshot(9, 3, TWO, DATA), file), "no entry between them");
+        reopen();
+        assertRefused(() -> wal.saveSnapshot(new Snapshot(9, 3, TWO, DATA), file), "no entry between them");
     }
 
     @Example
@@ -212,6 +241,10 @@ class CallChecksTest {
     }
 
     private static Entry change(long index) {
-        return new Entry(2, index, EntryType.CONF_CHANGE, DATA);
+        return new Entry(
+                2,
+                index,
+                EntryType.CONF_CHANGE,
+                ConfChange.v1(0, ChangeType.ADD_VOTER, 2, DATA).encode());
     }
 }

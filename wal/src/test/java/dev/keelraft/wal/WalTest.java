@@ -462,7 +462,7 @@ class WalTest {
         host.saveSnapshot(1);
         SnapshotFile file = host.wal().referencedSnapshots().get(0);
         Snapshot snapshot = new Snapshot(2, 1, members, new byte[] {1, 2, 3});
-        host.wal().saveSnapshot(snapshot, file);
+        host.wal().storeSnapshot(0, snapshot, file, null);
         host.wal().close();
         assertThat(Driver.open(files, Driver.smallOptions(1)).recovered().snapshot())
                 .isEqualTo(snapshot);
@@ -476,7 +476,7 @@ class WalTest {
         host.saveSnapshot(1);
         SnapshotFile file = host.wal().referencedSnapshots().get(0);
         Snapshot snapshot = new Snapshot(2, 1, joint, new byte[] {1, 2, 3, 4, 5, 6, 7, 8, 9});
-        host.wal().saveSnapshot(snapshot, file);
+        host.wal().storeSnapshot(0, snapshot, file, null);
         host.wal().close();
         assertThat(Driver.open(files, Driver.smallOptions(1)).recovered().snapshot())
                 .isEqualTo(snapshot);
