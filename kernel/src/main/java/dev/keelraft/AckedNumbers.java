@@ -1,5 +1,7 @@
 package dev.keelraft;
 
+import dev.keelraft.model.NodeId;
+import dev.keelraft.tracker.SortedIds;
 import java.util.Arrays;
 import java.util.function.LongUnaryOperator;
 
@@ -15,9 +17,10 @@ final class AckedNumbers implements LongUnaryOperator {
     /** The leader's own answer, which is always the newest number. */
     private long newest;
 
+    /** Ascending, unsigned. */
     private long[] nodes = NONE;
+
     private long[] numbers = NONE;
-    private int count;
 
     AckedNumbers(long self) {
         this.self = self;
@@ -35,29 +38,30 @@ final class AckedNumbers implements LongUnaryOperator {
     /** Records an answer of a node. An answer with a number that was never asked counts as an answer to the newest. */
     void answer(long node, long number) {
         long known = Math.min(number, newest);
-        for (int i = 0; i < count; i++) {
-            if (nodes[i] == node) {
-                numbers[i] = Math.max(numbers[i], known);
-                return;
-            }
+        int position = SortedIds.position(nodes, node);
+        if (position >= 0) {
+            numbers[position] = Math.max(numbers[position], known);
+        } else if (known != 0) {
+            insert(node, known);
         }
-        if (known == 0) {
-            return;
+    }
+
+    private void insert(long node, long number) {
+        int position = nodes.length;
+        nodes = Arrays.copyOf(nodes, position + 1);
+        numbers = Arrays.copyOf(numbers, position + 1);
+        for (; position > 0 && NodeId.compare(nodes[position - 1], node) > 0; position--) {
+            nodes[position] = nodes[position - 1];
+            numbers[position] = numbers[position - 1];
         }
-        if (count == nodes.length) {
-            nodes = Arrays.copyOf(nodes, Math.max(2, 2 * count));
-            numbers = Arrays.copyOf(numbers, nodes.length);
-        }
-        nodes[count] = node;
-        numbers[count] = known;
-        count++;
+        nodes[position] = node;
+        numbers[position] = number;
     }
 
     void forget(long node) {
-        for (int i = 0; i < count; i++) {
-            if (nodes[i] == node) {
-                numbers[i] = 0;
-            }
+        int position = SortedIds.position(nodes, node);
+        if (position >= 0) {
+            numbers[position] = 0;
         }
     }
 
@@ -67,11 +71,7 @@ final class AckedNumbers implements LongUnaryOperator {
         if (voter == self) {
             return newest;
         }
-        for (int i = 0; i < count; i++) {
-            if (nodes[i] == voter) {
-                return numbers[i];
-            }
-        }
-        return 0;
+        int position = SortedIds.position(nodes, voter);
+        return position < 0 ? 0 : numbers[position];
     }
 }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The entries are in a ring buffer. It keeps no reference to a removed entry, so that the entry can be freed (a list
  * that is only re-sliced keeps all entries that it ever had: etcd issue 7758).
  */
-final class EntryDeque {
+sealed class EntryDeque permits Unstable {
     private static final int SMALLEST = 8;
 
     /**

@@ -14,12 +14,15 @@ final class Invariant {
      */
     static void check(boolean holds, String fact, long a, long b) {
         if (!holds) {
-            // String.format would be half of the kernel where it is compiled to JavaScript.
-            int first = fact.indexOf("%d");
-            int second = fact.indexOf("%d", first + 2);
-            String text =
-                    fact.substring(0, first) + a + fact.substring(first + 2, second) + b + fact.substring(second + 2);
-            throw new RaftFailedException(FailureCause.INVARIANT, "does not hold: " + text, null);
+            throw broken(fact, a, b);
         }
+    }
+
+    private static RaftFailedException broken(String fact, long a, long b) {
+        // String.format would be half of the kernel where it is compiled to JavaScript.
+        int first = fact.indexOf("%d");
+        int second = fact.indexOf("%d", first + 2);
+        String text = fact.substring(0, first) + a + fact.substring(first + 2, second) + b + fact.substring(second + 2);
+        return new RaftFailedException(FailureCause.INVARIANT, "does not hold: " + text, null);
     }
 }

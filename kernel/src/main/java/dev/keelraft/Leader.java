@@ -641,42 +641,31 @@ final class Leader extends Role implements LongFunction<VoteAnswer> {
         if (prevTerm == RaftLog.UNKNOWN_TERM) {
             return sendSnapshot(to, progress);
         }
+        // The log of a leader only grows, so as many entries from the same index on are the same.
+        Body.Append append = lastAppend != null && lastAppend.prevIndex() == prevIndex ? lastAppend : null;
         List<Entry> entries = List.of();
+        int count = 0;
         if (hasEntriesFor(progress)) {
-            entries = entriesAfter(prevIndex);
-            if (entries.isEmpty()) {
+            entries = append != null && !append.entries().isEmpty()
+                    ? append.entries()
+                    : log.entriesFrom(prevIndex + 1, raft.config().maxMessageBytes());
+            count = entries.size();
+            if (count == 0) {
                 progress.fetching();
             }
         }
-        if (entries.isEmpty() && !evenEmpty) {
+        if (count == 0 && !evenEmpty) {
             return false;
         }
         long commit = commitToTell(to);
-        raft.outbox().send(MessageType.APPEND, to, append(prevIndex, prevTerm, commit, entries));
-        progress.sentAppend(entries.size(), lastAppendPayload, commit);
-        return true;
-    }
-
-    private List<Entry> entriesAfter(long prevIndex) {
-        Body.Append last = lastAppend;
-        return last != null && last.prevIndex() == prevIndex && !last.entries().isEmpty()
-                ? last.entries()
-                : raft.log().entriesFrom(prevIndex + 1, raft.config().maxMessageBytes());
-    }
-
-    /* The log of a leader only grows, so as many entries from the same index on are the same. */
-    private Body.Append append(long prevIndex, long prevTerm, long commit, List<Entry> entries) {
-        Body.Append last = lastAppend;
-        if (last != null
-                && last.prevIndex() == prevIndex
-                && last.commit() == commit
-                && last.entries().size() == entries.size()) {
-            return last;
+        if (append == null || append.commit() != commit || append.entries().size() != count) {
+            append = new Body.Append(prevIndex, prevTerm, commit, entries);
+            lastAppendPayload = count == 0 ? 0 : Entry.payloadBytes(entries);
+            lastAppend = append;
         }
-        Body.Append append = new Body.Append(prevIndex, prevTerm, commit, entries);
-        lastAppendPayload = Entry.payloadBytes(entries);
-        lastAppend = append;
-        return append;
+        raft.outbox().send(MessageType.APPEND, to, append);
+        progress.sentAppend(count, lastAppendPayload, commit);
+        return true;
     }
 
     private boolean sendSnapshot(long to, Progress progress) {

@@ -31,6 +31,9 @@ final class Outbox {
      */
     private long[] promisedIndexes = NONE;
 
+    /** False if no waiting message is to this node itself. */
+    private boolean mayHaveOwn;
+
     Outbox(Raft raft, RaftConfig config) {
         this.raft = raft;
         this.incarnation = config.incarnation();
@@ -62,6 +65,7 @@ final class Outbox {
             promisedIndexes = Arrays.copyOf(promisedIndexes, Math.max(4, 2 * count));
         }
         promisedIndexes[count] = raft.log().lastIndex();
+        mayHaveOwn |= message.to() == raft.id();
         afterPersist.add(message);
     }
 
@@ -82,6 +86,10 @@ final class Outbox {
         };
     }
 
+    boolean mayHaveOwn() {
+        return mayHaveOwn;
+    }
+
     boolean isEmpty() {
         return now.isEmpty() && afterPersist.isEmpty();
     }
@@ -99,6 +107,7 @@ final class Outbox {
      * @param all whether this is the end of the log, so that no message can promise a later entry
      */
     List<Message> takeAfterPersist(long persistedIndex, boolean all) {
+        mayHaveOwn &= !all;
         return all ? afterPersist.takeAll() : takeUpTo(persistedIndex);
     }
 

@@ -209,7 +209,7 @@ final class Raft {
 
     /** Returns the commit index that the host must store with term and vote. */
     long commitToStore() {
-        return Math.min(log.committed(), leavingVoters.highestToStore());
+        return log.hasConfChangeAhead() ? Math.min(log.committed(), leavingVoters.highestToStore()) : log.committed();
     }
 
     /**

@@ -144,7 +144,7 @@ final class RaftLog {
     private List<Entry> entries(long low, long high, long maxBytes) {
         long offset = unstable.offset();
         if (low >= offset) {
-            return unstable.entries().within(low, high, maxBytes);
+            return unstable.within(low, high, maxBytes);
         }
         long first = firstIndex();
         Invariant.check(low >= first, "index %d >= first index %d", low, first);
@@ -159,7 +159,7 @@ final class RaftLog {
             return stored;
         }
         List<Entry> joined = new ArrayList<>(stored);
-        joined.addAll(unstable.entries().within(offset, high, room));
+        joined.addAll(unstable.within(offset, high, room));
         return List.copyOf(joined);
     }
 
@@ -167,7 +167,7 @@ final class RaftLog {
 
     /** Appends the next entry, which this node has created as the leader. */
     void append(Entry entry) {
-        unstable.append(entry);
+        unstable.add(entry);
         noteConfChange(entry);
     }
 
@@ -176,12 +176,11 @@ final class RaftLog {
         long previous = entries.get(0).index() - 1;
         Invariant.check(previous >= committed, "append after %d, committed is %d", previous, committed);
         unstable.append(entries);
+        forgetConfChanges(previous + 1, Long.MAX_VALUE);
         noteConfChanges(entries);
     }
 
     private void noteConfChanges(List<Entry> entries) {
-        long from = entries.get(0).index();
-        forgetConfChanges(from, Long.MAX_VALUE);
         for (int i = 0; i < entries.size(); i++) {
             noteConfChange(entries.get(i));
         }
@@ -215,6 +214,14 @@ final class RaftLog {
     boolean appendIfMatching(long prevIndex, long prevTerm, List<Entry> entries) {
         if (!matches(prevIndex, prevTerm)) {
             return false;
+        }
+        if (prevIndex == lastIndex()) {
+            // The usual case: there is nothing to compare or to replace.
+            if (!entries.isEmpty()) {
+                unstable.addAll(entries);
+                noteConfChanges(entries);
+            }
+            return true;
         }
         int conflict = firstConflict(entries);
         if (conflict < entries.size()) {
@@ -386,7 +393,7 @@ final class RaftLog {
      * @param highest the highest index that was allowed
      */
     void handOutCommitted(List<Entry> entries, long wireBytes, long highest) {
-        applying = entries.get(entries.size() - 1).index();
+        applying += entries.size();
         applyingBytes += wireBytes;
         // If there are further entries, the next one alone would exceed the limit.
         applyingPaused = applyingBytes >= maxApplyingBytes || applying < Math.min(committed, highest);

@@ -58,17 +58,28 @@ public final class RawNode {
     private final RaftConfig config;
     private final Raft raft;
 
-    /** The soft state of the last Ready. */
-    private SoftState handedOutSoftState;
+    /* Parts of raft, which each Ready needs many times. */
+    private final RaftLog log;
+    private final Unstable unstable;
+    private final Outbox outbox;
 
-    /** The hard state of the last Ready. */
-    private HardState handedOutHardState;
+    /** The soft state and the term of the last Ready. */
+    private Ready.Context handedOut;
 
-    /** Readys that are not durable yet, in order; at most one without asynchronous storage writes. */
-    private final ShortQueue<Ready> toPersist = new ShortQueue<>();
+    private long handedOutVote;
+    private long handedOutCommit;
 
-    /** Readys whose entries are not applied yet, in order. Only with asynchronous storage writes. */
-    private final ShortQueue<Ready> toApply = new ShortQueue<>();
+    /*
+     * The host confirms Readys in order, so counting them is enough. The counts may overflow: only their differences
+     * are used.
+     */
+    private int taken;
+    private int persisted;
+
+    /* The same for Readys with committed entries. Only with asynchronous storage writes. */
+    private int takenToApply;
+    private int persistedToApply;
+    private int applied;
 
     /** Configuration changes that the host was given, and has neither applied nor rejected yet, in log order. */
     private final ShortQueue<Entry> toSettle = new ShortQueue<>();
@@ -100,8 +111,12 @@ public final class RawNode {
     private RawNode(RaftConfig config, Raft raft, HardState stored) {
         this.config = config;
         this.raft = raft;
-        this.handedOutSoftState = AT_START;
-        this.handedOutHardState = stored;
+        this.log = raft.log();
+        this.unstable = log.unstable();
+        this.outbox = raft.outbox();
+        this.handedOut = Ready.Context.shared(this, AT_START, stored.term());
+        this.handedOutVote = stored.vote();
+        this.handedOutCommit = stored.commit();
     }
 
     // Create a node
@@ -240,7 +255,7 @@ public final class RawNode {
         }
         enter();
         try {
-            if (!toPersist.isEmpty()) {
+            if (persisted != taken) {
                 diskStallTicks++;
             }
             raft.tick(diskStallTicks);
@@ -293,7 +308,7 @@ public final class RawNode {
 
     private void lookAhead() {
         int quiet = raft.quietTicks();
-        if (quiet > 0 && toPersist.isEmpty() && !hasWork()) {
+        if (quiet > 0 && persisted == taken && !hasWork()) {
             quietTicks = quiet;
         }
     }
@@ -318,7 +333,7 @@ public final class RawNode {
     public boolean rest() {
         enter();
         try {
-            return toPersist.isEmpty() && toApply.isEmpty() && toSettle.isEmpty() && !hasWork() && raft.rest();
+            return persisted == taken && applied == takenToApply && toSettle.isEmpty() && !hasWork() && raft.rest();
         } catch (Throwable thrown) {
             throw failed(thrown);
         } finally {
@@ -597,27 +612,25 @@ public final class RawNode {
 
     private boolean hasWork() {
         // The most frequent reasons come first.
-        return raft.log().unstable().hasNextEntries()
-                || raft.commitToStore() != handedOutHardState.commit()
-                || !raft.outbox().isEmpty()
+        return unstable.hasNextEntries()
+                || raft.commitToStore() != handedOutCommit
+                || !outbox.isEmpty()
                 || raft.hasMessagesToBuild()
-                || softStateChanged()
-                || promisesChanged()
-                || !raft.log().unstable().nextSnapshot().isNone()
-                || raft.log().hasNextCommitted(highestToApply(raft.log().lastIndex()))
-                || raft.reads().hasResults();
+                || log.hasNextCommitted(highestToApply(unstable.lastIndex()))
+                || hasNews();
     }
 
     private boolean softStateChanged() {
-        return raft.lead() != handedOutSoftState.lead() || raft.role().kind() != handedOutSoftState.role();
+        SoftState last = handedOut.softState();
+        return raft.lead() != last.lead() || raft.role().kind() != last.role();
     }
 
     private boolean promisesChanged() {
-        return raft.term() != handedOutHardState.term() || raft.voteToStore() != handedOutHardState.vote();
+        return raft.term() != handedOut.term() || raft.voteToStore() != handedOutVote;
     }
 
     private boolean isWaitingForAdvance() {
-        return !config.asyncStorageWrites() && !toPersist.isEmpty();
+        return !config.asyncStorageWrites() && persisted != taken;
     }
 
     /**
@@ -631,17 +644,7 @@ public final class RawNode {
         enter();
         try {
             if (!isWaitingForAdvance()) {
-                Ready ready = takeReady();
-                toPersist.add(ready);
-                if (!ready.committedEntries().isEmpty()) {
-                    if (config.asyncStorageWrites()) {
-                        toApply.add(ready);
-                    }
-                    if (raft.log().hasConfChangeAhead()) {
-                        addConfChanges(ready.committedEntries());
-                    }
-                }
-                return ready;
+                return takeReady();
             }
         } catch (Throwable thrown) {
             throw failed(thrown);
@@ -659,64 +662,79 @@ public final class RawNode {
         }
     }
 
+    /*
+     * Measure before you split this method. HotSpot copies a shorter one into the host's loop, and then has no budget left
+     * to inline even the accessors.
+     */
     private Ready takeReady() {
         raft.buildMessages();
-        RaftLog log = raft.log();
-        Unstable unstable = log.unstable();
-        List<Entry> entries = unstable.nextEntries(Math.max(config.maxReadyBytes(), bootstrapBytes));
-        bootstrapBytes = 0;
-        Snapshot snapshot = unstable.nextSnapshot();
         // Nothing in this Ready may refer to entries that do not fit into it: they are not durable when this Ready is.
-        long end = entries.isEmpty()
-                ? log.lastIndex()
-                : entries.get(entries.size() - 1).index();
-        boolean isEnd = end == log.lastIndex();
+        long end = unstable.handedOut();
+        boolean writes = unstable.hasNextEntries();
+        List<Entry> entries = List.of();
+        if (writes) {
+            entries = unstable.nextEntries(Math.max(config.maxReadyBytes(), bootstrapBytes));
+            bootstrapBytes = 0;
+            end += entries.size();
+        }
         raft.catchUp().storing(end);
         long commit = Math.min(raft.commitToStore(), end);
-        Invariant.check(
-                commit >= handedOutHardState.commit(),
-                "the commit index to store, %d, does not fall below %d",
-                commit,
-                handedOutHardState.commit());
-        boolean promisesChanged = promisesChanged();
-        boolean hardStateChanged = promisesChanged || commit != handedOutHardState.commit();
-        HardState hardState =
-                hardStateChanged ? new HardState(raft.term(), raft.voteToStore(), commit) : HardState.EMPTY;
+        HardState hardState = HardState.EMPTY;
+        if (commit != handedOutCommit || promisesChanged()) {
+            Invariant.check(
+                    commit >= handedOutCommit,
+                    "the commit index to store, %d, does not fall below %d",
+                    commit,
+                    handedOutCommit);
+            hardState = new HardState(raft.term(), raft.voteToStore(), commit);
+            handedOutCommit = commit;
+            writes = true;
+        }
         long highest = highestToApply(end);
         List<Entry> committed = log.nextCommitted(highest);
-        List<Message> afterPersist = raft.outbox().takeAfterPersist(end, isEnd);
-
-        boolean snapshotDemandsSync = !snapshot.isNone() && config.deviates(Deviation.SNAPSHOT_DEMANDS_SYNC);
-        boolean writes = hardStateChanged || !entries.isEmpty() || !snapshot.isNone() || !afterPersist.isEmpty();
-        boolean marks = writes && !unstable.isEmpty();
-        boolean softStateChanged = softStateChanged();
-        if (softStateChanged) {
-            handedOutSoftState = new SoftState(raft.lead(), raft.role().kind());
+        if (!committed.isEmpty()) {
+            takenToApply += config.asyncStorageWrites() ? 1 : 0;
+            log.handOutCommitted(committed, applyingBytes(config, committed), highest);
+            if (log.hasConfChangeAhead()) {
+                addConfChanges(committed);
+            }
         }
-        Ready ready = new Ready(
-                handedOutSoftState,
+        boolean isUsual = !hasNews() && !outbox.mayHaveOwn();
+        List<Message> afterPersist = outbox.takeAfterPersist(end, end == unstable.lastIndex());
+        writes = writes || !afterPersist.isEmpty() || !unstable.nextSnapshot().isNone();
+        Entry last = writes && !unstable.isEmpty() ? unstable.get(end) : null;
+        Ready.Context context = isUsual ? handedOut : takeNews(Ready.withoutOwn(afterPersist, config.id()));
+        unstable.handOut(end);
+        List<Message> messages = outbox.takeNow();
+        return new Ready(context, ++taken, takenToApply, hardState, entries, committed, messages, afterPersist, last);
+    }
+
+    private boolean hasNews() {
+        return softStateChanged()
+                || promisesChanged()
+                || !unstable.nextSnapshot().isNone()
+                || raft.reads().hasResults();
+    }
+
+    private Ready.Context takeNews(List<Message> toPeers) {
+        Snapshot snapshot = unstable.nextSnapshot();
+        boolean softStateChanged = softStateChanged();
+        boolean promisesChanged = promisesChanged();
+        if (softStateChanged || promisesChanged) {
+            SoftState softState = new SoftState(raft.lead(), raft.role().kind());
+            handedOut = Ready.Context.shared(this, softState, raft.term());
+            handedOutVote = raft.voteToStore();
+        }
+        return new Ready.Context(
+                this,
+                handedOut.softState(),
+                raft.term(),
                 softStateChanged,
-                hardState,
+                promisesChanged || (!snapshot.isNone() && config.deviates(Deviation.SNAPSHOT_DEMANDS_SYNC)),
                 snapshot,
-                entries,
-                committed,
-                raft.outbox().takeNow(),
-                afterPersist,
                 raft.reads().takeStates(),
                 raft.reads().takeFailed(),
-                !entries.isEmpty() || promisesChanged || snapshotDemandsSync,
-                config.id(),
-                raft.term(),
-                marks ? unstable.get(end) : null);
-
-        if (hardStateChanged) {
-            handedOutHardState = hardState;
-        }
-        unstable.handOut(isEnd ? unstable.lastIndex() : end);
-        if (!committed.isEmpty()) {
-            log.handOutCommitted(committed, applyingBytes(config, committed), highest);
-        }
-        return ready;
+                toPeers);
     }
 
     /**
@@ -724,8 +742,8 @@ public final class RawNode {
      * the entry must already be durable on this node, since the host may apply this Ready before it has written it.
      */
     private long highestToApply(long endOfReady) {
-        long written = config.asyncStorageWrites() ? raft.log().durableIndex() : endOfReady;
-        return Math.min(written, raft.leavingVoters().highestToApply());
+        long written = config.asyncStorageWrites() ? log.durableIndex() : endOfReady;
+        return log.hasConfChangeAhead() ? Math.min(written, raft.leavingVoters().highestToApply()) : written;
     }
 
     /**
@@ -740,11 +758,10 @@ public final class RawNode {
         if (config.asyncStorageWrites()) {
             throw new IllegalStateException("with asynchronous storage writes call persisted and applied, not advance");
         }
-        checkNext(toPersist, ready, "advance");
+        checkNextToPersist(ready, "advance");
         checkConfChangesSettled(ready);
         begin();
         try {
-            toPersist.remove();
             acknowledgePersisted(ready);
             if (!ready.committedEntries().isEmpty()) {
                 acknowledgeApplied(raft, ready);
@@ -765,10 +782,9 @@ public final class RawNode {
     public void persisted(Ready ready) {
         checkDoor();
         checkAsync("persisted");
-        checkNext(toPersist, ready, "persisted");
+        checkNextToPersist(ready, "persisted");
         begin();
         try {
-            toPersist.remove();
             acknowledgePersisted(ready);
         } catch (Throwable thrown) {
             throw failed(thrown);
@@ -791,11 +807,13 @@ public final class RawNode {
         if (Objects.requireNonNull(ready, "ready").committedEntries().isEmpty()) {
             return;
         }
-        checkNext(toApply, ready, "applied");
+        if (!ready.isToApply(this, applied + 1)) {
+            throw outOfOrder("applied", applied == takenToApply);
+        }
         checkConfChangesSettled(ready);
         begin();
         try {
-            toApply.remove();
+            applied++;
             acknowledgeApplied(raft, ready);
         } catch (Throwable thrown) {
             throw failed(thrown);
@@ -810,12 +828,16 @@ public final class RawNode {
         }
     }
 
-    private static void checkNext(ShortQueue<Ready> out, Ready ready, String call) {
+    private void checkNextToPersist(Ready ready, String call) {
         Objects.requireNonNull(ready, "ready");
-        if (out.peek() != ready) {
-            throw new IllegalStateException(
-                    call + " must get each Ready once, in order" + (out.isEmpty() ? "; no Ready is out" : ""));
+        if (!ready.is(this, persisted + 1)) {
+            throw outOfOrder(call, persisted == taken);
         }
+    }
+
+    private static IllegalStateException outOfOrder(String call, boolean noneIsOut) {
+        return new IllegalStateException(
+                call + " must get each Ready once, in order" + (noneIsOut ? "; no Ready is out" : ""));
     }
 
     private void checkConfChangesSettled(Ready ready) {
@@ -828,6 +850,8 @@ public final class RawNode {
 
     /* The order matters: the node's messages to itself refer to entries that must still be in memory. */
     private void acknowledgePersisted(Ready ready) {
+        persisted++;
+        persistedToApply = ready.numberToApply();
         diskStallTicks = 0;
         if (ready.mayHaveOwnMessages()) {
             deliverOwn(ready.afterPersist());
@@ -940,16 +964,7 @@ public final class RawNode {
      */
     public int readysOut() {
         checkDoor();
-        // Hosts ask with each tick, and this is the usual case.
-        if (toApply.isEmpty()) {
-            return toPersist.size();
-        }
-        List<Ready> notDurable = toPersist.toList();
-        int count = notDurable.size();
-        for (Ready ready : toApply.toList()) {
-            count += notDurable.contains(ready) ? 0 : 1;
-        }
-        return count;
+        return taken - persisted + Math.max(0, persistedToApply - applied);
     }
 
     /**
@@ -966,17 +981,17 @@ public final class RawNode {
     public Optional<Snapshot> snapshotOfApplied(byte[] data) {
         Objects.requireNonNull(data, "data");
         checkDoor();
-        long index = raft.log().applied();
-        if (raft.log().applying() > index) {
+        long index = log.applied();
+        if (log.applying() > index) {
             throw new IllegalStateException("the entries up to index "
-                    + raft.log().applying() + " are being applied, but only those up to " + index
+                    + log.applying() + " are being applied, but only those up to " + index
                     + " are confirmed: call advance or applied before you take a snapshot");
         }
-        if (index == 0 || raft.log().hasPendingSnapshot() || index > handedOutHardState.commit()) {
+        if (index == 0 || log.hasPendingSnapshot() || index > handedOutCommit) {
             return Optional.empty();
         }
         ConfState members = raft.membership().confState();
-        return guarded(() -> Optional.of(new Snapshot(index, raft.log().term(index), members, data)));
+        return guarded(() -> Optional.of(new Snapshot(index, log.term(index), members, data)));
     }
 
     /**
@@ -1055,12 +1070,15 @@ public final class RawNode {
     }
 
     private void checkDoor() {
-        if (failure != null) {
-            throw new RaftFailedException(failure.failure(), "the node has already failed", failure);
+        if (running || failure != null) {
+            throw closedDoor();
         }
-        if (running) {
-            throw new IllegalStateException("concurrent call: only one thread at a time may use a node");
-        }
+    }
+
+    private RuntimeException closedDoor() {
+        return failure != null
+                ? new RaftFailedException(failure.failure(), "the node has already failed", failure)
+                : new IllegalStateException("concurrent call: only one thread at a time may use a node");
     }
 
     /* Any exception may have interrupted a change, so the node's state can no longer be trusted. */

@@ -34,66 +34,68 @@ import org.jspecify.annotations.Nullable;
  * keeps a reference.
  */
 public final class Ready {
-    private final SoftState softState;
-    private final boolean softStateChanged;
+    private final Context context;
+
+    /** How many Readys the node has returned, with this one. */
+    private final int number;
+
+    /** How many of these need {@link RawNode#applied}. */
+    private final int numberToApply;
+
     private final HardState hardState;
     private final List<Entry> entries;
     private final List<Entry> committedEntries;
     private final List<Message> messages;
-    private final List<Message> messagesAfterPersist;
-    private final boolean mustSync;
-    private final @Nullable Rare rare;
+    private final List<Message> afterPersist;
 
-    /**
-     * The term in which the host took this Ready. {@link #lastPersisted} is the last entry that is durable once this
-     * Ready is, or null if nothing waits for that entry.
-     */
-    private final long term;
-
+    /** The last entry that is durable once this Ready is, or null if nothing waits for that entry. */
     private final @Nullable Entry lastPersisted;
 
     /**
-     * What most Readys do not have. A busy node creates a Ready for each message, so its size counts.
+     * What seldom differs from one Ready to the next, so that most Readys share it. A busy node creates a Ready for each
+     * message, so its size counts.
      *
-     * @param afterPersist all messages that wait for the disk, including the node's messages to itself, in the order in
-     *     which they were written
+     * @param term the term in which the host took the Ready
+     * @param mustSync whether the Ready needs a sync even without entries
+     * @param toPeers the messages that wait for the disk, without the node's messages to itself; null if shared
      */
-    private record Rare(
-            Snapshot snapshot, List<ReadState> readStates, List<FailedRead> failedReads, List<Message> afterPersist) {}
+    record Context(
+            @Nullable RawNode node,
+            SoftState softState,
+            long term,
+            boolean softStateChanged,
+            boolean mustSync,
+            Snapshot snapshot,
+            List<ReadState> readStates,
+            List<FailedRead> failedReads,
+            @Nullable List<Message> toPeers) {
+        static Context shared(RawNode node, SoftState softState, long term) {
+            return new Context(node, softState, term, false, false, Snapshot.NONE, List.of(), List.of(), null);
+        }
+    }
 
     Ready(
-            SoftState softState,
-            boolean softStateChanged,
+            Context context,
+            int number,
+            int numberToApply,
             HardState hardState,
-            Snapshot snapshot,
             List<Entry> entries,
             List<Entry> committedEntries,
             List<Message> messages,
             List<Message> afterPersist,
-            List<ReadState> readStates,
-            List<FailedRead> failedReads,
-            boolean mustSync,
-            long id,
-            long term,
             @Nullable Entry lastPersisted) {
-        this.softState = softState;
-        this.softStateChanged = softStateChanged;
+        this.context = context;
+        this.number = number;
+        this.numberToApply = numberToApply;
         this.hardState = hardState;
         this.entries = entries;
         this.committedEntries = committedEntries;
         this.messages = messages;
-        this.messagesAfterPersist = withoutOwn(afterPersist, id);
-        this.mustSync = mustSync;
-        boolean isUsual = snapshot.isNone()
-                && readStates.isEmpty()
-                && failedReads.isEmpty()
-                && messagesAfterPersist.size() == afterPersist.size();
-        this.rare = isUsual ? null : new Rare(snapshot, readStates, failedReads, afterPersist);
-        this.term = term;
+        this.afterPersist = afterPersist;
         this.lastPersisted = lastPersisted;
     }
 
-    private static List<Message> withoutOwn(List<Message> messages, long id) {
+    static List<Message> withoutOwn(List<Message> messages, long id) {
         for (int i = 0; i < messages.size(); i++) {
             if (messages.get(i).to() == id) {
                 return messages.stream().filter(message -> message.to() != id).toList();
@@ -104,12 +106,12 @@ public final class Ready {
 
     /** Returns the leader and the node's role at the time of this Ready. The host need not store them. */
     public SoftState softState() {
-        return softState;
+        return context.softState;
     }
 
     /** Returns whether {@link #softState()} differs from that of the previous Ready. */
     public boolean softStateChanged() {
-        return softStateChanged;
+        return context.softStateChanged;
     }
 
     /** Returns the new hard state to store, or {@link HardState#EMPTY} if the hard state has not changed. */
@@ -123,7 +125,7 @@ public final class Ready {
      * message to {@link RawNode#step}.
      */
     public Snapshot snapshot() {
-        return rare == null ? Snapshot.NONE : rare.snapshot();
+        return context.snapshot;
     }
 
     /**
@@ -152,12 +154,12 @@ public final class Ready {
      * requests for votes, and acknowledgements of entries.
      */
     public List<Message> messagesAfterPersist() {
-        return messagesAfterPersist;
+        return context.toPeers == null ? afterPersist : context.toPeers;
     }
 
     /** Returns the reads that the leader has confirmed, in the order of their confirmation. */
     public List<ReadState> readStates() {
-        return rare == null ? List.of() : rare.readStates();
+        return context.readStates;
     }
 
     /**
@@ -165,7 +167,7 @@ public final class Ready {
      * accepted appears exactly once, either here or in {@link #readStates()}, unless the node stops before that.
      */
     public List<FailedRead> failedReads() {
-        return rare == null ? List.of() : rare.failedReads();
+        return context.failedReads;
     }
 
     /**
@@ -173,21 +175,33 @@ public final class Ready {
      * write this Ready without a sync: only the commit index has changed, and the leader will send that again.
      */
     public boolean mustSync() {
-        return mustSync;
+        return !entries.isEmpty() || context.mustSync;
     }
 
     /** Returns all messages that wait for the disk, including the node's messages to itself. */
     List<Message> afterPersist() {
-        return rare == null ? messagesAfterPersist : rare.afterPersist();
+        return afterPersist;
     }
 
     /** Returns whether {@link #afterPersist} may have a message of the node to itself. */
     boolean mayHaveOwnMessages() {
-        return rare != null;
+        return context.toPeers != null;
+    }
+
+    boolean is(RawNode of, int expected) {
+        return of.equals(context.node) && number == expected;
+    }
+
+    boolean isToApply(RawNode of, int expected) {
+        return of.equals(context.node) && numberToApply == expected;
+    }
+
+    int numberToApply() {
+        return numberToApply;
     }
 
     long term() {
-        return term;
+        return context.term;
     }
 
     @Nullable

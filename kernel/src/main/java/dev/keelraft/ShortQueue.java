@@ -3,12 +3,11 @@ package dev.keelraft;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue that nearly always has two elements or fewer. It needs no array then, which saves memory in hosts with many nodes: beside
- * {@link ArrayDeque}, about 130 bytes of each idle node's 900. It is no faster.
+ * A queue that nearly always has two elements or fewer. It needs no array then, which saves memory in hosts with many nodes.
+ * It is no faster than {@link ArrayDeque}.
  */
 final class ShortQueue<E> {
     private @Nullable E first;
@@ -77,11 +76,5 @@ final class ShortQueue<E> {
         first = null;
         second = null;
         return taken;
-    }
-
-    /** Returns a copy of the elements. */
-    List<E> toList() {
-        Stream<E> firstTwo = Stream.concat(Stream.ofNullable(first), Stream.ofNullable(second));
-        return (rest == null ? firstTwo : Stream.concat(firstTwo, rest.stream())).toList();
     }
 }

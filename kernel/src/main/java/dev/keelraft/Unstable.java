@@ -20,9 +20,7 @@ import java.util.List;
  *
  * <p>This class never decides whether entries may be overwritten; {@link RaftLog} does.
  */
-final class Unstable {
-    private final EntryDeque entries;
-
+final class Unstable extends EntryDeque {
     /** The last index that the host was given to store; at least {@code offset - 1}. */
     private long handedOut;
 
@@ -33,35 +31,18 @@ final class Unstable {
     private boolean snapshotHandedOut;
 
     Unstable(long offset) {
-        entries = new EntryDeque(offset);
+        super(offset);
         handedOut = offset - 1;
     }
 
     /** Returns the index of the first entry here. */
     long offset() {
-        return entries.firstIndex();
+        return firstIndex();
     }
 
     /** Returns the term at {@code offset - 1}, or {@link RaftLog#UNKNOWN_TERM} if storage or the snapshot has it. */
     long termBefore() {
         return termBefore;
-    }
-
-    /** Returns the index of the last entry, or {@code offset - 1} if there is none. */
-    long lastIndex() {
-        return entries.lastIndex();
-    }
-
-    boolean isEmpty() {
-        return entries.isEmpty();
-    }
-
-    Entry get(long index) {
-        return entries.get(index);
-    }
-
-    EntryDeque entries() {
-        return entries;
     }
 
     /** Returns the snapshot that replaces everything before {@link #offset}, until the host has installed it. */
@@ -78,6 +59,11 @@ final class Unstable {
         return snapshotHandedOut ? Snapshot.NONE : snapshot;
     }
 
+    /** Returns the index of the last entry that the host was given to store. */
+    long handedOut() {
+        return handedOut;
+    }
+
     boolean hasNextEntries() {
         return handedOut < lastIndex();
     }
@@ -89,7 +75,7 @@ final class Unstable {
     List<Entry> nextEntries(long bytesMax) {
         long low = handedOut + 1;
         long high = lastIndex() + 1;
-        return low == high ? List.of() : entries.within(low, high, bytesMax);
+        return low == high ? List.of() : within(low, high, bytesMax);
     }
 
     /** Records that the host has the snapshot, and the entries up to an index. */
@@ -98,22 +84,17 @@ final class Unstable {
         snapshotHandedOut = hasSnapshot();
     }
 
-    /** Appends the next entry. */
-    void append(Entry added) {
-        entries.add(added);
-    }
-
     /** Appends entries, and replaces all existing entries from the index of the first new entry on. */
     void append(List<Entry> added) {
         long from = added.get(0).index();
         if (from < offset()) {
-            entries.reset(from);
+            reset(from);
             termBefore = RaftLog.UNKNOWN_TERM;
         } else {
-            entries.truncateFrom(from);
+            truncateFrom(from);
         }
         handedOut = Math.min(handedOut, from - 1);
-        entries.addAll(added);
+        addAll(added);
     }
 
     /** Returns whether this very object is still here, and not a later entry with the same contents. */
@@ -128,7 +109,7 @@ final class Unstable {
         if (index < offset() || index > lastIndex() || get(index).term() != term) {
             return;
         }
-        entries.removeThrough(index);
+        removeThrough(index);
         termBefore = term;
         handedOut = Math.max(handedOut, index);
     }
@@ -143,7 +124,7 @@ final class Unstable {
 
     /** Replaces the whole log with a snapshot. */
     void restore(Snapshot received) {
-        entries.reset(received.index() + 1);
+        reset(received.index() + 1);
         termBefore = RaftLog.UNKNOWN_TERM;
         handedOut = received.index();
         snapshot = received;

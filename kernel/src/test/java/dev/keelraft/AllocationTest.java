@@ -20,45 +20,45 @@ import net.jqwik.api.Example;
 class AllocationTest {
     @Example
     void one_entry_in_a_round_of_its_own() throws IOException, InterruptedException {
-        assertWithin(AllocationCount.ofRound(3, "propose", 1), 616, 2 * 272);
+        assertWithin(AllocationCount.ofRound(3, "propose", 1), 600, 2 * 256);
     }
 
     @Example
     void one_entry_of_a_group_of_five() throws IOException, InterruptedException {
-        assertWithin(AllocationCount.ofRound(5, "propose", 1), 1_032, 4 * 272);
+        assertWithin(AllocationCount.ofRound(5, "propose", 1), 952, 4 * 256);
     }
 
     @Example
     void one_entry_of_a_node_that_is_alone() throws IOException, InterruptedException {
-        assertWithin(AllocationCount.ofRound(1, "propose", 1), 264, 0);
+        assertWithin(AllocationCount.ofRound(1, "propose", 1), 248, 0);
     }
 
-    /** The leader allocates 105 bytes for an entry, and each follower 5: one append carries all entries. */
+    /** The leader allocates 105 bytes for an entry, and each follower 4: one append carries all entries. */
     @Example
     void sixty_four_entries_that_are_proposed_one_by_one() throws IOException, InterruptedException {
-        assertWithin(AllocationCount.ofRound(3, "propose", 64), 6_704, 2 * 272);
+        assertWithin(AllocationCount.ofRound(3, "propose", 64), 6_688, 2 * 256);
     }
 
-    /** The leader allocates 58 bytes for an entry, and each follower 5. */
+    /** The leader allocates 58 bytes for an entry, and each follower 4. */
     @Example
     void sixty_four_entries_that_are_proposed_at_once() throws IOException, InterruptedException {
-        assertWithin(AllocationCount.ofRound(3, "batch", 1), 3_680, 2 * 272);
+        assertWithin(AllocationCount.ofRound(3, "batch", 1), 3_664, 2 * 256);
     }
 
     @Example
     void one_read() throws IOException, InterruptedException {
-        assertWithin(AllocationCount.ofRound(3, "read", 1), 472, 2 * 152);
+        assertWithin(AllocationCount.ofRound(3, "read", 1), 472, 2 * 144);
     }
 
     /** The leader allocates 71 bytes for a read, and each follower 3: one heartbeat serves all reads. */
     @Example
     void sixty_four_reads() throws IOException, InterruptedException {
-        assertWithin(AllocationCount.ofRound(3, "read", 64), 4_520, 2 * 152);
+        assertWithin(AllocationCount.ofRound(3, "read", 64), 4_520, 2 * 144);
     }
 
     @Example
     void a_tick_of_the_leader_with_its_heartbeats() throws IOException, InterruptedException {
-        assertWithin(AllocationCount.ofRound(3, "tick", 1), 256, 2 * 152);
+        assertWithin(AllocationCount.ofRound(3, "tick", 1), 248, 2 * 144);
     }
 
     private static void assertWithin(AllocationCount.Bytes bytes, long leader, long followers) {

@@ -27,7 +27,6 @@ class ShortQueueTest {
                 first.clear();
             }
             assertThat(queue.size()).isEqualTo(model.size());
-            assertThat(queue.toList()).isEqualTo(model);
             assertThat(queue.peek()).isEqualTo(model.isEmpty() ? null : model.get(0));
         }
     }

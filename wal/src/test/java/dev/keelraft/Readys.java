@@ -14,20 +14,9 @@ public final class Readys {
 
     /** Returns a Ready with these parts, and nothing else. */
     public static Ready of(HardState hardState, Snapshot snapshot, List<Entry> entries) {
-        return new Ready(
-                new SoftState(NodeId.NONE, RaftRole.FOLLOWER),
-                false,
-                hardState,
-                snapshot,
-                entries,
-                List.of(),
-                List.of(),
-                List.of(),
-                List.of(),
-                List.of(),
-                !entries.isEmpty() || !snapshot.isNone(),
-                0,
-                0,
-                null);
+        SoftState softState = new SoftState(NodeId.NONE, RaftRole.FOLLOWER);
+        Ready.Context context =
+                new Ready.Context(null, softState, 0, false, !snapshot.isNone(), snapshot, List.of(), List.of(), null);
+        return new Ready(context, 0, 0, hardState, entries, List.of(), List.of(), List.of(), null);
     }
 }

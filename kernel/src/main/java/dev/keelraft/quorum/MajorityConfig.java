@@ -16,6 +16,9 @@ public final class MajorityConfig {
     /** No voters. */
     public static final MajorityConfig EMPTY = new MajorityConfig(new long[0]);
 
+    /** Up to so many voters, counting costs little, and makes no garbage. */
+    private static final int MAX_COUNTED = 7;
+
     /** Ascending, unsigned, without duplicates. */
     private final long[] ids;
 
@@ -62,7 +65,7 @@ public final class MajorityConfig {
      * Returns the highest index that a majority has acknowledged. If the acknowledged indexes are in descending order,
      * this is the one at the position that equals the size of a quorum.
      *
-     * <p>The call takes quadratic time in the number of voters, which is small, and allocates no memory.
+     * <p>For a group of a usual size, the call allocates no memory. For a larger one, it asks once for each voter.
      *
      * @param acked returns the index that a voter has acknowledged; 0 if none
      * @return {@link Long#MAX_VALUE} for the empty set
@@ -72,9 +75,13 @@ public final class MajorityConfig {
             return Long.MAX_VALUE;
         }
         if (ids.length == 3) {
-            // The most usual group needs three look-ups in this way, and up to twelve in the other.
+            // The most usual group needs three look-ups in this way, and up to twelve by counting.
             return median(acked.applyAsLong(ids[0]), acked.applyAsLong(ids[1]), acked.applyAsLong(ids[2]));
         }
+        return ids.length <= MAX_COUNTED ? byCounting(acked) : bySorting(acked);
+    }
+
+    private long byCounting(LongUnaryOperator acked) {
         long committed = 0;
         for (long candidate : ids) {
             long index = acked.applyAsLong(candidate);
@@ -83,6 +90,15 @@ public final class MajorityConfig {
             }
         }
         return committed;
+    }
+
+    private long bySorting(LongUnaryOperator acked) {
+        long[] indexes = new long[ids.length];
+        for (int i = 0; i < ids.length; i++) {
+            indexes[i] = acked.applyAsLong(ids[i]);
+        }
+        Arrays.sort(indexes);
+        return indexes[ids.length - quorum()];
     }
 
     private static long median(long a, long b, long c) {

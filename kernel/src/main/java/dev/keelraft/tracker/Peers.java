@@ -42,13 +42,8 @@ public final class Peers implements LongUnaryOperator {
 
     /** Returns what the leader knows about a node, or null if the node is not a member. */
     public @Nullable Progress find(long id) {
-        // There are few members, so a loop is faster than a binary search.
-        for (int i = 0; i < ids.length; i++) {
-            if (ids[i] == id) {
-                return progress[i];
-            }
-        }
-        return null;
+        int position = SortedIds.position(ids, id);
+        return position < 0 ? null : progress[position];
     }
 
     /** Returns the index that a node has acknowledged; 0 if it is not a member. */

@@ -41,7 +41,19 @@ final class Fingerprint {
             // These matter only when a window or a Ready is full.
             "tracker.Progress.inflights",
             "Outbox.promisedIndexes",
+            // The host holds the Readys that are out.
+            "RawNode.taken",
+            "RawNode.persisted",
+            "RawNode.takenToApply",
+            "RawNode.persistedToApply",
+            "RawNode.applied",
+            "Ready.number",
+            "Ready.numberToApply",
             // These are reached by another path.
+            "Ready$Context.node",
+            "RawNode.log",
+            "RawNode.unstable",
+            "RawNode.outbox",
             "RaftLog.storage",
             "LeavingVoters.log");
 
