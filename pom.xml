@@ -39,10 +39,10 @@
 
   <modules>
     <module>kernel</module>
+    <module>wal</module>
+    <module>proto</module>
     <module>kernel/bom</module>
     <module>kernel/playground</module>
-    <module>proto</module>
-    <module>wal</module>
     <module>wal/testkit</module>
     <module>example-app</module>
   </modules>

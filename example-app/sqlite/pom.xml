@@ -15,6 +15,7 @@
   <description>A replicated state machine whose state is an SQLite database.</description>
 
   <properties>
+    <keel.test.forks>2</keel.test.forks>
     <keel.mutants.skip>false</keel.mutants.skip>
   </properties>
 

@@ -12,6 +12,7 @@ import dev.keelraft.host.internal.group.Bootstrap;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.util.HexFormat;
 import java.util.List;
@@ -215,6 +216,7 @@ class FoundersTest {
     }
 
     @Test
+    @LongRun
     void two_wiped_founders_do_not_bootstrap_a_group_whose_data_a_host_has_and_does_not_run() {
         write(3);
 

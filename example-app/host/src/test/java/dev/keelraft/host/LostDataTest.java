@@ -16,6 +16,7 @@ import dev.keelraft.host.internal.member.Claims;
 import dev.keelraft.host.internal.state.LogEnds;
 import dev.keelraft.host.internal.state.RescuePlan;
 import dev.keelraft.testkit.SimulatedDisk;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Instant;
@@ -97,6 +98,7 @@ class LostDataTest {
     }
 
     @Test
+    @LongRun
     void a_founder_that_has_lost_one_group_bootstraps_no_other_unless_all_other_founders_do() throws IOException {
         loseMajority();
         List.of(start(1), start(2)).forEach(this::assertEndsWithLoss);

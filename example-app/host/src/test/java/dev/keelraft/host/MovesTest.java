@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.fixtures.Diary;
 import dev.keelraft.host.fixtures.VirtualHosts;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.HashSet;
@@ -101,6 +102,7 @@ class MovesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @LongRun
     void groups_return_to_a_process_again_and_again(boolean deletes) {
         for (long empty : List.of(3L, 4L, 3L, 4L)) {
             assertThat(move(Set.of(1L, 2L, 7 - empty), deletes)).isEmpty();

@@ -11,6 +11,7 @@ import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.host.internal.state.NewCluster;
 import dev.keelraft.host.internal.state.RestoredId;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -128,6 +129,7 @@ class RestoredGroupsTest {
     }
 
     @Test
+    @LongRun
     void founders_that_were_not_restored_bootstrap_nothing_and_get_the_data_from_one_that_was() throws IOException {
         restore(new NewCluster(backups(List.of(List.of(1L))), upTo(3)), 3);
         List<RaftGroup<Diary>> empty = new ArrayList<>(List.of(next.startDiary(1, 3), next.startDiary(2, 3)));

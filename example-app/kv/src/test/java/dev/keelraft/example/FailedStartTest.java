@@ -164,6 +164,7 @@ class FailedStartTest {
                 "--listen-client-urls http://127.0.0.1:TAKEN --listen-peer-urls http://127.0.0.1:PEER",
                 "--listen-client-urls http://127.0.0.1:CLIENT --listen-peer-urls http://127.0.0.1:TAKEN",
             })
+    @LongRun
     void a_server_whose_port_is_taken(String flags) {
         assertThat(run("server --data-dir DIR/n " + flags)).isEqualTo(1);
         assertLastLine("127.0.0.1:" + taken.getLocalPort() + ": another process uses the port", "use another port");

@@ -9,6 +9,7 @@ import dev.keelraft.host.RequestFailure;
 import dev.keelraft.host.internal.admin.AdminWire;
 import dev.keelraft.host.tcp.FreePorts;
 import dev.keelraft.host.tcp.RaftNode;
+import dev.keelraft.testsupport.LongRun;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -69,6 +70,7 @@ class NextMemberTest {
     }
 
     @Test
+    @LongRun
     void a_refusal_of_the_group_is_final_and_a_failure_of_a_member_is_not() throws IOException {
         String sound = member();
 

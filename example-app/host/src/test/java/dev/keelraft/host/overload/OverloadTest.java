@@ -34,7 +34,7 @@ class OverloadTest {
 
     @Test
     void a_group_under_overload_refuses_what_it_cannot_do_and_serves_the_rest() {
-        Seeds.of(2, 4).forEach(OverloadTest::run);
+        Seeds.of(1, 4).forEach(OverloadTest::run);
     }
 
     private static void run(long seed) {

@@ -61,6 +61,7 @@ class ThinLineTest {
     }
 
     @Test
+    @LongRun
     void a_burst_in_many_groups_causes_no_election() {
         Workers hosts = new Workers();
         var groups = LongStream.rangeClosed(2, 40).mapToObj(hosts::addGroup).toList();
@@ -79,6 +80,7 @@ class ThinLineTest {
     }
 
     @Test
+    @LongRun
     void the_bytes_of_another_group_do_not_keep_a_leader_that_has_ended() {
         Workers hosts = new Workers();
         Map<Long, RaftGroup<Work>> other = hosts.addGroup(2);

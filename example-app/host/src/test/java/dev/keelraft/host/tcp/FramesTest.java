@@ -3,6 +3,7 @@ package dev.keelraft.host.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.keelraft.testsupport.LongRun;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
@@ -28,6 +29,7 @@ class FramesTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
+    @LongRun
     void frames_of_all_lengths_arrive_unchanged(long seed) throws IOException {
         PiecemealChannel network = PiecemealChannel.loop(seed, 100_000);
         Buffers buffers = Buffers.forMembers();

@@ -169,6 +169,7 @@ class HandshakeTest {
     }
 
     @Test
+    @LongRun
     void an_address_that_leads_back_is_named() throws IOException {
         transport.members(Map.of(2L, "127.0.0.1:" + transport.port()));
         Await.that("a line of the log", () -> log.count("Member 1 does not reach member 2", "to itself") > 0);

@@ -14,6 +14,7 @@ import dev.keelraft.host.SnapshotSink;
 import dev.keelraft.model.Message;
 import dev.keelraft.proto.MessageCodec;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
@@ -280,6 +281,7 @@ class SnapshotTest {
     }
 
     @Test
+    @LongRun
     void a_receiver_that_stalls_is_given_up_and_a_second_snapshot_is_refused_at_once() throws Exception {
         optionsA = TestNet.STALL_TIMEOUT;
         optionsB = TestNet.STALL_TIMEOUT;
@@ -328,6 +330,7 @@ class SnapshotTest {
     }
 
     @Test
+    @LongRun
     void a_file_that_shrinks_is_not_sent_as_a_whole() throws Exception {
         optionsB = TestNet.STALL_TIMEOUT;
         try (TestNet net = new TestNet()) {
@@ -452,6 +455,7 @@ class SnapshotTest {
     }
 
     @Test
+    @LongRun
     void a_sender_that_stalls_is_given_up() throws Exception {
         optionsA = TestNet.STALL_TIMEOUT;
         Status status = frames(false, head(TestNet.snapshot(TestNet.B, TestNet.A), 10), chunk(6));

@@ -659,6 +659,7 @@ class QuiescenceTest {
     }
 
     @Test
+    @LongRun
     void while_many_requests_wait_only_one_batch_of_elections_begins_in_a_tick() {
         loseProcessDuringWrites();
         List<Integer> led = ledBy(2, 2);
@@ -702,6 +703,7 @@ class QuiescenceTest {
     }
 
     @Test
+    @LongRun
     void while_there_are_clients_the_search_for_the_groups_of_a_lost_process_makes_pauses() {
         groupCount = 300;
         examined = 1;
