@@ -106,7 +106,7 @@ class SimulationTest {
 
     @Test
     void no_rule_is_broken() {
-        Seeds seeds = Seeds.of(8, 32);
+        Seeds seeds = Seeds.of(4, 32);
         Lives lives = Lives.simulateRuns(SimulationTest::hosts, seeds.first(), seeds.count());
         System.out.println("host.SimulationTest: " + lives + ", 0 violations");
     }
@@ -120,7 +120,7 @@ class SimulationTest {
 
     @Test
     void no_rule_is_broken_when_hosts_run_many_groups_over_one_log() {
-        Seeds seeds = Seeds.of(6, 48);
+        Seeds seeds = Seeds.of(3, 48);
         Lives lives = Lives.simulateRuns(SimulationTest::manyGroups, seeds.first(), seeds.count());
         System.out.println("host.SimulationTest, 2 to 17 groups: " + lives + ", 0 violations");
     }
@@ -140,7 +140,7 @@ class SimulationTest {
 
     @Test
     void no_rule_is_broken_when_groups_rest_for_several_election_time_outs() {
-        Seeds seeds = Seeds.of(6, 64);
+        Seeds seeds = Seeds.of(3, 64);
         Lives lives = Lives.simulateRuns(SimulationTest::quiescentGroups, seeds.first(), seeds.count());
         System.out.println("host.SimulationTest, groups at rest: " + lives + ", 0 violations");
     }

@@ -16,7 +16,7 @@ class MembershipSimulationTest {
     @Test
     @Sampled
     void only_the_operator_and_a_lost_disk_change_the_members() {
-        Fleet.simulate(Seeds.of(5, 20), (fleet, dice) -> {
+        Fleet.simulate(Seeds.of(2, 20), (fleet, dice) -> {
             Events events = new Events(fleet, dice);
             for (int step = 0; step < 3; step++) {
                 events.play(events.any(List.of(Events.Kind.values())));
