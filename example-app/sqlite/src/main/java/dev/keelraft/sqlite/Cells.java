@@ -1,5 +1,6 @@
 package dev.keelraft.sqlite;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
 import java.lang.reflect.Method;
@@ -10,6 +11,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.sqlite.core.Codes;
+import org.sqlite.core.CoreResultSet;
 import org.sqlite.core.CoreStatement;
 import org.sqlite.core.DB;
 import org.sqlite.core.NativeDB;
@@ -26,10 +28,13 @@ final class Cells {
 
     private static final @Nullable Method MESSAGE_IN_PLACE = hidden("errmsg_utf8");
 
+    private static final @Nullable Method MARK_COLUMN = hidden("markCol");
+
     private Cells() {}
 
     private static @Nullable Method hidden(String name) {
-        return Stream.of(NativeDB.class.getDeclaredMethods())
+        return Stream.of(NativeDB.class, CoreResultSet.class)
+                .flatMap(type -> Stream.of(type.getDeclaredMethods()))
                 .filter(method -> method.getName().equals(name) && method.trySetAccessible())
                 .findAny()
                 .orElse(null);
@@ -78,6 +83,30 @@ final class Cells {
             ByteBuffer bytes = inPlace(IN_PLACE, db, pointer, column - 1);
             return reader.apply(bytes != null ? bytes : ByteBuffer.wrap(copy(row, column)));
         });
+    }
+
+    /**
+     * Does what {@code getString} does, because to measure a text first would cost as much again. Returns null for NULL,
+     * for a value over the limit, and if the driver must report a mistake.
+     */
+    static @Nullable String text(ResultSet row, int column) throws SQLException {
+        if (MARK_COLUMN == null) {
+            return null;
+        }
+        try {
+            // wasNull needs this.
+            MARK_COLUMN.invoke(row, column);
+        } catch (ReflectiveOperationException invalidColumn) {
+            return null;
+        }
+        ByteBuffer text = ((CoreStatement) row.getStatement())
+                .pointer.safeRun((db, pointer) -> inPlace(IN_PLACE, db, pointer, column - 1));
+        if (text == null || text.remaining() > MAX_READ_BYTES) {
+            return null;
+        }
+        byte[] bytes = new byte[text.remaining()];
+        text.get(bytes);
+        return new String(bytes, UTF_8);
     }
 
     /** Returns the bytes of a text or blob, and otherwise 0. A value within the limit keeps its type. */

@@ -19,6 +19,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.TimeZone;
 import org.jspecify.annotations.Nullable;
+import org.sqlite.core.Codes;
 
 /** Stands between the user and an object of the driver. This class is for results and metadata. */
 class Guarded implements InvocationHandler {
@@ -108,7 +109,16 @@ class Guarded implements InvocationHandler {
             session.continues(origin);
         }
         if (session.isReplicated() && copiesValue(method) && real instanceof ResultSet row && !row.isClosed()) {
-            session.reads(row, arguments[0] instanceof Integer column ? column : row.findColumn((String) arguments[0]));
+            int column = arguments[0] instanceof Integer number ? number : row.findColumn((String) arguments[0]);
+            boolean wantsText = method.getName().equals("getString")
+                    || (method.getName().equals("getObject")
+                            && arguments.length == 1
+                            && Cells.type(row, column) == Codes.SQLITE_TEXT);
+            String text = wantsText ? Cells.text(row, column) : null;
+            if (text != null) {
+                return text;
+            }
+            session.reads(row, column);
         }
         Object result = forward(method, arguments, origin);
         if (session.isReplicated() && (result instanceof Date || result instanceof Temporal)) {

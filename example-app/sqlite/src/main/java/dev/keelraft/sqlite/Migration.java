@@ -39,6 +39,7 @@ final class Migration {
 
     private static final Set<String> EXECUTED_PRAGMAS = Set.of("user_version", "application_id", "legacy_alter_table");
 
+    private static final String END_OF_VERSION = "COMMIT TRANSACTION keel_version";
     private static final int MAX_QUOTED_CHARS = 120;
 
     /**
@@ -144,11 +145,12 @@ final class Migration {
     private CommandSession runAll(int count, boolean enforcesKeys) throws SQLException {
         writer.begin(enforcesKeys);
         needsKeysOff = false;
-        DeferredKeys keys = enforcesKeys && writer.follows(Rule.IMMEDIATE_KEYS) ? new DeferredKeys(writer) : null;
-        link.run("PRAGMA defer_foreign_keys = " + (keys == null));
+        boolean defersAll = !enforcesKeys || !writer.follows(Rule.IMMEDIATE_KEYS);
+        link.run("PRAGMA defer_foreign_keys = " + defersAll);
         Budget.Limits limits = limits();
         for (current = 0; current < count; current++) {
             writer.clearCounters(false);
+            DeferredKeys keys = defersAll ? null : new DeferredKeys(writer);
             MissedActions missed = enforcesKeys ? null : new MissedActions(link);
             try {
                 for (Sql sql : Sql.all(texts.get(current))) {
@@ -169,14 +171,14 @@ final class Migration {
                 link.run("PRAGMA legacy_alter_table = OFF");
             }
             CommandSession end = writer.newSession(Budget.Limits.NONE, true);
-            end.run(db -> execute(Sql.first("COMMIT"), db, null, keys));
+            end.run(db -> execute(Sql.first(END_OF_VERSION), db, null, keys));
             if (hasFailed(end)) {
                 statement = "its end";
                 return end;
             }
             // Temporary tables can refer to each other.
             link.run("PRAGMA defer_foreign_keys = ON;" + dropsOf("temp", link) + "PRAGMA defer_foreign_keys = "
-                    + (keys == null));
+                    + defersAll);
             if (writer.follows(Rule.FRESH_CONNECTION)) {
                 link.run(DROP_TEMPORARY_COUNTERS);
             }
@@ -213,7 +215,9 @@ final class Migration {
             if (isSkipped && writer.follows(Rule.PARSED_STATEMENTS)) {
                 sql.parse(link);
             }
-            if (keys != null) {
+            if (keys != null && sql.text().equals(END_OF_VERSION)) {
+                keys.check();
+            } else if (keys != null) {
                 keys.before(sql);
             }
             if (missed != null) {

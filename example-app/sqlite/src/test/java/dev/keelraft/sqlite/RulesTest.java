@@ -89,7 +89,15 @@ class RulesTest extends Stores {
             INSERT INTO users SELECT 7 FROM roles; DELETE FROM rights -> FOREIGN KEY -> refers to no row
             INSERT INTO users VALUES (7); DELETE FROM rights; INSERT INTO roles VALUES (7) -> migrated -> migrated
             INSERT INTO late VALUES (7); INSERT INTO users VALUES (7); INSERT INTO roles VALUES (7) -> migrated -> migrated
-            BEGIN; INSERT INTO late VALUES (7); COMMIT; INSERT INTO roles VALUES (7) -> migrated -> FOREIGN KEY
+            BEGIN; INSERT INTO late VALUES (7); COMMIT; INSERT INTO roles VALUES (7) -> migrated -> migrated
+            PRAGMA foreign_keys = ON; INSERT INTO late VALUES (7); COMMIT; INSERT INTO roles VALUES (7) -> migrated -> FOREIGN KEY
+            UPDATE users SET role = 7; REPLACE INTO guests (rowid, role) VALUES (1, 7); INSERT INTO roles VALUES (7) -> migrated -> migrated
+            PRAGMA foreign_keys = ON; UPDATE users SET role = 7; INSERT INTO roles VALUES (7) -> migrated -> FOREIGN KEY
+            UPDATE users SET role = 7; UPDATE guests SET role = 1 -> FOREIGN KEY -> refers to no row
+            DROP TABLE late; UPDATE roles SET id = 7 WHERE id = 1; UPDATE users SET role = 7; UPDATE rights SET role = 7 -> migrated -> migrated
+            DROP TABLE late; DROP TABLE rights; DROP TABLE users; DELETE FROM roles; DELETE FROM guests -> migrated -> migrated
+            DROP TABLE late; DROP TABLE rights; DELETE FROM guests; DELETE FROM roles; DELETE FROM users -> migrated -> FOREIGN KEY
+            DROP TABLE late; DROP TABLE users; DELETE FROM roles WHERE id = 2; INSERT INTO roles VALUES (2) -> migrated -> FOREIGN KEY
             UPDATE rights SET role = randomblob(4) -> fill it with commands -> fill it with commands
             """)
     void a_migration_changes_its_result_only_with_the_format(String sql, String before, String after)
@@ -253,6 +261,23 @@ class RulesTest extends Stores {
             String type = value.startsWith("zero") ? "byte[]" : "String";
             check("", store -> store.run(read), type, bytes > Cells.MAX_READ_BYTES ? "in parts with substr" : type);
         }
+    }
+
+    @Test
+    void a_measured_text_is_read_as_the_driver_reads_it() throws IOException {
+        SqliteStateMachine.Query<String> read = db -> {
+            ResultSet row =
+                    db.createStatement().executeQuery("SELECT NULL, '', char(228, 0, 128512), x'ff41', x'', 0.1");
+            List<Object> seen = new ArrayList<>();
+            for (int column = 1; column <= 6; column++) {
+                seen.add(row.getString(column) + row.wasNull() + row.getObject(column));
+            }
+            assertThatThrownBy(() -> row.getString(7)).hasMessageContaining("out of bounds");
+            return seen.toString();
+        };
+        Store store = open(SCHEMA);
+
+        assertThat(store.run(read)).isEqualTo(store.query(read));
     }
 
     @Test
