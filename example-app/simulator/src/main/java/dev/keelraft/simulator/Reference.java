@@ -184,7 +184,10 @@ final class Reference<M extends StateMachine> implements AutoCloseable {
     }
 
     private String both(int count, Object state) {
-        return "Found: " + state + ". Expected: " + events.get(count).state;
+        String advice = original.wrapsStore() && service.view().isEmpty() && !hasOwnDigest()
+                ? ". Equal databases have different snapshots: extend SqliteStateMachine and do not wrap it, or call GroupSimulation.comparing"
+                : "";
+        return "Found: " + state + ". Expected: " + events.get(count).state + advice;
     }
 
     private String after(int count) {

@@ -51,6 +51,10 @@ final class Unhosted<M extends StateMachine> {
         stores.forEach(store -> store.useFormat(format));
     }
 
+    boolean wrapsStore() {
+        return !stores.isEmpty() && StoreHooks.of(machine).isEmpty();
+    }
+
     boolean needsTime() {
         return machine instanceof TimedStateMachine || !stores.isEmpty();
     }

@@ -23,6 +23,7 @@ record Advice(String cause, String remedy) {
             new Advice(
                     "FOREIGN KEY constraint",
                     "Correct the rows that refer to others first. If the version does that later, begin it with PRAGMA defer_foreign_keys = ON, which also switches RESTRICT off"),
+            new Advice("has no time", "Behind a wrapper, version 1 never has a time: move the statement to version 2"),
             new Advice("keel-sqlite manages", "Remove the statement from the version"),
             new Advice("are reserved", "Choose another name"),
             new Advice("too long|more memory", "Commands can move the rows in parts, between two versions"),

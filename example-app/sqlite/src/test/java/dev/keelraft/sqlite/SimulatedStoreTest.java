@@ -2,6 +2,7 @@ package dev.keelraft.sqlite;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.host.DiskStateMachine;
 import dev.keelraft.simulator.GroupSimulation;
@@ -54,26 +55,34 @@ class SimulatedStoreTest {
                 .forEach(seed -> assertThat(simulation.runSeed(seed).commands()).isPositive());
     }
 
+    private static GroupSimulation<DiskStateMachine> wrapped(String schema) {
+        return GroupSimulation.onDisk(directory -> {
+                    Visits store = new Visits(directory, schema);
+                    return (DiskStateMachine) Proxy.newProxyInstance(
+                            Visits.class.getClassLoader(),
+                            SqliteStateMachine.class.getInterfaces(),
+                            (proxy, method, arguments) -> method.getName().equals("toString")
+                                    ? store.query(db -> db.createStatement()
+                                            .executeQuery("SELECT 'at ' || total(unixepoch(time)) FROM visits")
+                                            .getString(1))
+                                    : method.invoke(store, arguments));
+                })
+                .commands(SimulatedStoreTest::command);
+    }
+
     @Test
     @LongRun
     void a_wrapped_store_gets_the_same_time_in_and_outside_of_the_group() {
-        GroupSimulation<DiskStateMachine> simulation = GroupSimulation.onDisk(directory -> {
-            Visits store = new Visits(directory, VISITS);
-            return (DiskStateMachine) Proxy.newProxyInstance(
-                    Visits.class.getClassLoader(),
-                    SqliteStateMachine.class.getInterfaces(),
-                    (proxy, method, arguments) -> method.getName().equals("toString")
-                            ? store.query(db -> db.createStatement()
-                                    .executeQuery("SELECT 'at ' || total(unixepoch(time)) FROM visits")
-                                    .getString(1))
-                            : method.invoke(store, arguments));
-        });
-
-        assertThat(simulation
-                        .commands(SimulatedStoreTest::command)
-                        .comparing(Object::toString)
-                        .run(1)
-                        .commands())
+        assertThat(wrapped(VISITS).comparing(Object::toString).run(1).commands())
                 .isPositive();
+    }
+
+    @Test
+    @LongRun
+    void a_failure_that_only_a_wrapper_causes_names_the_remedy() {
+        assertThatThrownBy(() -> wrapped(VISITS).trustingFiles().run(1))
+                .hasMessageContaining("GroupSimulation.comparing");
+        assertThatThrownBy(() -> wrapped("CREATE TABLE t AS SELECT date()").run(1))
+                .hasStackTraceContaining("to version 2");
     }
 }
