@@ -177,11 +177,16 @@ class BusyWaitersTest {
     }
 
     @Test
-    void at_full_load_waits_end_soon_after_their_timeout_without_a_failure() {
+    void at_full_load_waits_end_soon_after_their_timeout_without_a_failure_and_within_a_tenth() {
         List<CompletableFuture<Boolean>> waits = await(busy, WAITERS, QUERY_MICROS, Duration.ofSeconds(4));
         load(1, 900, 1_000);
 
-        assertEndWithin(3 * SECOND, false, waits);
+        for (int second = 0; second < 4; second++) {
+            microsInQueries = 0;
+            run(SECOND, () -> false);
+            assertThat(microsInQueries).isLessThan(SECOND / 10);
+        }
+        assertEndWithin(SECOND / 2, false, waits);
     }
 
     @Test

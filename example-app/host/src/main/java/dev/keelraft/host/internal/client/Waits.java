@@ -67,6 +67,7 @@ final class Waits {
         private long number;
         private long deadlineNanos;
         private boolean isLastRead;
+        private boolean isExtended;
         /** The id of the attempt; 0 between two attempts. */
         private long attempt;
         /** Where a member waits; empty until one has said so. */
@@ -239,7 +240,13 @@ final class Waits {
     void tick(long now) {
         while (!all.isEmpty() && all.first().deadlineNanos - now <= 0) {
             Wait wait = all.first();
-            if (wait.isLastRead) {
+            if (wait.isLastRead && wait.connection.isPresent() && !wait.isExtended) {
+                // The last read may have queued here, and a busy member then needs most of its time again.
+                all.remove(wait);
+                wait.isExtended = true;
+                wait.deadlineNanos = now + LAST_READ_NANOS;
+                all.add(wait);
+            } else if (wait.isLastRead) {
                 fail(
                         wait,
                         wait.attempt != 0 && wait.connection.isEmpty()

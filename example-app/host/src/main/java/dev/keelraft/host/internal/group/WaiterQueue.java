@@ -17,7 +17,7 @@ final class WaiterQueue {
         final ReplicatedState.Query<T> query;
         final @Nullable Object known;
         final CompletableFuture<T> answer;
-
+        final long deadlineNanos;
         /** Whether the timeout is over, so that any result ends the wait. At its deadline, it becomes overdue. */
         final boolean isLast;
 
@@ -25,7 +25,6 @@ final class WaiterQueue {
         long lastRunNanos;
 
         private final long number;
-        private final long deadlineNanos;
         private boolean isRunning;
         private boolean isRemoved;
 

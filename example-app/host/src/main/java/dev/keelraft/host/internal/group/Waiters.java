@@ -30,8 +30,10 @@ public final class Waiters implements WaiterShare.Group {
     /** How often a read checks this member. The group must be able to quiesce in between. */
     private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** How long a last query waits for the share of a busy thread. */
-    private static final long MAX_LAST_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** The last queries that the share has not reached become overdue in so many steps, each a fiftieth of a read's time. */
+    private static final int LAST_STEPS = 35;
+
+    private static final long MAX_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** A linearizable read without a query. */
     public interface Barrier {
@@ -81,8 +83,10 @@ public final class Waiters implements WaiterShare.Group {
         enqueue(deadlineNanos - now() > 0 ? waiter : asLast(waiter));
     }
 
+    /* Spreads the waits that end together. All use the same steps, because each step costs a slice and a commit. */
     private <T> Waiter<T> asLast(Waiter<T> waiter) {
-        long deadline = now() + Math.min(MAX_LAST_NANOS, requestNanos() / 4);
+        long step = Math.min(MAX_STEP_NANOS, requestNanos() / 50 + 1);
+        long deadline = (Math.floorDiv(waiter.deadlineNanos, step) + 1 + count % LAST_STEPS) * step;
         return new Waiter<>(count++, deadline, waiter.query, null, waiter.answer, true);
     }
 

@@ -672,6 +672,18 @@ class CallsTest {
     }
 
     @Test
+    void a_last_read_that_a_member_has_accepted_gets_its_time_once_more() {
+        CompletableFuture<byte[]> wait = awaitChange();
+        calls.answered(0, Answer.notice(sent.remove().request.id(), Answer.WAITING));
+        pass(10_000);
+        calls.answered(0, Answer.notice(sent.getLast().request.id(), Answer.WAITING));
+        pass(5_000);
+        assertThat(wait).isNotDone();
+        pass(5_000);
+        assertThat(failureOf(wait)).isEqualTo(RequestFailure.TIMEOUT);
+    }
+
+    @Test
     void a_second_copy_of_a_wait_is_cancelled_and_a_lost_one_is_repeated() {
         CompletableFuture<byte[]> wait = awaitChange();
         pass(2_100);
