@@ -399,7 +399,8 @@ public final class HostOptions {
          * read. A group that is busy, {@linkplain TimedStateMachine needs the time}, or belongs to a {@code RaftNode}
          * switches automatically once all of its members read the format.
          * After the switch, no member can be downgraded to an earlier release, so hold the formats back
-         * until you trust an upgrade. This setting does not undo a switch. Default: false.
+         * until you trust an upgrade. This setting does not undo a switch. A new cluster that needs the time still
+         * begins with the format of release 0.5.0. Default: false.
          *
          * @since 0.4.0
          */

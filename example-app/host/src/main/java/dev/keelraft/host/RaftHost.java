@@ -395,7 +395,9 @@ public final class RaftHost implements AutoCloseable {
                 options.raisesVersionOnRequest(),
                 options.requestTimeout(),
                 options.priority(),
-                new AtomicBoolean());
+                new AtomicBoolean(),
+                new AtomicBoolean(wal.groups().stream()
+                        .allMatch(id -> wal.recovered(id).hardState().term() <= 1)));
     }
 
     private LoopThread firstLoop(HostParts parts) {

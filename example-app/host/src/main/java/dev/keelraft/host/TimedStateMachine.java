@@ -23,7 +23,7 @@ public interface TimedStateMachine extends StateMachine {
      * <p>A group that still has a format of release 0.5.0 or earlier makes one call for each entry, also for entries
      * without a command, and none after a restart.
      *
-     * @param time in whole milliseconds. In a new group, it is never empty. It is empty for the commands from before the
+     * @param time in whole milliseconds. In a new cluster, it is never empty. It is empty for the commands from before the
      *     state machine has implemented this interface, and while the group has a format of release 0.4.0: see
      *     {@link HostOptions.Builder#holdBackNewFormats}
      */

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The contract of {@link TimedStateMachine}, at whole hosts in virtual time. */
 @ExtendWith(QuietHosts.class)
@@ -114,15 +115,40 @@ class CommandTimeTest {
         assertThat(callsAt(1)).hasSize(2).allMatch(Optional::isPresent);
     }
 
-    @Test
-    void a_new_group_serves_without_the_time_if_a_member_holds_it_back() throws IOException {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_new_cluster_holds_back_only_what_release_0_5_0_cannot_read(boolean allHoldBack) throws IOException {
+        holdsBack = allHoldBack;
         start(1, Timed::new);
         holdsBack = true;
         start(2, Timed::new);
         write(2, "a");
         hosts.answer(at(1).openSession());
 
-        assertThat(callsAt(1)).as("a call for each entry").containsExactly(Optional.empty(), Optional.empty());
+        assertThat(callsAt(1))
+                .as("a call for each entry: the format, the command and the session")
+                .map(Optional::isPresent)
+                .containsExactly(false, true, true);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 0", "false, 1"})
+    void a_new_group_of_an_older_cluster_locks_out_no_absent_member_of_the_last_release(boolean holds, int rises)
+            throws IOException {
+        holdsBack = holds;
+        start(1, Diary::new);
+        start(2, Diary::new);
+        write(1, "a");
+        try (LogLines log = new LogLines(GroupContext.class, Level.INFO)) {
+            for (long id = 1; id <= 2; id++) {
+                start(id, Diary::new);
+                groups.put(id, hosts.host(id).group(GROUP + 1, Timed::new, upTo(3)));
+            }
+            write(1, "b");
+
+            assertThat(log.count("format 6")).isZero();
+            assertThat(log.count("format 5")).isEqualTo(rises);
+        }
     }
 
     @ParameterizedTest

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.host.fixtures.Diary;
 import dev.keelraft.host.fixtures.LocalNetwork;
 import dev.keelraft.host.fixtures.LogLines;
 import dev.keelraft.host.fixtures.NumberFile;
@@ -172,6 +173,13 @@ class SqliteGroupTest {
     @Test
     void one_member_can_hold_the_gate_back_and_old_migrations_still_run() throws IOException {
         holdsBack = true;
+        // The cluster is older than this group.
+        for (long id = 1; id <= 3; id++) {
+            hosts.answer(hosts.start(id)
+                    .group(GROUP + id, Diary::new, Map.of(id, VirtualHosts.address(id)))
+                    .openSession());
+            hosts.close(id);
+        }
         startAll(USERS);
         run(1, "INSERT INTO users VALUES (1)");
         String[] schema = {USERS, UNIQUE, "UPDATE users SET mail = CURRENT_DATE"};

@@ -130,6 +130,9 @@ final class AvailabilityRun {
         int size = has(Theme.SOLE_FOUNDER) ? 1 : any(List.of(3, 3, 3, 3, 4, 5));
         List<Server> founders = Stream.generate(this::newServer).limit(size).toList();
         note("the members " + configureFounders(founders).keySet() + " found " + count + " groups");
+        // Only a founder of an old release keeps a new cluster at the old rules for SQL.
+        boolean hasOldRules = has(Theme.OLD_RELEASE) && sqlite != SqlitePath.NONE;
+        founders.get(0).isOldRelease |= hasOldRules;
         founders.stream()
                 .filter(founder -> founder.isOldRelease)
                 .forEach(founder -> note(founder + " has an old release"));
@@ -146,7 +149,7 @@ final class AvailabilityRun {
             Server server = operator.newcomer(histories());
             histories().forEach(history -> operator.insist(history, Operator.Change.add(server.id)));
         }
-        if (dice.chance(800)) {
+        if (dice.chance(800) || hasOldRules) {
             calm();
         }
     }

@@ -37,11 +37,30 @@ final class Rises {
     /** The stage at which this member has proposed last. Each copy of a failing migration would run again. */
     private @Nullable Stage proposedAt;
 
+    private boolean isUnused = true;
+
     Rises(GroupContext context, GroupView view, Writes.Proposer proposer) {
         this.context = context;
         this.view = view;
         this.applied = context.applied();
         this.proposer = proposer;
+    }
+
+    /** Notes that the group is no longer new. */
+    void noteUsed() {
+        isUnused = false;
+    }
+
+    private boolean beginsCluster() {
+        return isUnused && context.host().isInNewCluster().get();
+    }
+
+    /**
+     * Returns whether a member lets the time begin. A new cluster cannot hold it back: it has no data of release 0.4.0,
+     * under whose rules members can differ unnoticed.
+     */
+    boolean agreesToTime(Report report) {
+        return beginsCluster() ? report.highestFormat() >= TimedEntry.FORMAT : report.agreesToFormat(TimedEntry.FORMAT);
     }
 
     /** Returns how many entries the state machine still needs at its present version. */
@@ -51,7 +70,10 @@ final class Rises {
         if (applied.format() >= TimedEntry.FORMAT) {
             return gate;
         }
-        return applied.state().needsTime() && !context.host().holdsFormatsBack() ? 1 + gate : 0;
+        return applied.state().needsTime()
+                        && (beginsCluster() || !context.host().holdsFormatsBack())
+                ? 1 + gate
+                : 0;
     }
 
     /**
@@ -62,8 +84,8 @@ final class Rises {
      */
     Optional<String> prepare(Map<Long, Report> reports, Predicate<Long> isExcused) {
         if (applied.format() < TimedEntry.FORMAT) {
-            List<Long> against = others(id ->
-                    reports.containsKey(id) ? !reports.get(id).agreesToFormat(TimedEntry.FORMAT) : !isExcused.test(id));
+            List<Long> against =
+                    others(id -> reports.containsKey(id) ? !agreesToTime(reports.get(id)) : !isExcused.test(id));
             if (!against.isEmpty()) {
                 return Optional.of("the members " + against
                         + " have an earlier release of Keel, hold new formats back, or do not answer");
@@ -123,8 +145,10 @@ final class Rises {
         return Optional.empty();
     }
 
+    /* Except in a new cluster, a silent member may be one that a rolling upgrade has not reached. */
     private boolean agreeToNewest(Map<Long, Report> reports) {
         return !context.host().holdsFormatsBack()
+                && (beginsCluster() || others(id -> !reports.containsKey(id)).isEmpty())
                 && reports.values().stream().allMatch(report -> report.agreesToFormat(ReplicatedState.HISTORY_FORMAT));
     }
 

@@ -132,11 +132,12 @@ final class Versions {
             loggedVersion = state.version();
             log("the state machine has version " + loggedVersion);
         }
-        followRises(state);
         isUnused = isUnused && isNew();
         if (!isUnused) {
             firstTicks = 0;
+            rises.noteUsed();
         }
+        followRises(state);
         if ((state.highestVersion() <= state.version() && preparationsLeft == 0)
                 || !view.leads()
                 || !state.isPresent()
@@ -206,7 +207,7 @@ final class Versions {
 
     /** Returns whether waiting for more reports cannot remove an obstacle. */
     private boolean isLasting(Map<Long, Report> answers) {
-        boolean isOpposed = answers.values().stream().anyMatch(report -> !report.agreesToFormat(TimedEntry.FORMAT))
+        boolean isOpposed = answers.values().stream().anyMatch(report -> !rises.agreesToTime(report))
                 || view.members().stream().anyMatch(member -> reports.neverReports(member.id(), Reports.Need.VOTES));
         return answers.size() >= view.members().size() - 1
                 || (isOpposed && context.applied().format() < TimedEntry.FORMAT);

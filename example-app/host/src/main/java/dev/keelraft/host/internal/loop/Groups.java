@@ -214,6 +214,8 @@ public final class Groups {
         List<Long> founders = bootstraps ? foundersOf(members) : List.of();
         if (bootstraps) {
             source.bootstraps();
+        } else if (joins) {
+            host.isInNewCluster().set(false);
         }
         AppliedState applied = openState(id, source, newest, storage);
         RaftConfig config = configOf(incarnation);

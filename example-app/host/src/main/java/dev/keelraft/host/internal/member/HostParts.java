@@ -37,6 +37,7 @@ import java.util.random.RandomGenerator;
  * @param requestTimeout see {@link HostOptions.Builder#requestTimeout}
  * @param priority see {@link HostOptions.Builder#priority}
  * @param hasHandedOver whether the host is about to stop, so that its priority counts no more
+ * @param isInNewCluster whether this process has started before any election of its groups, and has joined no group
  */
 public record HostParts(
         long cluster,
@@ -64,7 +65,8 @@ public record HostParts(
         boolean raisesVersionOnRequest,
         Duration requestTimeout,
         int priority,
-        AtomicBoolean hasHandedOver) {
+        AtomicBoolean hasHandedOver,
+        AtomicBoolean isInNewCluster) {
 
     /** Returns the listener of this host. */
     public HostListener listener() {

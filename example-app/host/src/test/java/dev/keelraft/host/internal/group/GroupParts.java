@@ -103,6 +103,7 @@ final class GroupParts implements Scheduler, NoTransport {
                 false,
                 Duration.ZERO,
                 priority,
+                new AtomicBoolean(),
                 new AtomicBoolean());
         AppliedState applied =
                 new AppliedState(SingleMember.CLUSTER, SingleMember.GROUP, new StateSource.First(state, Snapshot.NONE));
