@@ -52,4 +52,20 @@ class LogCommandsTest {
                         new BufferedReader(Reader.nullReader()), closed, closed, "wal", command, directory.toString()))
                 .isEqualTo(2);
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {".", "raft", "raft/.", "raft/wal/.."})
+    void each_spelling_of_a_directory_shows_the_cluster_as_the_other_commands_do(String path, @TempDir Path directory) {
+        Wal.create(
+                        directory,
+                        new WalIdentity(-5, 1),
+                        WalOptions.defaults().withSegmentBytes(WalOptions.MIN_SEGMENT_BYTES))
+                .close();
+        Path spelled = directory.resolve(path);
+        assertThat(Call.of("wal", "inspect", spelled).succeeded().out()).contains("of cluster -5");
+        assertThat(Call.of("wal", "verify", spelled, "--json", "--cluster=-5", "--member=1")
+                        .succeeded()
+                        .out())
+                .contains("\"cluster\":\"-5\"");
+    }
 }

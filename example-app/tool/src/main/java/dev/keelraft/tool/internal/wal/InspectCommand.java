@@ -27,7 +27,7 @@ final class InspectCommand implements Callable<Integer> {
                     .withAllSnapshots()
                     .read();
             if (log.json()) {
-                out.line(Json.report(report));
+                out.line(Json.report(report, log));
             } else {
                 Texts.report(out, report, log);
             }

@@ -20,8 +20,8 @@ final class Json {
     private Json() {}
 
     /** Returns the whole report. */
-    static String report(WalReport report) {
-        JsonObject json = head(report);
+    static String report(WalReport report, LogArgument log) {
+        JsonObject json = head(report, log);
         report.mark().ifPresent(mark -> json.add("mark", mark(mark)));
         report.owner().ifPresent(owner -> json.add("owner", owner(owner)));
         json.add("segments", array(report.segments(), Json::segment));
@@ -32,19 +32,19 @@ final class Json {
     }
 
     /** Returns the verdict on a log, and its snapshots. */
-    static String verdict(WalReport report) {
-        JsonObject json = head(report);
+    static String verdict(WalReport report, LogArgument log) {
+        JsonObject json = head(report, log);
         json.add("snapshots", array(report.snapshots(), Json::snapshot));
         return json.toString();
     }
 
     /** Returns what a repair did, and the verdict on the repaired log. */
-    static String repaired(List<String> done, WalReport left) {
+    static String repaired(List<String> done, WalReport left, LogArgument log) {
         JsonObject json = new JsonObject();
         JsonArray sentences = new JsonArray();
         done.forEach(sentences::add);
         json.add("done", sentences);
-        head(left).entrySet().forEach(field -> json.add(field.getKey(), field.getValue()));
+        head(left, log).entrySet().forEach(field -> json.add(field.getKey(), field.getValue()));
         return json.toString();
     }
 
@@ -84,7 +84,7 @@ final class Json {
         return json.toString();
     }
 
-    private static JsonObject head(WalReport report) {
+    private static JsonObject head(WalReport report, LogArgument log) {
         JsonObject json = new JsonObject();
         WalVerdict verdict = report.verdict();
         json.addProperty("log", report.directory().toString());
@@ -107,7 +107,7 @@ final class Json {
         json.add("readable_later", array(verdict.later(), Json::fragment));
         json.addProperty("readable_later_frames", verdict.laterFrames());
         json.addProperty("readable_later_entries", verdict.laterEntries());
-        report.identity().ifPresent(identity -> json.add("identity", identity(identity)));
+        report.identity().ifPresent(identity -> json.add("identity", identity(identity, log)));
         return json;
     }
 
@@ -131,9 +131,9 @@ final class Json {
         return json;
     }
 
-    private static JsonObject identity(WalReport.Identity identity) {
+    private static JsonObject identity(WalReport.Identity identity, LogArgument log) {
         JsonObject json = new JsonObject();
-        addId(json, "cluster", identity.member().clusterId());
+        json.addProperty("cluster", log.clusterText(identity.member().clusterId()));
         addId(json, "member", identity.member().memberId());
         json.addProperty("incarnation", identity.incarnation().toString());
         json.addProperty("log_id", identity.log().toString());

@@ -46,24 +46,36 @@ final class LogArgument {
         if (Files.exists(directory) && !Files.isDirectory(directory)) {
             throw wrong(directory + " is a file: name the member's data directory, which contains the folder raft");
         }
-        Path parent = directory.toAbsolutePath().getParent();
-        if (parent != null
-                && LOG.equals(directory.getFileName())
-                && !Files.exists(directory.resolve(LOG))
-                && isLog(directory)) {
+        Path plain = directory.toAbsolutePath().normalize();
+        Path parent = plain.getParent();
+        if (parent != null && plain.endsWith(LOG) && !Files.exists(directory.resolve(LOG)) && isLog(directory)) {
             return parent;
         }
         return directory;
     }
 
     private static boolean isLog(Path path) {
-        return Files.exists(path.resolve("MARK"));
+        return Files.exists(path.resolve("MARK")) || Files.exists(path.resolve("IDENTITY"));
     }
 
     /** Returns the command that repairs this log, with the name of the program that runs. */
     String repairCommand() {
         String path = directory().toString();
         return spec.root().name() + " wal repair " + (path.contains(" ") ? '"' + path + '"' : path);
+    }
+
+    /** Returns the id of a cluster as the other commands of the program print it. Only keel-kv's ids are unsigned. */
+    String clusterText(long id) {
+        return spec.root().name().equals("keel-tool") ? Long.toString(id) : Long.toUnsignedString(id);
+    }
+
+    /** Parses the id of a cluster, with or without a sign. */
+    long clusterId(String text) {
+        try {
+            return Long.parseLong(text);
+        } catch (NumberFormatException e) {
+            return id("--cluster", text);
+        }
     }
 
     boolean json() {

@@ -47,7 +47,7 @@ final class RepairCommand implements Callable<Integer> {
         return log.run((out, progress) -> {
             WalRepair.Outcome outcome = run(WalRepair.of(log.directory()).withProgress(progress));
             if (log.json()) {
-                out.line(Json.repaired(outcome.done(), outcome.left()));
+                out.line(Json.repaired(outcome.done(), outcome.left(), log));
             } else {
                 print(out, outcome);
             }

@@ -20,7 +20,11 @@ final class Texts {
     static void report(Output out, WalReport report, LogArgument log) {
         field(out, "log", report.directory().toString());
         report.identity().ifPresent(identity -> {
-            field(out, "member", identity.member().toString());
+            field(
+                    out,
+                    "member",
+                    "member " + Long.toUnsignedString(identity.member().memberId()) + " of cluster "
+                            + log.clusterText(identity.member().clusterId()));
             field(out, "incarnation", identity.incarnation().toString());
             field(out, "created", identity.created() + ", format " + identity.major() + "." + identity.minor());
         });

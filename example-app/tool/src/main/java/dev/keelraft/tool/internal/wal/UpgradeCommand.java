@@ -30,7 +30,7 @@ final class UpgradeCommand implements Callable<Integer> {
             String version = "the log has format version " + outcome.major() + "." + outcome.minor()
                     + ". There is nothing to do.";
             if (log.json()) {
-                out.line(Json.repaired(verdict.opens() ? List.of(version) : List.of(), outcome.report()));
+                out.line(Json.repaired(verdict.opens() ? List.of(version) : List.of(), outcome.report(), log));
             } else if (verdict.opens()) {
                 out.line(version);
             } else {

@@ -41,7 +41,7 @@ final class VerifyCommand implements Callable<Integer> {
             WalInspection reading = inspection.withProgress(progress);
             WalReport report = (snapshots ? reading.withAllSnapshots() : reading).read();
             if (log.json()) {
-                out.line(Json.verdict(report));
+                out.line(Json.verdict(report, log));
             } else {
                 Texts.verdict(out, report, log);
             }
@@ -60,7 +60,7 @@ final class VerifyCommand implements Callable<Integer> {
             return inspection;
         }
         try {
-            return inspection.expecting(new WalIdentity(log.id("--cluster", cluster), log.id("--member", member)));
+            return inspection.expecting(new WalIdentity(log.clusterId(cluster), log.id("--member", member)));
         } catch (IllegalArgumentException e) {
             throw log.wrong("--member: " + e.getMessage());
         }
