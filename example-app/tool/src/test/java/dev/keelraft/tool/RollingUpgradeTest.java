@@ -96,9 +96,7 @@ class RollingUpgradeTest {
             checkRules(NEW, customers);
             SqlClient.selectEverywhere(set, "SELECT rowid, name FROM sqlite_schema");
 
-            // The tool reads the head of a backup, so an old one refuses a later format.
-            oldTool.run("backup", directory.resolve("refused"), set.at()).failed(1, "the snapshot has the format 4");
-            operate(words -> words[0].equals("backup") ? Call.of(words) : oldTool.run(words), "of-new-members");
+            operate(oldTool, "of-new-members");
             assertThat(oldTool.run("raise-version", "3", "--yes", "--json", set.at())
                             .succeeded()
                             .column("version"))
@@ -117,7 +115,7 @@ class RollingUpgradeTest {
             customers.awaitSome();
             customers.pause();
             System.out.println("RollingUpgradeTest: " + customers.transfers() + " transfers, none lost or doubled");
-            restore(backup, inBackup);
+            restore(Call::of, backup, inBackup);
         }
     }
 
@@ -159,7 +157,16 @@ class RollingUpgradeTest {
             LAST.assertLoadedIn(Files.readString(set.log(2, LAST)));
             checkDigests();
             customers.pause();
-            restore(backup, inBackup);
+            long cluster = restore(Call::of, backup, inBackup);
+
+            // The restored group has no old member, so it begins the new format. A backup job keeps its old tool.
+            Await.that("the new format", () -> set.output(0).contains("all members read format 6"));
+            try (SqlClient client = new SqlClient(cluster, List.of(set.forClients(0)))) {
+                client.execute(NOTE + "CURRENT_TIMESTAMP").join();
+                inBackup = client.select(SqlClient.EVERYTHING).join();
+            }
+            lastTool.run("backup", backup, "--at", set.forOperators(0)).succeeded();
+            restore(lastTool, backup, inBackup);
         }
     }
 
@@ -235,10 +242,10 @@ class RollingUpgradeTest {
                         .filter(output -> output.contains("differs from that of the majority")));
     }
 
-    private void restore(Path backup, String content) throws IOException {
+    private long restore(Tool tool, Path backup, String content) throws IOException {
         set.killAll();
         set.loseVolume(0);
-        long cluster = Long.parseLong(Call.of(
+        long cluster = Long.parseLong(tool.run(
                         "restore",
                         set.volume(0),
                         "--backup=" + backup,
@@ -254,6 +261,7 @@ class RollingUpgradeTest {
             assertThat(client.select(SqlClient.EVERYTHING).join()).isEqualTo(content);
             client.awaitNewRules();
         }
+        return cluster;
     }
 
     /** Starts pods with so many versions of the schema, and returns the ids of all members when they are ready. */

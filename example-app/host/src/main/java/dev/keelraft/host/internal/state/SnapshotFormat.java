@@ -4,16 +4,21 @@ import dev.keelraft.host.MemberInfo;
 import dev.keelraft.host.SnapshotPoint;
 import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.model.ConfState;
+import dev.keelraft.model.NodeId;
 import dev.keelraft.proto.ConfStateCodec;
 import dev.keelraft.proto.DecodeLimits;
 import dev.keelraft.proto.MalformedMessageException;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.Base64;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -21,20 +26,22 @@ import java.util.TreeMap;
 /** The bytes of the snapshots and checkpoints of a {@link MachineState}. */
 /*
  * A snapshot:                                             A checkpoint:
- *   "KEELHOST", format 1 to 4      12 bytes                 "KEELDISK", format 1           12 bytes
+ *   "KEELHOST", format 1 to 3      12 bytes                 "KEELDISK", format 1           12 bytes
  *   from format 2: the version     4                        the place
- *   from 3: host's format, extra   4, 8                     what is known of members
+ *   in 3: host's format, extra     4, 8                     what is known of members
  *   the place                                               number of the directory        8
  *   what is known of members
- *   in 4: the MemberHistory, the CommandTime
  *   sessions of processes          see SessionTable
  *   sessions of clients            see SessionTable
  *   state of the application       the rest
  *
  * The place: cluster, group, index, term (8 each); the members: length (4), then as in messages.
  * What is known of members: count (4), then id (8), incarnation (8), address.
- * Format 2 is written only when the version of the state machine has risen, 3 when the group has batches,
- * and 4 from the host's format 6 on.
+ * Format 2 is written only when the version of the state machine has risen, and 3 when the group has batches.
+ *
+ * From the host's format 6 on, what is known of members begins with rows of the id 0. Their addresses together are the
+ * MemberHistory and the CommandTime, in Base64. An earlier keel-tool reads this far before it stores a backup, and its
+ * restore drops all rows. An earlier host refuses the host's format.
  */
 final class SnapshotFormat {
     private static final long SNAPSHOT = 0x4b45454c_484f5354L; // "KEELHOST"
@@ -42,9 +49,9 @@ final class SnapshotFormat {
     private static final int FIRST = 1;
     private static final int WITH_VERSION = 2;
     private static final int WITH_BATCHES = 3;
-    private static final int WITH_HISTORY = 4;
     private static final int HEAD_BYTES = 2 * Long.BYTES + 3 * Integer.BYTES;
     private static final int MAX_MEMBERS_BYTES = 1 << 20;
+    private static final int MAX_ROW_CHARS = 0xffff;
 
     private SnapshotFormat() {}
 
@@ -64,7 +71,7 @@ final class SnapshotFormat {
                 DataOutputStream out = new DataOutputStream(stream);
                 out.writeLong(SNAPSHOT);
                 if (data.hasBatches()) {
-                    out.writeInt(data.hasHistory() ? WITH_HISTORY : WITH_BATCHES);
+                    out.writeInt(WITH_BATCHES);
                     out.writeInt(version);
                     out.writeInt(data.format());
                     out.writeLong(data.extraIndexes());
@@ -75,11 +82,7 @@ final class SnapshotFormat {
                     out.writeInt(version);
                 }
                 write(point, out);
-                write(known, out);
-                if (data.hasHistory()) {
-                    data.history().write(out);
-                    CommandTime.write(data.time(), out);
-                }
+                write(data.hasHistory() ? historyOf(data) : "", known, out);
                 out.flush();
                 sessions.writeTo(stream);
                 clients.writeTo(stream);
@@ -91,6 +94,14 @@ final class SnapshotFormat {
                 machine.release();
             }
         };
+    }
+
+    private static String historyOf(HostData data) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        DataOutputStream out = new DataOutputStream(bytes);
+        data.history().write(out);
+        CommandTime.write(data.time(), out);
+        return Base64.getEncoder().encodeToString(bytes.toByteArray());
     }
 
     static SnapshotWriter writerOf(Checkpoint checkpoint, SnapshotPoint point) {
@@ -115,14 +126,17 @@ final class SnapshotFormat {
         if (magic != SNAPSHOT) {
             throw new IOException("the file is not a snapshot of a Keel host");
         }
-        int own = readFormat(in, "snapshot", WITH_HISTORY);
+        int own = readFormat(in, "snapshot", WITH_BATCHES);
         int version = own >= WITH_VERSION ? in.readInt() : HostData.FIRST_VERSION;
         int format = own >= WITH_BATCHES ? in.readInt() : ReplicatedState.UNGATED_FORMAT;
         long extraIndexes = own >= WITH_BATCHES ? in.readLong() : 0;
         checkPoint(in, point);
-        Map<Long, MemberInfo> known = readKnown(in);
-        MemberHistory history = own >= WITH_HISTORY ? MemberHistory.read(in) : MemberHistory.NONE;
-        Optional<Instant> time = own >= WITH_HISTORY ? CommandTime.read(in) : Optional.empty();
+        StringBuilder text = new StringBuilder();
+        Map<Long, MemberInfo> known = readKnown(in, text);
+        DataInputStream rows = new DataInputStream(Base64.getDecoder()
+                .wrap(new ByteArrayInputStream(text.toString().getBytes(StandardCharsets.US_ASCII))));
+        MemberHistory history = text.isEmpty() ? MemberHistory.NONE : MemberHistory.read(rows);
+        Optional<Instant> time = text.isEmpty() ? Optional.empty() : CommandTime.read(rows);
         SessionTable sessions = SessionTable.read(in, SessionTable.MAX_PROCESSES);
         SessionTable clients = SessionTable.read(in, SessionTable.MAX_CLIENTS);
         return new HostData(sessions, clients, known, version, format, extraIndexes, history, time);
@@ -133,7 +147,7 @@ final class SnapshotFormat {
         in.mark(HEAD_BYTES);
         ByteBuffer head = ByteBuffer.wrap(in.readNBytes(HEAD_BYTES));
         in.reset();
-        return head.limit() == HEAD_BYTES && head.getLong() == SNAPSHOT && head.getInt() >= WITH_BATCHES
+        return head.limit() == HEAD_BYTES && head.getLong() == SNAPSHOT && head.getInt() == WITH_BATCHES
                 ? head.getLong(HEAD_BYTES - Long.BYTES)
                 : 0;
     }
@@ -205,7 +219,16 @@ final class SnapshotFormat {
     }
 
     static void write(Map<Long, MemberInfo> known, DataOutputStream out) throws IOException {
-        out.writeInt(known.size());
+        write("", known, out);
+    }
+
+    private static void write(String history, Map<Long, MemberInfo> known, DataOutputStream out) throws IOException {
+        out.writeInt((history.length() + MAX_ROW_CHARS - 1) / MAX_ROW_CHARS + known.size());
+        for (int from = 0; from < history.length(); from += MAX_ROW_CHARS) {
+            out.writeLong(NodeId.NONE);
+            out.writeLong(0);
+            out.writeUTF(history.substring(from, Math.min(from + MAX_ROW_CHARS, history.length())));
+        }
         for (Map.Entry<Long, MemberInfo> each : known.entrySet()) {
             out.writeLong(each.getKey());
             out.writeLong(each.getValue().incarnation());
@@ -214,11 +237,19 @@ final class SnapshotFormat {
     }
 
     static Map<Long, MemberInfo> readKnown(DataInputStream in) throws IOException {
+        return readKnown(in, new StringBuilder());
+    }
+
+    private static Map<Long, MemberInfo> readKnown(DataInputStream in, StringBuilder history) throws IOException {
         Map<Long, MemberInfo> known = new TreeMap<>();
         for (int left = in.readInt(); left > 0; left--) {
             long id = in.readLong();
             long incarnation = in.readLong();
-            known.put(id, new MemberInfo(in.readUTF(), incarnation));
+            if (id == NodeId.NONE) {
+                history.append(in.readUTF());
+            } else {
+                known.put(id, new MemberInfo(in.readUTF(), incarnation));
+            }
         }
         return known;
     }

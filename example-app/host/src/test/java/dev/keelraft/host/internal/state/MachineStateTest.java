@@ -262,8 +262,8 @@ class MachineStateTest {
         otherProgram[0]++;
         assertThatThrownBy(() -> read(otherProgram, POINT)).hasMessageContaining("not a snapshot of a Keel host");
         byte[] nextVersion = bytes.clone();
-        nextVersion[11] = 5;
-        assertThatThrownBy(() -> read(nextVersion, POINT)).hasMessageContaining("format 5");
+        nextVersion[11] = 4;
+        assertThatThrownBy(() -> read(nextVersion, POINT)).hasMessageContaining("format 4");
     }
 
     @Test

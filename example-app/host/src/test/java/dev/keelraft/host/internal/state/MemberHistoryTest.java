@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -52,8 +53,11 @@ class MemberHistoryTest {
     @ValueSource(ints = {5, 6})
     void snapshots_and_rows_have_it_from_format_6_on(int format) throws IOException {
         HostData empty = HostData.empty();
-        HostData data = new HostData(empty.sessions(), empty.clients(), Map.of(), 1, format, 9, SOME, Optional.empty());
-        MemberHistory expected = format == 6 ? SOME : MemberHistory.NONE;
+        // More than one row of a snapshot holds.
+        MemberHistory many =
+                new MemberHistory(Set.copyOf(LongStream.range(-7_000, 0).boxed().toList()), Set.of(5L), true);
+        HostData data = new HostData(empty.sessions(), empty.clients(), Map.of(), 1, format, 9, many, Optional.empty());
+        MemberHistory expected = format == 6 ? many : MemberHistory.NONE;
         SnapshotPoint point = new SnapshotPoint(1, 2, 8, 1, THREE);
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         SnapshotFormat.writerOf(data, out -> {}, point).writeTo(bytes);
