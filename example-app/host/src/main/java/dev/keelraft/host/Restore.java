@@ -3,7 +3,6 @@ package dev.keelraft.host;
 import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.host.internal.disk.DataDirectory;
-import dev.keelraft.host.internal.disk.KnownGroups;
 import dev.keelraft.host.internal.disk.LostMembers;
 import dev.keelraft.host.internal.disk.StoreDirectories;
 import dev.keelraft.host.internal.guard.RequestValidator;
@@ -11,10 +10,8 @@ import dev.keelraft.host.internal.state.NewCluster;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalIdentity;
 import dev.keelraft.wal.WalOptions;
-import dev.keelraft.wal.files.FileNames;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -106,7 +103,8 @@ public final class Restore {
      * Writes the data directory of one founder, with all of its groups; {@link RaftHost#groups} lists them after the
      * start. If the call fails or the process crashes, the directory has no log, and the call can be repeated.
      *
-     * @param directory a directory that is empty or does not exist
+     * @param directory a directory that is empty or does not exist. It may have a link or a mount {@code raft} with
+     *     the empty file {@code NEW}
      * @param cluster the id that {@link #newCluster} returned, in any process. <b>Once a founder has started, another
      *     restore needs a new id</b>: with the same id, the cluster would issue the same session ids, indexes and
      *     fencing tokens again
@@ -116,25 +114,20 @@ public final class Restore {
     public void into(Path directory, long cluster, long member) throws IOException {
         requireNonNull(directory, "directory");
         next.check(cluster, member, Instant.now());
-        if (Files.exists(directory.resolve(DataDirectory.LOG), LinkOption.NOFOLLOW_LINKS)
-                || !DataDirectory.storesIn(directory).isEmpty()
-                || LostMembers.areIn(directory)) {
+        if (Wal.exists(directory) || !DataDirectory.storesIn(directory).isEmpty() || LostMembers.areIn(directory)) {
             throw new IOException(
-                    directory + " has the data of a member, and was not changed: restore into an empty directory"
-                            + " without a folder raft. To have the log on another disk, move it there afterwards");
+                    directory + " has the data of a member, and was not changed: restore into an empty directory."
+                            + " If its folder raft is an empty link or mount, create the empty file raft/NEW");
         }
-        Path unfinished = Files.createDirectories(directory).resolve(UNFINISHED);
+        // A folder raft may be on another disk.
+        Path log = directory.resolve(DataDirectory.LOG);
+        Path unfinished = (Files.exists(log) ? log : Files.createDirectories(directory)).resolve(UNFINISHED);
         StoreDirectories.delete(unfinished);
         try {
-            Path log;
             try (Wal wal = Wal.create(unfinished, new WalIdentity(cluster, member), WalOptions.defaults())) {
                 next.begin(wal, cluster);
-                log = StoreDirectories.logOf(wal);
             }
-            FileNames.rename(unfinished.resolve(KnownGroups.NAME), directory.resolve(KnownGroups.NAME));
-            StoreDirectories.sync(directory);
-            FileNames.rename(log, directory.resolve(log.getFileName()));
-            StoreDirectories.sync(directory);
+            DataDirectory.moveIn(unfinished, directory);
             StoreDirectories.sync(requireNonNull(directory.toAbsolutePath().getParent()));
         } finally {
             StoreDirectories.delete(unfinished);

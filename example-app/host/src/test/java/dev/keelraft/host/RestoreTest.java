@@ -16,9 +16,12 @@ import dev.keelraft.model.MessageType;
 import dev.keelraft.testkit.Dice;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
+import dev.keelraft.testsupport.Needs;
 import dev.keelraft.wal.OpenLog;
 import dev.keelraft.wal.Wal;
+import dev.keelraft.wal.WalIdentity;
 import dev.keelraft.wal.WalIdentityMismatch;
+import dev.keelraft.wal.WalOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -203,6 +206,27 @@ class RestoreTest {
         assertThatThrownBy(() -> restore.into(clusters.get(0).directory(1), id, 1))
                 .hasMessageContaining("has the data of a member");
         assertThat(data).doesNotExist();
+    }
+
+    @Test
+    void a_restore_fills_a_linked_folder_raft_that_is_marked_as_new_and_can_be_repeated() throws IOException {
+        Restore restore = Restore.of(List.of(backupOf("a")), Map.of(1L, "a:1"));
+        long id = restore.newCluster();
+        Path data = Files.createDirectory(directory.resolve("data"));
+        Path disk = Files.createDirectory(directory.resolve("disk"));
+        Needs.symbolicLink(data.resolve("raft"), disk);
+        assertThatThrownBy(() -> restore.into(data, id, 1)).hasMessageContaining("raft/NEW");
+
+        Files.createFile(disk.resolve("NEW"));
+        restore.into(data, id, 1);
+        // As after a crash before the last step.
+        Files.move(disk.resolve("IDENTITY"), disk.resolve("NEW"));
+        restore.into(data, id, 1);
+
+        assertThat(disk.resolve("IDENTITY")).exists();
+        try (Wal wal = Wal.open(data, new WalIdentity(id, 1), WalOptions.defaults())) {
+            assertThat(wal.recovered(1).snapshot().index()).isPositive();
+        }
     }
 
     @Test

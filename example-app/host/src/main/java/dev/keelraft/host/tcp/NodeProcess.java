@@ -51,6 +51,9 @@ final class NodeProcess<M extends StateMachine> implements Node.Surroundings {
     private final Settings settings;
     private final Starter<M> starter;
 
+    /** The owner of the log at the start. */
+    private final Optional<WalIdentity> stored;
+
     /** For the queries of this process. */
     private final Context asking;
 
@@ -78,7 +81,7 @@ final class NodeProcess<M extends StateMachine> implements Node.Surroundings {
         if (!Files.isDirectory(settings.directory)) {
             Files.createDirectories(settings.directory);
         }
-        Optional<WalIdentity> stored = Wal.identityIn(settings.directory);
+        stored = Wal.identityIn(settings.directory);
         ClusterIdentity identity =
                 stored.isPresent() ? IdentityFile.read(settings.directory, stored.get()) : ClusterIdentity.NONE;
         node = new Node(this, settings.line, stored, identity, new SecureRandom());
@@ -145,8 +148,20 @@ final class NodeProcess<M extends StateMachine> implements Node.Surroundings {
     @Override
     public synchronized void setDataAside() throws IOException {
         checkOpen();
-        FormerData.setAside(settings.directory);
+        FormerData.setAside(settings.directory, stored.orElseThrow());
         isNew = true;
+    }
+
+    @Override
+    public boolean isJoining() {
+        return DataDirectory.isJoining(settings.directory);
+    }
+
+    @Override
+    public synchronized void setJoining(boolean isJoining) throws IOException {
+        if (!isClosed) {
+            DataDirectory.setJoining(settings.directory, isJoining);
+        }
     }
 
     @Override

@@ -44,8 +44,8 @@ import java.util.function.Supplier;
  * <ul>
  *   <li>If the directory has the data of a member, the node <b>restarts</b> that member, also at a new address.
  *   <li>If the directory is empty, and one of the initial members knows the cluster, the node <b>joins</b> under a new
- *       id. If a member had the same address, the node <b>replaces</b> it. Addresses are compared as
- *       text: a name that merely leads to the node delays its join.
+ *       id. If a member had the same address, the node <b>replaces</b> it. Names are compared as text: one that
+ *       merely leads to the node delays its join.
  *   <li>If <b>all</b> initial members are empty, they <b>bootstrap</b> a new cluster. So that a minority with empty disks
  *       is too small for that, a cluster may have at most twice as many voters as initial members.
  *       {@link Builder#clusterExists} forbids a bootstrap, and lifts that limit.

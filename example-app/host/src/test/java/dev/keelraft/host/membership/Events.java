@@ -79,7 +79,7 @@ final class Events {
         fleet.pass(150);
         fleet.hosts.network.heal();
         rules.requireAll();
-        pods.forEach(pod -> pod.hasWildcard = false);
+        pods.forEach(pod -> pod.spelling = "");
     }
 
     /** Returns at least two processes, in any order. */
@@ -95,7 +95,7 @@ final class Events {
         boolean hasWildcard = dice.chance(300);
         some.forEach(Pod::kill);
         for (int i = 0; i < some.size(); i++) {
-            some.get(i).hasWildcard = hasWildcard;
+            some.get(i).spelling = hasWildcard ? Fleet.WILDCARD : "";
             names.move(some.get(i).address, places.get((i + 1) % some.size()));
             if (dice.chance(150)) {
                 names.point(some.get(i).address, "nowhere");
@@ -118,9 +118,13 @@ final class Events {
         stopped.kill();
         Pod added = fleet.add(lastNumber++);
         names.move(added.address, stopped.place());
-        names.point(added.address, stopped.place());
+        names.point(added.address, dice.nextBoolean() ? stopped.place() : "nowhere");
         names.move(stopped.address, "place-" + lastNumber++);
         pods.add(added);
+        if (dice.nextBoolean()) {
+            added.spelling = Fleet.WILDCARD;
+            fleet.list(pods, List.of());
+        }
         added.start();
         fleet.pass(dice.between(2_000, 6_000));
     }
@@ -249,11 +253,17 @@ final class Events {
 
     private void loseDisk(List<Pod> some) {
         note(some.get(0) + " loses its disk");
+        long lost = some.get(0).id;
         rules.wipe(some.get(0));
         if (dice.nextBoolean()) {
             restartWithStaleNames(some);
         }
         some.get(0).start();
         interrupt(some.get(0));
+        if (!some.get(0).spelling.isEmpty()) {
+            note("the operator removes " + lost + ", as the node with the wildcard asks");
+            pods.forEach(pod -> names.point(pod.address, pod.place()));
+            rules.ask(group -> group.remove(lost));
+        }
     }
 }

@@ -16,7 +16,16 @@ class MembershipSimulationTest {
     @Test
     @Sampled
     void only_the_operator_and_a_lost_disk_change_the_members() {
-        Fleet.simulate(Seeds.of(2, 20), (fleet, dice) -> {
+        playThreeEvents(Seeds.of(2, 20));
+    }
+
+    @Test
+    void a_wildcard_takes_no_name_from_the_order_of_a_changed_list() {
+        playThreeEvents(new Seeds(4270, 1));
+    }
+
+    private static void playThreeEvents(Seeds seeds) {
+        Fleet.simulate(seeds, (fleet, dice) -> {
             Events events = new Events(fleet, dice);
             for (int step = 0; step < 3; step++) {
                 events.play(events.any(List.of(Events.Kind.values())));

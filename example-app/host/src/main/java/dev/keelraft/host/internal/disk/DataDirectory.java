@@ -1,6 +1,9 @@
 package dev.keelraft.host.internal.disk;
 
 import dev.keelraft.wal.Wal;
+import dev.keelraft.wal.files.DiskFiles;
+import dev.keelraft.wal.files.FileNames;
+import dev.keelraft.wal.files.HeldLock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,6 +13,12 @@ import java.util.List;
 /** Decides <b>whether a directory is new, whole or partial</b>, before a start writes to it. */
 public final class DataDirectory {
     public static final String LOG = "raft";
+    public static final String JOINING = "keel-joining";
+
+    // Files of the log: see wal/docs/format.md.
+    static final String IDENTITY = "IDENTITY";
+    static final String LOCK = "LOCK";
+    static final String NEW = "NEW";
 
     /** The small files next to the log. */
     static final List<String> FILES = List.of(KnownGroups.NAME, LostMembers.NAME, IdentityFile.NAME);
@@ -42,6 +51,55 @@ public final class DataDirectory {
                             + ". Nothing was changed. Put the log back, or mount its disk. To start a new member, move these files away");
         }
         return true;
+    }
+
+    /**
+     * Returns whether the node of a directory has begun to join a cluster, and has not got its role yet. Such a node
+     * never bootstraps, and no other node asks for a vote.
+     */
+    public static boolean isJoining(Path directory) {
+        return Files.exists(directory.resolve(JOINING));
+    }
+
+    public static void setJoining(Path directory, boolean isJoining) throws IOException {
+        if (isJoining && !isJoining(directory)) {
+            TextFile.write(directory, JOINING, "");
+        } else if (!isJoining && Files.deleteIfExists(directory.resolve(JOINING))) {
+            StoreDirectories.sync(directory);
+        }
+    }
+
+    /** Moves the data of a restore into a directory without a log. The log becomes valid with the last step. */
+    public static void moveIn(Path restored, Path directory) throws IOException {
+        Path from = restored.resolve(LOG);
+        Path log = directory.resolve(LOG);
+        TextFile.write(directory, KnownGroups.NAME, Files.readString(restored.resolve(KnownGroups.NAME)));
+        if (!restored.startsWith(log)) {
+            FileNames.rename(from, log);
+            StoreDirectories.sync(directory);
+            return;
+        }
+        if (!Files.exists(log.resolve(LOCK))) {
+            Files.createFile(log.resolve(LOCK));
+        }
+        try (HeldLock lock = new DiskFiles().lock(log.resolve(LOCK))) {
+            if (lock == null || Wal.exists(directory)) {
+                throw new IOException(
+                        "another process has begun a log in " + log + ": stop it, and restore into an empty directory");
+            }
+            // As in Wal.create, an identity in the file NEW marks the other parts as unfinished.
+            FileNames.rename(from.resolve(IDENTITY), log.resolve(NEW));
+            StoreDirectories.sync(log);
+            Files.delete(from.resolve(LOCK));
+            for (Path part : StoreDirectories.list(from)) {
+                Path target = log.resolve(part.getFileName());
+                StoreDirectories.delete(target);
+                FileNames.rename(part, target);
+            }
+            StoreDirectories.sync(log);
+            FileNames.rename(log.resolve(NEW), log.resolve(IDENTITY));
+            StoreDirectories.sync(log);
+        }
     }
 
     /** Returns the stores that have files. Empty folders and links only say where the operator wants the stores. */

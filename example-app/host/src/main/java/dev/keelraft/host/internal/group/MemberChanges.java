@@ -67,8 +67,13 @@ public final class MemberChanges {
             return true;
         }
 
-        /** Returns whether a learner has been a voter. */
+        /** Returns whether a learner was demoted. */
         default boolean wasDemoted(long member) {
+            return false;
+        }
+
+        /** Returns whether learners get a vote by themselves, unless they were demoted. */
+        default boolean promotesLearners() {
             return false;
         }
 
@@ -123,6 +128,9 @@ public final class MemberChanges {
         private Optional<Hindrance> logged = Optional.empty();
         /** Whether the group has had the member since the request began. */
         private boolean wasMember;
+
+        /** Whether the group has lacked the member since then. */
+        private boolean wasMissing;
 
         /** Whether the member has had the wanted address since then. Another one is from a later move, and stays. */
         private boolean hadAddress;
@@ -330,8 +338,9 @@ public final class MemberChanges {
                 continue;
             }
             request.wasMember |= isMember;
+            request.wasMissing |= !isMember;
             request.hadAddress |= isMember && hasAddress(wish);
-            Optional<ConfChange> next = nextStep(wish, request.hadAddress);
+            Optional<ConfChange> next = nextStep(request);
             if (next.isEmpty()) {
                 requests.remove();
                 request.done.complete(wish.goal == Goal.REPLICA ? replicas() : withoutReplicas());
@@ -457,7 +466,8 @@ public final class MemberChanges {
     }
 
     /** Returns the next step to a goal; empty if the goal is reached. */
-    private Optional<ConfChange> nextStep(Wish wish, boolean hadAddress) {
+    private Optional<ConfChange> nextStep(Request request) {
+        Wish wish = request.wish;
         ConfState now = group.confState();
         boolean isVoter = now.voters().contains(wish.member);
         boolean isLearner = now.learners().contains(wish.member);
@@ -466,13 +476,13 @@ public final class MemberChanges {
             return isMember ? change(ChangeType.REMOVE, wish.member, 0, "") : Optional.empty();
         }
         String stored = ReplicaMark.stored(wish.address, wish.goal == Goal.REPLICA || isReplica(wish.member));
-        if (!isMember && wish.goal == Goal.JOINED && group.wasDemoted(wish.replaced)) {
-            return replacement(ChangeType.ADD_LEARNER, wish, stored);
+        if (!isVoter && wish.goal == Goal.JOINED && group.wasDemoted(wish.replaced)) {
+            return replacement(ChangeType.ADD_LEARNER, wish, isMember ? "" : stored);
         }
         if (!isMember) {
             return wish.goal == Goal.MOVED ? Optional.empty() : change(ChangeType.ADD_LEARNER, wish.member, 0, stored);
         }
-        if (!wish.address.isEmpty() && !hadAddress) {
+        if (!wish.address.isEmpty() && !request.hadAddress) {
             return change(ChangeType.UPDATE, wish.member, 0, stored);
         }
         boolean votes = wish.goal == Goal.VOTER || (wish.goal == Goal.JOINED && !group.wasDemoted(wish.member));
@@ -486,7 +496,10 @@ public final class MemberChanges {
         if (votes && isLearner) {
             return change(ChangeType.ADD_VOTER, wish.member, 0, "");
         }
-        return wish.goal == Goal.LEARNER && isVoter
+        // One entry in any case: other members may have forgotten a demotion that this one remembers.
+        boolean isRecorded = request.steps > 0 && group.wasDemoted(wish.member);
+        boolean mayGetVote = group.promotesLearners() && !request.wasMissing && !isRecorded;
+        return wish.goal == Goal.LEARNER && (isVoter || mayGetVote)
                 ? change(ChangeType.ADD_LEARNER, wish.member, 0, "")
                 : Optional.empty();
     }

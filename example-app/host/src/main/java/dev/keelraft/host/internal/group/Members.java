@@ -328,6 +328,11 @@ final class Members implements MemberChanges.Group {
     }
 
     @Override
+    public boolean promotesLearners() {
+        return founders instanceof NodeMembers;
+    }
+
+    @Override
     public boolean isUsed() {
         for (MemberInfo member : context.applied().members().values()) {
             if (member.incarnation() != 0) {

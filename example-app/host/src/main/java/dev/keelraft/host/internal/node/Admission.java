@@ -73,12 +73,14 @@ final class Admission {
                 .thenCombine(
                         findAlias(member),
                         (answers, alias) -> answers
-                                ? decide(member, address, present.isPresent(), alias)
+                                ? decide(query, present.isPresent(), alias)
                                 : "the leader does not reach this process at " + address
                                         + "; another process may have that address");
     }
 
-    private synchronized String decide(long member, String address, boolean isLearner, Optional<GroupMember> alias) {
+    private synchronized String decide(Query query, boolean isLearner, Optional<GroupMember> alias) {
+        long member = query.member();
+        String address = query.address();
         // A learner at this address is what an earlier process has left, and goes first.
         Optional<GroupMember> owner = others(member)
                 .filter(other -> hasAddress(other, address))
@@ -91,17 +93,23 @@ final class Admission {
         if (old.isPresent() && isConnected(old.get())) {
             return "member " + old.get().id() + " has the address " + address + " too, and is still connected";
         }
+        if (old.isPresent() && query.isGuess()) {
+            return explainAlias(old.get());
+        }
         if (old.isEmpty() && alias.isPresent()) {
-            return "the address " + alias.get().address() + " of the absent member "
-                    + alias.get().id()
-                    + " leads to this process. Start that member, or wait until its name is current. If this process replaces it, run: keel-tool remove "
-                    + alias.get().id();
+            return explainAlias(alias.get());
         }
         if (old.isEmpty() && !isLearner && isFull()) {
             return new Hindrance(Hindrance.Reason.TOO_MANY_VOTERS, member).toString();
         }
         begin(member, address, old);
         return "";
+    }
+
+    static String explainAlias(GroupMember absent) {
+        return "this process may be at the address of member " + absent.id() + ", " + absent.address()
+                + ". Start that member, or wait until its name is current. If this process replaces it, run: keel-tool remove "
+                + absent.id();
     }
 
     private void begin(long member, String address, Optional<GroupMember> old) {

@@ -1,6 +1,6 @@
 package dev.keelraft.host.internal.node;
 
-import dev.keelraft.host.GroupMember;
+import dev.keelraft.host.internal.net.Address;
 import java.util.List;
 import java.util.SortedMap;
 
@@ -27,34 +27,57 @@ public record CommandLine(long cluster, String address, SortedMap<Long, String> 
 
     /**
      * Returns the address that this process tells the others; empty if it has none. A name that leads to this process
-     * may be the stale name of another one, so the list counts only for a bootstrap, and in place of a wildcard.
+     * may be the stale name of another one. So it counts only for a bootstrap, or for a wildcard while it is free.
      */
     String addressIn(Round round) {
         boolean isWildcard = InitialMembers.isWildcard(address);
+        if (!isWildcard
+                && (initial.containsValue(address)
+                        || round.memberAt(address, this).isPresent())) {
+            return address;
+        }
         boolean mayBootstrap =
                 round.query().member() == 0 && round.replies().values().stream().noneMatch(Standing::exists);
         return initial.values().stream()
-                .filter(round::isOwnAddress)
-                .filter(listed -> mayBootstrap ? !initial.containsValue(address) : isWildcard && isFree(listed, round))
+                .filter(listed -> !listed.equals(address) && round.isOwnAddress(listed))
+                .filter(listed -> mayBootstrap || !isGuess(listed) || (isWildcard && isFree(listed, round)))
                 .findFirst()
                 .orElse(isWildcard ? "" : address);
     }
 
-    /* The address of an absent member is free only for a new one, and if each other address leads to its own member. */
-    private boolean isFree(String listed, Round round) {
-        long self = round.query().member();
-        List<GroupMember> members = round.replies().values().stream()
-                .flatMap(reply -> reply.members().stream())
-                .toList();
-        if (members.stream()
-                .noneMatch(member -> member.id() != self && member.address().equals(listed))) {
-            return !members.isEmpty();
+    /** Returns whether an address that leads to this process may do so only through a stale name or a forwarded port. */
+    boolean isGuess(String listed) {
+        if (listed.equals(address)) {
+            return false;
         }
-        return members.stream()
-                        .noneMatch(member ->
-                                member.id() == self && !member.address().equals(listed))
-                && initial.values().stream()
-                        .filter(other -> !other.equals(listed))
-                        .allMatch(round::leadsToItsMember);
+        List<Address> both = Address.ofList(List.of(listed, address));
+        return both.stream()
+                .anyMatch(each -> each.port() != both.get(0).port()
+                        || (each.hasName() && !each.host().equals("localhost")));
+    }
+
+    /*
+     * A guess neither moves a member, nor replaces one. An initial member needs none, and the replies may have its
+     * address only from the order of a changed list.
+     */
+    private boolean isFree(String listed, Round round) {
+        return round.latestOf(this)
+                .map(latest -> latest.member(round.query().member())
+                        .map(self -> self.id() >= EmptyStart.FIRST_DRAWN
+                                && self.address().equals(listed))
+                        .orElse(round.memberAt(listed, this).isEmpty()))
+                .orElse(false);
+    }
+
+    /** Says what a process with a wildcard waits for, while it has no address. */
+    String explainWildcard(Round round) {
+        return "no other machine can reach it at " + address
+                + ", and the list does not show its address for certain. Give it its name or IP address, and pass the wildcard to listen"
+                + initial.values().stream()
+                        .filter(round::isOwnAddress)
+                        .flatMap(listed -> round.memberAt(listed, this).stream())
+                        .map(member -> ". At present, " + Admission.explainAlias(member))
+                        .findFirst()
+                        .orElse("");
     }
 }

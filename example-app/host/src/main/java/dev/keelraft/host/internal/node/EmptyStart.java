@@ -1,5 +1,6 @@
 package dev.keelraft.host.internal.node;
 
+import dev.keelraft.host.internal.disk.DataDirectory;
 import dev.keelraft.host.internal.node.Node.Plan;
 import dev.keelraft.host.internal.protocol.ClusterIdentity;
 import dev.keelraft.wal.WalIdentity;
@@ -28,6 +29,7 @@ final class EmptyStart {
 
     private static final int MAX_CALLERS = 64;
 
+    private final Node.Surroundings surroundings;
     private final CommandLine line;
     private final RandomGenerator random;
     private final Notes notes;
@@ -35,18 +37,13 @@ final class EmptyStart {
     /** The members that have called, the latest one last, with the rounds since the call. */
     private final Map<String, Integer> callers = new LinkedHashMap<>();
 
-    private boolean clusterExists;
     private int rounds;
 
-    EmptyStart(CommandLine line, RandomGenerator random, Notes notes) {
+    EmptyStart(Node.Surroundings surroundings, CommandLine line, RandomGenerator random, Notes notes) {
+        this.surroundings = surroundings;
         this.line = line;
         this.random = random;
         this.notes = notes;
-        this.clusterExists = line.clusterExists();
-    }
-
-    void forbidBootstrap() {
-        clusterExists = true;
     }
 
     /** Notes the address or the name of a member that has called. It may have the data that this process has lost. */
@@ -101,9 +98,11 @@ final class EmptyStart {
 
     /* A majority of the initial members would not be enough: it can be a minority of a cluster that has grown. */
     private Optional<Plan> bootstrap(Round round, String address) {
+        boolean clusterExists = line.clusterExists() || surroundings.isJoining();
         if (clusterExists || !line.initial().containsValue(address)) {
             return waits("no initial member has the data of the cluster, and "
                     + (clusterExists ? "the cluster exists already" : "this process is not one of them")
+                    + (surroundings.isJoining() ? ", as the file " + DataDirectory.JOINING + " shows" : "")
                     + ". Add the address of a running member to the list, or restore a backup. " + round.problems());
         }
         Set<Long> processes = new TreeSet<>();

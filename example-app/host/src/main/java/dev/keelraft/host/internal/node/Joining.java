@@ -1,8 +1,11 @@
 package dev.keelraft.host.internal.node;
 
+import dev.keelraft.host.GroupMember;
 import dev.keelraft.host.GroupStatus;
 import dev.keelraft.host.MemberRemovedException;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
@@ -59,16 +62,32 @@ final class Joining {
         // A leader of an earlier release would undo a removal or a demotion, and the log may not be applied yet.
         boolean isCurrent = wasMember && status.appliedIndex() >= commit;
         commit = status.commitIndex();
-        if (isCurrent && hasItsRole()) {
+        if (isCurrent && hasItsRole() && setJoining(false)) {
             return;
         }
-        boolean joins = own.id() >= EmptyStart.FIRST_DRAWN && (commit == 0 || isCurrent);
+        // The history lacks the demotions from before its format, so only the directory shows an unfinished join.
+        boolean joins = own.id() >= EmptyStart.FIRST_DRAWN
+                && (commit == 0 ? setJoining(true) : isCurrent && surroundings.isJoining());
         Round.ask(surroundings, known, own.query(joins, wasMember), round -> false, round -> {
             own.findAddress(round);
+            if (joins && own.address.isEmpty()) {
+                notes.waits(line.explainWildcard(round));
+            }
             if (continuesAfter(round)) {
                 surroundings.later(Node.PAUSE_MILLIS, this::follow);
             }
         });
+    }
+
+    /** Returns false if the next round must try again. */
+    private boolean setJoining(boolean isJoining) {
+        try {
+            surroundings.setJoining(isJoining);
+            return true;
+        } catch (IOException e) {
+            notes.waits("it cannot write to its directory: " + e);
+            return false;
+        }
     }
 
     private boolean hasItsRole() {
@@ -82,6 +101,14 @@ final class Joining {
         wasMember |= round.confirmed().isPresent() || own.handle.wasMember();
         if (round.current().anyMatch(reply -> showsRemoval(reply, round.query()))) {
             removed();
+            return false;
+        }
+        Optional<GroupMember> learner = round.confirmed().filter(member -> !member.isVoter());
+        if (learner.isPresent() && commit > 0 && !surroundings.isJoining()) {
+            notes.log(
+                    Level.INFO,
+                    "this member stays a learner. To give it a vote, run: keel-tool add " + own.id() + " "
+                            + learner.get().address());
             return false;
         }
         if (round.query().joins() && !wasMember) {

@@ -2,6 +2,7 @@ package dev.keelraft.host.internal.node;
 
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RaftHost;
+import dev.keelraft.host.internal.disk.DataDirectory;
 import dev.keelraft.host.internal.disk.FormerData;
 import dev.keelraft.host.internal.disk.IdentityFile;
 import dev.keelraft.host.internal.member.NodeMembers;
@@ -44,6 +45,11 @@ public final class Node {
 
         /** See {@link FormerData#setAside}. */
         void setDataAside() throws IOException;
+
+        /** See {@link DataDirectory#isJoining}. */
+        boolean isJoining();
+
+        void setJoining(boolean isJoining) throws IOException;
 
         /** Opens the host, and starts the group. */
         Started open(WalIdentity owner, boolean bootstraps, Map<Long, String> members) throws IOException;
@@ -101,7 +107,7 @@ public final class Node {
         this.surroundings = surroundings;
         this.line = line;
         this.process = random.nextLong();
-        this.emptyStart = new EmptyStart(line, random, notes);
+        this.emptyStart = new EmptyStart(surroundings, line, random, notes);
         this.restart = stored.map(own -> new Restart(surroundings, line, own, identity, notes))
                 .orElse(null);
         known.addAll(line.initial().values());
@@ -159,8 +165,7 @@ public final class Node {
         }
         notes.waits(
                 address.isEmpty()
-                        ? "no other machine can reach it at " + line.address()
-                                + ", and the list does not show its address for certain. Give it its name or IP address, and pass the wildcard to listen"
+                        ? line.explainWildcard(round)
                         : "its own address " + address + " does not reach this process: "
                                 + round.problems().getOrDefault(address, "another process answers there"));
         return Optional.empty();
@@ -180,7 +185,6 @@ public final class Node {
                             + " is not in the cluster. This process moves its data to a folder former, and joins as a new member");
             surroundings.setDataAside();
             restart = null;
-            emptyStart.forbidBootstrap();
             return Optional.empty();
         }
         return Optional.of(stored.planFor(round, address));

@@ -10,10 +10,12 @@ import java.io.IOException;
  * @param member 0 if the process has no id yet
  * @param joins whether the process runs, and wants to become a voter at this address
  * @param wasAdded whether the process knows that the cluster has added its member. Release 0.4.0 does not say
+ * @param isGuess see {@link CommandLine#isGuess}. Releases before 0.6.0 do not say
  */
-public record Query(long cluster, long member, String address, boolean joins, Sender sender, boolean wasAdded) {
+public record Query(
+        long cluster, long member, String address, boolean joins, Sender sender, boolean wasAdded, boolean isGuess) {
     public Query(long cluster, long member, String address, boolean joins, Sender sender) {
-        this(cluster, member, address, joins, sender, false);
+        this(cluster, member, address, joins, sender, false, false);
     }
 
     /** Returns whether a reply may be from the cluster of the member that asks. */
@@ -32,6 +34,7 @@ public record Query(long cluster, long member, String address, boolean joins, Se
         out.writeBoolean(joins);
         sender.write(out);
         out.writeBoolean(wasAdded);
+        out.writeBoolean(isGuess);
     }
 
     public static Query read(DataInputStream in) throws IOException {
@@ -41,6 +44,7 @@ public record Query(long cluster, long member, String address, boolean joins, Se
                 in.readUTF(),
                 in.readBoolean(),
                 Sender.read(in),
+                in.available() > 0 && in.readBoolean(),
                 in.available() > 0 && in.readBoolean());
     }
 }

@@ -2,6 +2,7 @@ package dev.keelraft.host.internal.node;
 
 import dev.keelraft.host.GroupMember;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -68,11 +69,19 @@ record Round(Query query, Map<String, Standing> replies, Map<String, String> pro
                 .anyMatch(reply -> reply.process() == query.sender().greeting().process());
     }
 
-    /** Returns whether the member that has answered at an address has that address in the group. */
-    boolean leadsToItsMember(String address) {
-        return at(List.of(address))
-                .flatMap(reply -> reply.member(reply.sender().member()).stream())
-                .anyMatch(member -> member.address().equals(address));
+    /** Returns the reply that knows the most of the cluster that a process has, or may join. */
+    Optional<Standing> latestOf(CommandLine line) {
+        return (query.member() == 0 ? replies.values().stream().filter(reply -> reply.isFor(line)) : own())
+                .filter(reply -> !reply.members().isEmpty())
+                .max(Comparator.comparingLong(Standing::commit));
+    }
+
+    /** Returns a member that has an address in that reply. */
+    Optional<GroupMember> memberAt(String address, CommandLine line) {
+        return latestOf(line).stream()
+                .flatMap(reply -> reply.members().stream())
+                .filter(member -> InitialMembers.normal(member.address()).equals(address))
+                .findFirst();
     }
 
     /** Returns a cluster that the list leads to, if it does not lead to that of the member that has asked. */

@@ -53,17 +53,18 @@ final class RunningMember {
         return ended.getNow(Optional.empty()).orElse(null) instanceof MemberRemovedException;
     }
 
-    /** Lets a member with a wildcard take its address from the list, as soon as that is certain. */
+    /** Lets a member with a wildcard take its address from the list, and correct it until the group has stored one. */
     void findAddress(Round round) {
-        if (address.isEmpty()) {
-            address = line.addressIn(round);
+        String found = line.addressIn(round);
+        if (InitialMembers.isWildcard(line.address()) && !found.isEmpty()) {
+            address = found;
             parts.greetings().started(Map.of(id(), address));
         }
     }
 
     Query query(boolean joins, boolean wasAdded) {
-        return new Query(
-                parts.cluster(), id(), address.isEmpty() ? line.address() : address, joins, sender(), wasAdded);
+        String told = address.isEmpty() ? line.address() : address;
+        return new Query(parts.cluster(), id(), told, joins, sender(), wasAdded, line.isGuess(told));
     }
 
     private Sender sender() {

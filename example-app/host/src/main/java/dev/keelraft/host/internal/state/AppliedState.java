@@ -233,6 +233,9 @@ public final class AppliedState {
                 state.setMember(each.nodeId(), Optional.empty());
             } else if (!address.isEmpty()) {
                 state.setMember(each.nodeId(), Optional.of(address));
+            } else if (each.type() == ConfChange.ChangeType.ADD_LEARNER && hasMember(each.nodeId())) {
+                // An addition has an address, also if it is in the log twice.
+                setHistory(history.withDemoted(each.nodeId()));
             }
         }
     }

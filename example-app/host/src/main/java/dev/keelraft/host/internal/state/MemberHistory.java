@@ -16,7 +16,7 @@ import java.util.TreeSet;
  * only those that it has replayed, so the history must never decide what an entry does.
  *
  * @param removed the former members
- * @param demoted the learners that were voters, or have replaced such a learner in one change
+ * @param demoted the learners that were voters, were demoted as learners, or have replaced such a learner in one change
  * @param awaitsNotice see {@link AppliedState#awaitsNotice}
  */
 public record MemberHistory(Set<Long> removed, Set<Long> demoted, boolean awaitsNotice) {
@@ -37,6 +37,13 @@ public record MemberHistory(Set<Long> removed, Set<Long> demoted, boolean awaits
                 && !(now.voters().containsAll(before.voters()) && now.voters().containsAll(before.votersOutgoing()));
         MemberHistory next = new MemberHistory(Set.copyOf(gone), Set.copyOf(withoutVote), awaitsNotice || hasVoterLeft);
         return next.equals(this) ? this : next;
+    }
+
+    /** Returns the history after the demotion of a learner, which the members before and after do not show. */
+    MemberHistory withDemoted(long learner) {
+        Set<Long> withoutVote = new TreeSet<>(demoted);
+        withoutVote.add(learner);
+        return new MemberHistory(removed, Set.copyOf(withoutVote), awaitsNotice);
     }
 
     private static Set<Long> membersOf(ConfState members) {

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ExtendWith(QuietHosts.class)
 class DataDirectoryTest {
     private static final WalIdentity OWNER = new WalIdentity(1, 2);
+    private static final WalOptions SMALL = WalOptions.defaults().withSegmentBytes(1 << 20);
 
     private final Path root;
     private final Path data;
@@ -45,7 +46,7 @@ class DataDirectoryTest {
 
     private void runMember(String state) throws IOException {
         assertThat(DataDirectory.isNew(data)).isTrue();
-        Wal.create(data, OWNER, WalOptions.defaults().withSegmentBytes(1 << 20)).close();
+        Wal.create(data, OWNER, SMALL).close();
         write("stores/1/0/db", state);
         write(IdentityFile.NAME, state);
         assertThat(DataDirectory.isNew(data)).isFalse();
@@ -75,7 +76,7 @@ class DataDirectoryTest {
         Path disk = Files.move(data.resolve(linked), root.resolve("disk"));
         Needs.symbolicLink(data.resolve(linked), disk);
         Files.createFile(disk.resolve("mine"));
-        FormerData.setAside(data);
+        FormerData.setAside(data, OWNER);
         runMember("second");
         assertThat(List.of(file, "former/" + file, "mine")).allMatch(name -> Files.exists(disk.resolve(name)));
     }
@@ -85,7 +86,7 @@ class DataDirectoryTest {
         write("former", "a file of the user");
         for (String state : List.of("first", "second")) {
             runMember(state);
-            FormerData.setAside(data);
+            FormerData.setAside(data, OWNER);
         }
         assertThat(data.resolve("former")).hasContent("a file of the user");
         assertThat(data.resolve("former-2/stores/1/0/db")).hasContent("first");
@@ -98,10 +99,43 @@ class DataDirectoryTest {
         write("keel-setting-aside", "former");
         FormerData.finish(data);
         Files.move(
-                data.resolve("raft"),
-                Files.createDirectory(data.resolve("former")).resolve("raft"));
+                data.resolve("raft/IDENTITY"),
+                Files.createDirectories(data.resolve("former/raft")).resolve("IDENTITY"));
         FormerData.finish(data);
-        assertThat(StoreDirectories.list(data)).containsExactly(data.resolve("former"));
+        assertThat(StoreDirectories.list(data))
+                .containsExactlyInAnyOrder(data.resolve("former"), data.resolve(DataDirectory.JOINING));
+        Wal.open(data.resolve("former"), OWNER, SMALL).close();
         assertThat(data.resolve("former/stores/1/0/db")).hasContent("first");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"raft", "stores", "stores/1"})
+    void an_interrupted_move_waits_for_a_disk_that_is_not_mounted(String linked) throws IOException {
+        runMember("first");
+        Path mountPoint = Files.move(data.resolve(linked), root.resolve("mount"));
+        Needs.symbolicLink(data.resolve(linked), mountPoint);
+        write(DataDirectory.JOINING + ".tmp/obstacle", "");
+        assertThatThrownBy(() -> FormerData.setAside(data, OWNER)).isInstanceOf(IOException.class);
+        StoreDirectories.delete(data.resolve(DataDirectory.JOINING + ".tmp"));
+        Path disk = Files.move(mountPoint, root.resolve("disk"));
+        Files.createDirectory(mountPoint);
+
+        assertThatThrownBy(() -> FormerData.finish(data)).hasMessageContaining("Mount its disk");
+
+        Files.delete(mountPoint);
+        Files.move(disk, mountPoint);
+        FormerData.finish(data);
+        runMember("second");
+    }
+
+    @Test
+    void a_log_that_another_process_has_opened_or_created_is_not_set_aside() throws IOException {
+        runMember("first");
+        try (Wal wal = Wal.open(data, OWNER, SMALL)) {
+            assertThatThrownBy(() -> FormerData.setAside(data, wal.identity())).hasMessageContaining("another process");
+        }
+        assertThatThrownBy(() -> FormerData.setAside(data, new WalIdentity(1, 3)))
+                .hasMessageContaining("another process");
+        assertThat(StoreDirectories.list(data)).hasSize(3);
     }
 }

@@ -283,4 +283,11 @@ class EmptyStartTest {
 
         assertThat(node.opensWithin(5_000)).isTrue();
     }
+
+    @Test
+    void a_directory_whose_data_an_earlier_process_has_set_aside_does_not_bootstrap() {
+        node.setDataAside();
+        startWithEmptyOthers(ONE);
+        assertWaits("the cluster exists already");
+    }
 }

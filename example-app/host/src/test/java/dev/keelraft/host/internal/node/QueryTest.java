@@ -23,7 +23,8 @@ class QueryTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void a_query_arrives_with_all_fields(boolean wasAdded) throws IOException {
-        Query query = new Query(7, 4, "four:1", true, new Sender(8, 4, Greeting.of(ScriptedNode.OWN, 9)), wasAdded);
+        Query query = new Query(
+                7, 4, "four:1", true, new Sender(8, 4, Greeting.of(ScriptedNode.OWN, 9)), wasAdded, !wasAdded);
 
         query.write(out);
 
@@ -37,6 +38,6 @@ class QueryTest {
         out.writeUTF("four:1");
         out.writeBoolean(true);
 
-        assertThat(read()).isEqualTo(new Query(7, 4, "four:1", true, Sender.UNKNOWN, false));
+        assertThat(read()).isEqualTo(new Query(7, 4, "four:1", true, Sender.UNKNOWN, false, false));
     }
 }

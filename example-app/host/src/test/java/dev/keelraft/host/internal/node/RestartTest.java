@@ -196,14 +196,14 @@ class RestartTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void it_tells_neither_a_wildcard_nor_the_name_of_another_member(boolean isListed) {
+    void an_initial_member_with_a_wildcard_tells_no_name(boolean isListed) {
         node.ownAddresses.add(isListed ? THREE : TWO);
         node.at(ONE).serves(1, OWN, 1, 2, 3);
 
         assertThat(node.start("0.0.0.0:1", 3).awaitOpen().members()).containsEntry(3L, THREE);
         assertThat(node.nextQueries())
                 .isNotEmpty()
-                .allMatch(asked -> asked.query().address().equals(isListed ? THREE : "0.0.0.0:1"));
+                .allMatch(asked -> asked.query().address().equals("0.0.0.0:1"));
     }
 
     @ParameterizedTest
@@ -258,5 +258,12 @@ class RestartTest {
         node.at(TWO).serves(EmptyStart.FIRST_DRAWN + 1, OWN).commit = 0;
         assertThat(node.start(THREE, EmptyStart.FIRST_DRAWN).awaitOpen().identity())
                 .isEqualTo(OTHER);
+    }
+
+    @Test
+    void a_member_with_a_wildcard_does_not_move_to_a_free_name_that_may_be_stale() {
+        node.ownAddresses.add(TWO);
+        node.at(ONE).serves(1, OWN, 1, 3);
+        assertThat(node.start("0.0.0.0:1", 3).awaitOpen().members()).containsEntry(3L, THREE);
     }
 }

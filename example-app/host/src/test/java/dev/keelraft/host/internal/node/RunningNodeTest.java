@@ -387,7 +387,8 @@ class RunningNodeTest {
         startAt(4, FOUR);
         RaftGroup<Diary> group = startWithLeader(3);
 
-        Standing reply = hosts.answer(node.node().reply(new Query(CLUSTER, 4, FOUR, true, Sender.UNKNOWN, true)));
+        Standing reply =
+                hosts.answer(node.node().reply(new Query(CLUSTER, 4, FOUR, true, Sender.UNKNOWN, true, false)));
         hosts.network.run(2_000);
 
         assertThat(idsIn(group)).containsExactly(1L, 2L, 3L);
@@ -432,7 +433,7 @@ class RunningNodeTest {
         startAt(4, FOUR);
         hosts.answer(group.addLearner(4, "nowhere:1"));
 
-        hosts.answer(node.node().reply(new Query(CLUSTER, 4, FOUR, true, Sender.UNKNOWN, true)));
+        hosts.answer(node.node().reply(new Query(CLUSTER, 4, FOUR, true, Sender.UNKNOWN, true, false)));
         hosts.network.run(3_000);
 
         assertThat(group.status().members()).contains(new GroupMember(4, FOUR, true));
@@ -619,5 +620,14 @@ class RunningNodeTest {
         hosts.network.run(5_000);
         assertThat(hosts.transport(3).isReachable(1)).isTrue();
         assertThat(group.status().members()).contains(new GroupMember(1, ONE, true));
+    }
+
+    @Test
+    void a_process_that_has_guessed_its_address_replaces_no_member() throws IOException {
+        startWithLeader(3);
+        hosts.kill(1);
+        startAt(4, ONE);
+        Query query = new Query(CLUSTER, 4, ONE, true, Sender.UNKNOWN, false, true);
+        assertThat(hosts.answer(node.node().reply(query)).refusal()).endsWith("keel-tool remove 1");
     }
 }

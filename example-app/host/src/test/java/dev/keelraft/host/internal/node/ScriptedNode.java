@@ -101,6 +101,7 @@ final class ScriptedNode implements Node.Surroundings {
     Supplier<Diary> machines = Diary::new;
     String listensAt = "";
     boolean hasSetAside;
+    boolean isJoining;
     CompletableFuture<Boolean> started = new CompletableFuture<>();
 
     private String address = "";
@@ -180,6 +181,17 @@ final class ScriptedNode implements Node.Surroundings {
     @Override
     public void setDataAside() {
         hasSetAside = true;
+        isJoining = true;
+    }
+
+    @Override
+    public boolean isJoining() {
+        return isJoining;
+    }
+
+    @Override
+    public void setJoining(boolean joins) {
+        isJoining = joins;
     }
 
     @Override
