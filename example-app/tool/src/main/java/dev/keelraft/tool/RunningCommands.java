@@ -94,12 +94,9 @@ final class RunningCommands {
     @Command(
             name = "add",
             description =
-                    "Adds a member that was started with RaftHost.join, and waits until it votes. A RaftNode joins by itself.")
+                    "Adds a member that was started with RaftHost.join, or promotes a learner, and waits until it votes. A RaftNode joins by itself.")
     static final class Add extends Asking {
-        @Parameters(
-                index = "0",
-                paramLabel = "ID",
-                description = "Id of the new member, which the group must never have used.")
+        @Parameters(index = "0", paramLabel = "ID", description = "Id of the new member, or of the learner.")
         long id;
 
         @Parameters(
