@@ -175,6 +175,8 @@ final class Writer {
      * @param evenIfOff after an instruction, an index would otherwise look the option up during the commit
      */
     void stopMergesAtCommits(boolean evenIfOff) throws SQLException {
+        long changes = changes();
+        long rowid = link.number("SELECT last_insert_rowid()");
         for (Catalog.Table table : new Catalog(link).tables()) {
             if (table.isShadow()
                     && table.name().endsWith("_stat")
@@ -185,6 +187,11 @@ final class Writer {
                 link.run("INSERT INTO main." + name + " (" + name + ") VALUES ('automerge=0')");
             }
         }
+        // The command must still see the counters of its own statement.
+        if (evenIfOff && link.number("SELECT last_insert_rowid()") != rowid) {
+            link.run("REPLACE INTO keel_rowid VALUES (" + rowid + "); DELETE FROM keel_rowid WHERE rowid <> 0");
+        }
+        restoreChanges(changes);
     }
 
     void setMigrating(boolean migrates) throws SQLException {

@@ -205,6 +205,18 @@ class RulesTest extends Stores {
     }
 
     @Test
+    void an_instruction_for_a_search_index_leaves_the_counters_of_its_statement() throws IOException {
+        Store store = open("""
+                CREATE TABLE t (a); CREATE VIRTUAL TABLE f USING fts4(a);
+                CREATE TRIGGER o AFTER INSERT ON t BEGIN INSERT INTO f (f) VALUES ('optimize'); END""");
+        String insert = "INSERT INTO t (rowid) VALUES (6), (7)";
+        String counters = "SELECT '', changes(), last_insert_rowid()";
+        String result = store.run(db -> Store.rows(db, insert) + Store.rows(db, counters));
+
+        assertThat(result).isEqualTo("changed 2|2|7");
+    }
+
+    @Test
     void a_search_index_is_connected_before_its_first_use() throws IOException {
         assertThat(open("CREATE TABLE d (a); CREATE VIRTUAL TABLE f USING fts4(content=d)")
                         .run(db -> db.createStatement().executeUpdate("DROP TABLE d; DROP TABLE f")))
