@@ -264,6 +264,8 @@ final class Events {
             note("the operator removes " + lost + ", as the node with the wildcard asks");
             pods.forEach(pod -> names.point(pod.address, pod.place()));
             rules.ask(group -> group.remove(lost));
+            // After a removal, the node replaces no member, and so inherits no demotion.
+            rules.learners.remove(some.get(0));
         }
     }
 }

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Nodes under stale names, moves, overlapping processes and interrupted joins. {@link Rules} says what must hold. */
 @ExtendWith(QuietHosts.class)
@@ -19,9 +20,10 @@ class MembershipSimulationTest {
         playThreeEvents(Seeds.of(2, 20));
     }
 
-    @Test
-    void a_wildcard_takes_no_name_from_the_order_of_a_changed_list() {
-        playThreeEvents(new Seeds(4270, 1));
+    @ParameterizedTest
+    @ValueSource(longs = {4270, 5931})
+    void no_member_gets_a_name_from_the_order_of_a_changed_list(long seed) {
+        playThreeEvents(new Seeds(seed, 1));
     }
 
     private static void playThreeEvents(Seeds seeds) {

@@ -86,10 +86,7 @@ final class Beacon {
     /* A quiescent group stores no address by itself, and a replacement is found by the stored one. */
     private void storeAddresses(GroupStatus status) {
         for (GroupMember member : status.members()) {
-            Optional<String> moved = own.parts
-                    .moved()
-                    .addressOf(member.id())
-                    .filter(own.parts.greetings().of(member.id()).address()::equals);
+            Optional<String> moved = own.newAddressOf(member.id());
             if (moved.isPresent() && !moved.get().equals(member.address())) {
                 storing = own.group.move(member.id(), moved.get());
             }

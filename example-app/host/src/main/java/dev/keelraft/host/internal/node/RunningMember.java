@@ -100,11 +100,18 @@ final class RunningMember {
                 : known == other.greeting().directory();
     }
 
+    /** Returns where a member has moved, if it says so itself. A probe alone may have followed a stale name. */
+    Optional<String> newAddressOf(long member) {
+        return parts.moved()
+                .addressOf(member)
+                .filter(parts.greetings().of(member).address()::equals);
+    }
+
     private Standing standing(Query query, boolean isCurrent, String refusal) {
         GroupStatus status = group.status();
         List<GroupMember> members = Stream.concat(status.members().stream(), group.replicas().stream())
                 .map(member -> new GroupMember(
-                        member.id(), parts.moved().addressOf(member.id()).orElse(member.address()), member.isVoter()))
+                        member.id(), newAddressOf(member.id()).orElse(member.address()), member.isVoter()))
                 .toList();
         Sender sender = sender();
         return new Standing(
