@@ -221,12 +221,15 @@ final class Replicas implements AutoCloseable {
         try {
             inPlain("PRAGMA writable_schema = RESET; REPLACE INTO zero VALUES (0); DELETE FROM zero WHERE 0; "
                     + script);
-            succeeds =
-                    execute(plain, List.of("PRAGMA foreign_key_check"), false).isEmpty();
+            // With keys on, the commit decides: SQLite itself can have let an earlier command violate a key.
+            succeeds = sql.startsWith("/* keys */")
+                    || execute(plain, List.of("PRAGMA foreign_key_check"), false)
+                            .isEmpty();
+            inPlain(succeeds ? "COMMIT" : "ROLLBACK");
         } catch (SQLException e) {
             succeeds = false;
+            inPlain("ROLLBACK");
         }
-        inPlain(succeeds ? "COMMIT" : "ROLLBACK");
         assertThat(failure.isEmpty()).as("%s gives %s", sql, failure).isEqualTo(succeeds);
     }
 
