@@ -66,6 +66,23 @@ class ReplacementsTest {
         fleet.requireVoters(pods, pods);
     }
 
+    @Test
+    void a_sole_founder_moves_to_its_ip_address_although_the_listed_one_still_leads_to_it() {
+        Pod pod = fleet.add("127.0.0.1:1");
+        List<Pod> pods = List.of(pod);
+        fleet.list(pods, pods);
+        fleet.requireVoters(pods, pods);
+
+        pod.kill();
+        pod.spelling = "127.0.0.2:1";
+        fleet.hosts.deployment.point(pod.spelling, pod.place());
+        pod.start();
+        fleet.pass(8_000);
+
+        assertThat(pod.group().orElseThrow().status().members().get(0).address())
+                .isEqualTo(pod.spelling);
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"0.0.0.0", "localhost"})
     void two_founders_under_listed_ip_addresses_replace_their_members(String host) {

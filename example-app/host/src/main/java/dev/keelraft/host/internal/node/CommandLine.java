@@ -40,9 +40,14 @@ public record CommandLine(long cluster, String address, SortedMap<Long, String> 
                 round.query().member() == 0 && round.replies().values().stream().noneMatch(Standing::exists);
         return initial.values().stream()
                 .filter(listed -> !listed.equals(address) && round.isOwnAddress(listed))
-                .filter(listed -> mayBootstrap || !isGuess(listed) || (isWildcard && isFree(listed, round)))
+                .filter(listed -> mayBootstrap || standsFor(listed) || (isWildcard && isFree(listed, round)))
                 .findFirst()
                 .orElse(isWildcard ? "" : address);
+    }
+
+    /* An IP address stands for no other: the operator may have given it to move the member. */
+    private boolean standsFor(String listed) {
+        return !isGuess(listed) && (InitialMembers.isWildcard(address) || address.startsWith("localhost:"));
     }
 
     /** Returns whether an address that leads to this process may do so only through a stale name or a forwarded port. */
