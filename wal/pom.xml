@@ -66,12 +66,33 @@
         <jmh.version>1.37</jmh.version>
         <bench.main>org.openjdk.jmh.Main</bench.main>
         <bench.args>-prof gc</bench.args>
+        <!-- The libraries of SOFAJRaft do not agree on the versions of theirs. -->
+        <enforcer.skip>true</enforcer.skip>
       </properties>
       <dependencies>
         <dependency>
           <groupId>org.openjdk.jmh</groupId>
           <artifactId>jmh-core</artifactId>
           <version>${jmh.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <!-- For LogComparison: SOFAJRaft, and the versions that it was built with. -->
+        <dependency>
+          <groupId>com.alipay.sofa</groupId>
+          <artifactId>jraft-core</artifactId>
+          <version>1.4.1</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>com.google.protobuf</groupId>
+          <artifactId>protobuf-java</artifactId>
+          <version>3.25.5</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.rocksdb</groupId>
+          <artifactId>rocksdbjni</artifactId>
+          <version>8.8.1</version>
           <scope>test</scope>
         </dependency>
       </dependencies>
