@@ -22,16 +22,19 @@ final class LogOpener {
     private final WalIdentity expected;
     private final WalOptions options;
     private final long mostStateBytes;
+    private final int pieceBytes;
 
     /** The open files. If the open of the log fails, they are closed in the reverse order. */
     private final List<Closeable> opened = new ArrayList<>();
 
     LogOpener(FileLayer files, Path data, WalIdentity expected, WalOptions options) {
-        this(files, data, expected, options, LogWriter.MOST_STATE_BYTES);
+        this(files, data, expected, options, LogWriter.MOST_STATE_BYTES, PreparedSegment.PIECE_BYTES);
     }
 
-    /** Prepares an open with another limit in place of {@link LogWriter#MOST_STATE_BYTES}. */
-    LogOpener(FileLayer files, Path data, WalIdentity expected, WalOptions options, long mostStateBytes) {
+    /** Prepares an open with another {@link LogWriter#MOST_STATE_BYTES}, and another size of the writer's pieces of zeros. */
+    LogOpener(
+            FileLayer files, Path data, WalIdentity expected, WalOptions options, long mostStateBytes, int pieceBytes) {
+        this.pieceBytes = pieceBytes;
         this.mostStateBytes = mostStateBytes;
         this.files = files;
         this.layout = Layout.in(data);
@@ -258,7 +261,8 @@ final class LogOpener {
                 groups,
                 bootCount,
                 recovery.end(),
-                mostStateBytes);
+                mostStateBytes,
+                pieceBytes);
         opened.add(writer::closeDirectory);
         writer.start(
                 new RunStart(recovery, tailRewrite, bootCount, options.clock().millis()), tailRewrite.restBytes());

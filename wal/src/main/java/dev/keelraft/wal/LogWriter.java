@@ -113,7 +113,7 @@ final class LogWriter {
             Groups groups,
             long bootCount,
             LogEnd end,
-            long mostStateBytes)
+            long mostStateBytes, int pieceBytes)
             throws IOException {
         this.files = files;
         this.layout = layout;
@@ -136,7 +136,7 @@ final class LogWriter {
         this.durableChain = chain;
         this.deleted = new DeletedSegments(options.preparer());
         this.writesAtOnce = !files.overwritesInPlace(layout.segments());
-        this.spares = new SegmentPreparer(files, layout, options, segments, !writesAtOnce);
+        this.spares = new SegmentPreparer(files, layout, options, segments, !writesAtOnce, pieceBytes);
         this.directory = files.openDirectory(layout.segments());
     }
 
@@ -361,6 +361,7 @@ final class LogWriter {
         long bytes = endLsn - durableLsn;
         Events.Sync event = Events.sync();
         try {
+            spares.keepPace(bytes, remainingBytes());
             force();
             checkLock(lock.wasIntactLately());
             advanceMark();
@@ -687,10 +688,7 @@ final class LogWriter {
         }
     }
 
-    /**
-     * Lets the executor prepare the next segment, unless a segment is prepared or in preparation, or there is no
-     * executor.
-     */
+    /** Starts the preparation of the next segment, unless a segment is prepared or in preparation. */
     void prepareSpare() {
         spares.prepare();
     }

@@ -6,12 +6,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The preparation of a file for a later segment: the file is filled with zeros, and the file and its name are synced.
- * It runs on a thread of the host's executor. The file of a released segment needs no job: see {@link #reusing}.
+ * It is a job for the host's executor. If that is late, or there is none, the writer continues the same file with {@link
+ * #fillTo}. The file of a released segment needs no job: see {@link #reusing}.
  */
 /*
  * The job changes only its own file. The name of the file is random, so a job that still runs when the next log in the
@@ -19,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * reference, which both sides may change:
  *
  *   job      PENDING -> done or failed     only if it is still PENDING; otherwise the job deletes the file
- *   writer   any state -> ABANDONED        if the job was done, the writer deletes the file
+ *   writer   any state -> ABANDONED        unless the job is running, the writer deletes the file
  */
 final class PreparedSegment implements Runnable {
     /**
@@ -27,6 +29,12 @@ final class PreparedSegment implements Runnable {
      * it: a whole segment would delay all groups by a tenth of a second, even on a fast disk.
      */
     static final int PIECE_BYTES = 1 << 20;
+
+    /** How many pieces a job that is behind writes for one sync. */
+    private static final int MAX_UNSYNCED_PIECES = 4;
+
+    /** A result of {@code dueBytes}: the host waits for the job, which therefore syncs only once. */
+    static final long AT_ONCE = Long.MAX_VALUE;
 
     /** The result: an open file, or the reason why there is none. */
     private record Outcome(@Nullable OpenFile file, String failure) {}
@@ -41,6 +49,15 @@ final class PreparedSegment implements Runnable {
     private final LongSupplier dueBytes;
     private final AtomicReference<Outcome> outcome = new AtomicReference<>(PENDING);
 
+    /** Held for each step. It is fair, so that the writer waits for one step of the job, and not for all. */
+    private final ReentrantLock lock = new ReentrantLock(true);
+
+    /** The file while it is incomplete. Needs the lock. */
+    private @Nullable OpenFile unfinished;
+
+    private volatile long filledBytes;
+    private volatile boolean isRunning;
+
     /** Belongs to the writer's thread. */
     private boolean isReused;
 
@@ -48,7 +65,7 @@ final class PreparedSegment implements Runnable {
      * Creates the job.
      *
      * @param dueBytes returns how many bytes the file should have by now. With fewer bytes, the job saves time and
-     *     syncs no pieces
+     *     syncs several pieces together
      */
     PreparedSegment(FileLayer files, Path directory, Path path, long fileBytes, LongSupplier dueBytes) {
         this.files = files;
@@ -83,34 +100,69 @@ final class PreparedSegment implements Runnable {
     /** Prepares the file. Throws nothing: {@link #failure} returns the reason of a failure. */
     @Override
     public void run() {
-        if (!isPending()) {
+        // A simulated disk may run the job within a step of the writer.
+        if (lock.isHeldByCurrentThread()) {
             return;
         }
-        OpenFile file;
-        try {
-            file = files.create(path);
-        } catch (IOException | RuntimeException | Error e) {
-            fail(e);
+        isRunning = true;
+        while (isPending()) {
+            fillTo(endOfStep());
+        }
+        isRunning = false;
+        removeUnfinished();
+    }
+
+    private long endOfStep() {
+        long due = dueBytes.getAsLong();
+        if (due == AT_ONCE) {
+            return fileBytes;
+        }
+        long filled = filledBytes;
+        return filled + Math.max(1, Math.min((due - filled) / PIECE_BYTES, MAX_UNSYNCED_PIECES)) * PIECE_BYTES;
+    }
+
+    /** Returns how many zeros the preparation has made durable. */
+    long filledBytes() {
+        return filledBytes;
+    }
+
+    /** Continues the preparation until the file has a length, or is ready. Like {@link #run}, throws nothing. */
+    void fillTo(long bytes) {
+        if (lock.isHeldByCurrentThread()) {
             return;
         }
+        lock.lock();
         try {
-            for (long from = 0; from < fileBytes && isPending(); from += PIECE_BYTES) {
-                long to = Math.min(fileBytes, from + PIECE_BYTES);
-                Segment.zero(file, from, to);
-                if (to < fileBytes && to >= dueBytes.getAsLong()) {
-                    file.force(false);
-                }
+            if (isPending() && filledBytes < bytes) {
+                step(Math.min(bytes, fileBytes));
             }
-            file.force(true);
-            files.syncDirectory(directory);
         } catch (IOException | RuntimeException | Error e) {
-            remove(file);
+            removeUnfinished();
             fail(e);
-            return;
+        } finally {
+            lock.unlock();
         }
-        if (!outcome.compareAndSet(PENDING, new Outcome(file, ""))) {
-            remove(file);
+    }
+
+    private void step(long to) throws IOException {
+        OpenFile file = unfinished != null ? unfinished : files.create(path);
+        unfinished = file;
+        for (long from = filledBytes; from < to && isPending(); from += PIECE_BYTES) {
+            Segment.zero(file, from, Math.min(to, from + PIECE_BYTES));
         }
+        file.force(to == fileBytes);
+        if (to == fileBytes) {
+            files.syncDirectory(directory);
+            if (outcome.compareAndSet(PENDING, new Outcome(file, ""))) {
+                unfinished = null;
+            }
+        }
+        filledBytes = to;
+    }
+
+    /** Returns whether {@link #abandon} would free disk space before it returns. */
+    boolean canFreeSpace() {
+        return file() != null || (isPending() && filledBytes > 0 && !isRunning);
     }
 
     /** Records a failure, also if the executor has refused the job. */
@@ -129,8 +181,10 @@ final class PreparedSegment implements Runnable {
         return now().failure();
     }
 
-    private boolean isPending() {
-        return now().equals(PENDING);
+    /** Returns whether the file is in preparation. */
+    boolean isPending() {
+        Outcome now = now();
+        return now.file() == null && now.failure().isEmpty();
     }
 
     private Outcome now() {
@@ -142,6 +196,21 @@ final class PreparedSegment implements Runnable {
         OpenFile file = outcome.getAndSet(ABANDONED).file();
         if (file != null) {
             remove(file);
+        } else if (!isRunning) {
+            removeUnfinished();
+        }
+    }
+
+    private void removeUnfinished() {
+        lock.lock();
+        try {
+            OpenFile file = unfinished;
+            unfinished = null;
+            if (file != null) {
+                remove(file);
+            }
+        } finally {
+            lock.unlock();
         }
     }
 

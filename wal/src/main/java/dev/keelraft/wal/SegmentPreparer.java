@@ -7,18 +7,18 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the host's executor prepare the file of the next segment, so that the append that needs this segment does not
- * have to write megabytes of zeros. A busy log reuses the files of released segments instead: it then writes each byte
- * once, and the file system neither frees nor allocates blocks. Only the writer's thread uses this class, except for
- * {@link #status} and {@link #dueBytes}.
+ * Prepares the file of the next segment, so that the append that needs this segment does not have to write megabytes of
+ * zeros. The host's executor does the work; the writer's syncs do what it leaves. A busy log reuses the files of released
+ * segments instead: it then writes each byte once, and the file system neither frees nor allocates blocks. Only the
+ * writer's thread uses this class, except for {@link #status} and {@link #dueBytes}.
  */
 /*
  * Files wait in `kept` only while the next segment is ready. So a log that reports a lack of space keeps none, and a
@@ -41,15 +41,28 @@ final class SegmentPreparer {
     private final int segmentBytes;
     private final RandomGenerator random;
     private final InstantSource clock;
+    private final int pieceBytes;
     private final boolean reuses;
 
-    /** The files of released segments, for the segments after the next one. */
-    private final Queue<PreparedSegment> kept = new ArrayDeque<>();
+    /** False if there is no executor, and a segment is so small that the append can prepare it. */
+    private final boolean preparesAhead;
+
+    /** The zeros that syncs should have written, but that were less than a piece. */
+    private long owedBytes;
+
+    /** The files of released segments, for the segments after the next one. The last may be an unfinished file. */
+    private final Deque<PreparedSegment> kept = new ArrayDeque<>();
 
     /** The next segment. */
     private volatile @Nullable PreparedSegment current;
 
-    SegmentPreparer(FileLayer files, Layout layout, WalOptions options, Segments segments, boolean overwritesInPlace) {
+    SegmentPreparer(
+            FileLayer files,
+            Layout layout,
+            WalOptions options,
+            Segments segments,
+            boolean overwritesInPlace,
+            int pieceBytes) {
         this.segments = segments;
         this.files = files;
         this.layout = layout;
@@ -57,15 +70,18 @@ final class SegmentPreparer {
         this.segmentBytes = options.segmentBytes();
         this.random = options.random();
         this.clock = options.clock();
-        this.reuses = overwritesInPlace && preparer.isPresent();
+        this.pieceBytes = pieceBytes;
+        this.preparesAhead = preparer.isPresent() || segmentBytes > pieceBytes;
+        this.reuses = overwritesInPlace && preparesAhead;
     }
 
     /** Starts the preparation of a segment, unless one is prepared or in preparation. */
     void prepare() {
         PreparedSegment before = current;
-        if (preparer.isEmpty() || (before != null && before.failure().isEmpty())) {
+        if (!preparesAhead || (before != null && before.failure().isEmpty())) {
             return;
         }
+        kept.removeIf(waiting -> !waiting.failure().isEmpty());
         if (!kept.isEmpty()) {
             current = kept.remove();
             return;
@@ -73,12 +89,13 @@ final class SegmentPreparer {
         // After a failure, or on the writer's own thread, the host waits for the job. The job then syncs only once.
         Thread writer = Thread.currentThread();
         boolean isRetry = before != null;
-        LongSupplier due = () -> isRetry || writer.equals(Thread.currentThread()) ? segmentBytes : dueBytes();
+        LongSupplier due =
+                () -> isRetry || writer.equals(Thread.currentThread()) ? PreparedSegment.AT_ONCE : dueBytes();
         PreparedSegment next =
                 new PreparedSegment(files, layout.segments(), layout.spare(random.nextLong()), segmentBytes, due);
         current = next;
         try {
-            preparer.get().execute(next);
+            preparer.ifPresent(executor -> executor.execute(next));
         } catch (RuntimeException e) {
             next.fail(e); // The executor is full, or shut down.
         }
@@ -87,6 +104,31 @@ final class SegmentPreparer {
     /* The next segment should be ready when a quarter of the last one is used, however slow the syncs of the disk are. */
     private long dueBytes() {
         return 4 * (segments.writtenLsn() - segments.tail().startLsn());
+    }
+
+    /**
+     * Writes a sync's share of the missing zeros, so that the next segment is ready when the last one is full. Does
+     * nothing before twice as many bytes are missing as remain: the executor or a release usually comes first.
+     *
+     * @param syncedBytes how many bytes the sync makes durable
+     * @param remainingBytes how many bytes still fit into the last segment
+     */
+    void keepPace(long syncedBytes, long remainingBytes) {
+        PreparedSegment next = current;
+        if (next == null || !next.isPending() || segmentBytes <= pieceBytes) {
+            return;
+        }
+        long filled = next.filledBytes();
+        long missing = segmentBytes - filled;
+        if (missing <= 2 * remainingBytes) {
+            owedBytes = 0;
+            return;
+        }
+        owedBytes += (missing - owedBytes) * syncedBytes / (syncedBytes + remainingBytes);
+        if (owedBytes >= pieceBytes) {
+            next.fillTo(filled + owedBytes / pieceBytes * pieceBytes);
+            owedBytes %= pieceBytes;
+        }
     }
 
     /**
@@ -130,28 +172,34 @@ final class SegmentPreparer {
                 && kept.size() < MOST_KEPT
                 && released.fileBytes() == segmentBytes
                 && clock.millis() - released.createdMillis() < BUSY_MILLIS
-                && status().state() != SpareStatus.State.FAILED;
+                && !hasFailed();
     }
 
     private void add(PreparedSegment reused) {
         PreparedSegment next = current;
         if (next != null && next.file() != null) {
-            kept.add(reused);
+            kept.push(reused);
             return;
         }
         current = reused;
-        if (next != null) {
+        if (next != null && next.filledBytes() > 0) {
+            // If each release comes during a preparation, these zeros would otherwise be written for each segment.
+            kept.push(next);
+        } else if (next != null) {
             next.abandon();
         }
     }
 
     /**
-     * Returns the prepared segment, which then belongs to the caller. If no segment is ready, returns null, and stops a
-     * running preparation.
+     * Returns the prepared segment, which then belongs to the caller. Completes a file that has some of its zeros.
+     * If no segment is ready then, returns null, and stops the preparation.
      */
     @Nullable
     PreparedSegment take() {
         PreparedSegment taken = current;
+        if (taken != null && taken.filledBytes() > 0) {
+            taken.fillTo(segmentBytes);
+        }
         if (taken == null || !taken.failure().isEmpty()) {
             return null;
         }
@@ -163,14 +211,18 @@ final class SegmentPreparer {
         return taken;
     }
 
-    /** Records that the caller could not prepare a segment itself, and frees the space of the kept files. */
+    /** Records that the caller could not prepare a segment itself, and frees the space of all spare files. */
     void failed(IOException cause) {
         deleteKept();
-        if (preparer.isPresent()) {
+        PreparedSegment before = current;
+        if (preparesAhead) {
             PreparedSegment none =
                     new PreparedSegment(files, layout.segments(), layout.nextSegment(), segmentBytes, this::dueBytes);
             none.fail(cause);
             current = none;
+        }
+        if (before != null) {
+            before.abandon();
         }
     }
 
@@ -180,19 +232,23 @@ final class SegmentPreparer {
      * @param cause the failure of the operation that needs the space
      */
     boolean giveUp(IOException cause) {
-        PreparedSegment ready = current;
-        if (ready == null || ready.file() == null) {
+        PreparedSegment next = current;
+        if (next == null || !next.canFreeSpace()) {
             return false;
         }
         failed(cause);
-        ready.abandon();
         return true;
+    }
+
+    private boolean hasFailed() {
+        PreparedSegment now = current;
+        return now != null && !now.failure().isEmpty();
     }
 
     /** Returns the state of the preparation. May be called on any thread. */
     SpareStatus status() {
         PreparedSegment now = current;
-        if (now == null) {
+        if (now == null || preparer.isEmpty()) {
             return SpareStatus.NONE;
         }
         if (now.file() != null) {

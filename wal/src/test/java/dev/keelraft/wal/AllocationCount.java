@@ -56,8 +56,8 @@ final class AllocationCount {
         int entries = Integer.parseInt(arguments[3]);
         int entryBytes = Integer.parseInt(arguments[4]);
         int roundsBefore = ROUNDS_BEFORE + APPENDS_BEFORE / appends;
-        // The log has only one segment, because most syncs do not begin a new one.
-        int logBytes = (roundsBefore + ROUNDS) * appends * (entries * (entryBytes + 64) + 256);
+        // The log fills half a segment, because most syncs neither prepare nor begin a new one.
+        int logBytes = 2 * (roundsBefore + ROUNDS) * appends * (entries * (entryBytes + 64) + 256);
         WalOptions options = WalOptions.defaults()
                 .withSegmentBytes((logBytes & -Segment.HEADER_BYTES) + (64 << 10))
                 .withCacheBytes(CACHE_BYTES);

@@ -273,8 +273,15 @@ class CrashTest {
         if (seed % 4 == 3) {
             host.withGroups(8).asWithManyGroups();
         }
+        if (hasLargeSegments(seed)) {
+            host.asWithLargeSegments();
+        }
         host.files().runJobsAtAnyMoment(Driver.numbers(seed));
         return host;
+    }
+
+    private static boolean hasLargeSegments(long seed) {
+        return seed % 8 >= 4;
     }
 
     /*
@@ -306,7 +313,7 @@ class CrashTest {
                 assertThat(host.files().failed())
                         .as("only a failure of a spare may leave the log open: operation %s", operation)
                         .matches("(create|write|force|delete) spare-.*|sync wal");
-                assertThat(spares).isTrue();
+                assertThat(spares || hasLargeSegments(seed)).isTrue();
             } catch (WalFailed expected) {
                 assertPoisoned(host);
             }

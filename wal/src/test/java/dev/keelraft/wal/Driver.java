@@ -50,6 +50,7 @@ final class Driver {
 
     private int groups = 1;
     private long mostStateBytes = LogWriter.MOST_STATE_BYTES;
+    private int pieceBytes = PreparedSegment.PIECE_BYTES;
     private boolean onReusedFiles;
     private long group;
     private int acknowledged;
@@ -127,6 +128,12 @@ final class Driver {
      */
     Driver onReusedFiles() {
         onReusedFiles = true;
+        return this;
+    }
+
+    /** Lets the log treat its segments as large ones: its syncs prepare them, in pieces of one page. */
+    Driver asWithLargeSegments() {
+        pieceBytes = Segment.HEADER_BYTES;
         return this;
     }
 
@@ -234,7 +241,7 @@ final class Driver {
     }
 
     private LogOpener opener() {
-        return new LogOpener(files, DATA, IDENTITY, options, mostStateBytes);
+        return new LogOpener(files, DATA, IDENTITY, options, mostStateBytes, pieceBytes);
     }
 
     /** Continues with the state that an open has found. From here on, the log must never lose this state. */
@@ -503,6 +510,7 @@ final class Driver {
         Driver copy = new Driver(files.copy(), options, spares);
         copy.groups = groups;
         copy.mostStateBytes = mostStateBytes;
+        copy.pieceBytes = pieceBytes;
         copy.group = group;
         copy.states.clear();
         copy.states.addAll(states);

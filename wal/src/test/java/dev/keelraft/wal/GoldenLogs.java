@@ -64,7 +64,7 @@ final class GoldenLogs {
     private Wal wal;
 
     private GoldenLogs(long mostStateBytes) {
-        wal = new LogOpener(files, DATA, IDENTITY, options(1), mostStateBytes).create();
+        wal = new LogOpener(files, DATA, IDENTITY, options(1), mostStateBytes, PreparedSegment.PIECE_BYTES).create();
     }
 
     static List<String> names() {

@@ -107,6 +107,9 @@ class PowerLossesTest {
         WalOptions options = Driver.smallOptions(seed);
         Driver host = new Driver(new MemoryFiles(), ownThread ? options.onItsOwnThread() : options, spares)
                 .withGroups(groups);
+        if (seed % 5 < 2) {
+            host.asWithLargeSegments();
+        }
         host.files().runJobsAtAnyMoment(random);
         return host;
     }
@@ -136,13 +139,14 @@ class PowerLossesTest {
 
     private void untilItFails(Driver host, Random random) {
         try {
-            while (true) {
+            // The log ignores a failure of a spare file, so a step may lose the power and still succeed.
+            while (!host.files().isOff()) {
                 Workload.step(host, random);
             }
         } catch (WalFailed expected) {
             assertThat(host.files().isOff()).as("%s", expected).isTrue();
-            afterwards(host, random, phase(host.doing(), host.files().failed()));
         }
+        afterwards(host, random, phase(host.doing(), host.files().failed()));
     }
 
     private void openThroughLosses(Driver host, Random random) {

@@ -346,12 +346,12 @@ class PreparedSegmentTest {
     }
 
     @Example
-    void a_late_preparation_syncs_no_pieces_until_it_has_caught_up() {
+    void a_late_preparation_syncs_several_pieces_together_until_it_has_caught_up() {
         Driver large = withSegmentsOfEightPieces();
         // After a little more than one piece of the log, a little more than four pieces are due.
         large.entries(1, 1, 1, PreparedSegment.PIECE_BYTES);
         large.sync();
-        assertThat(syncsOfSpare(large)).isEqualTo(4);
+        assertThat(syncsOfSpare(large)).isEqualTo(5);
     }
 
     @Example

@@ -90,7 +90,7 @@ class ReusedSegmentTest {
     }
 
     @Example
-    void a_log_without_an_executor_deletes_its_segments() {
+    void a_log_without_an_executor_deletes_small_segments() {
         Driver plain = new Driver(new MemoryFiles(), Driver.smallOptions(1));
         plain.create();
         assertNotReused(plain);
