@@ -5,7 +5,6 @@ import dev.keelraft.ForcedConfiguration;
 import dev.keelraft.confchange.ChangeHistory;
 import dev.keelraft.confchange.Membership;
 import dev.keelraft.model.ConfState;
-import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
 
 /**
@@ -21,11 +20,12 @@ final class CallChecks {
 
     /** Checks that the member cannot restart in a term before that of its own entries, and vote in it again. */
     static void checkTerm(GroupState state, Batch batch) {
-        HardState after = batch.hardState().isEmpty() ? state.hardState() : batch.hardState();
-        if (batch.entryCount() > 0 && batch.lastTerm() > after.term() && !after.isEmpty()) {
+        boolean changes = !batch.hardState().isEmpty();
+        long term = changes ? batch.hardState().term() : state.currentTerm();
+        if (batch.entryCount() > 0 && batch.lastTerm() > term && (changes || state.hasHardState())) {
             throw new WalAppendRefused(
                     "the entry at " + batch.lastIndex() + " has term " + batch.lastTerm()
-                            + ", but the hard state has term " + after.term(),
+                            + ", but the hard state has term " + term,
                     "Append every Ready in order, also one without entries");
         }
     }

@@ -136,6 +136,18 @@ final class EntryCache {
         return ringBytes > budget.share() / 2;
     }
 
+    /**
+     * Removes the oldest of the last entries until an eighth of their space is free, but only entries before an index.
+     * The processor loads several old entries much faster together than one at each append.
+     */
+    void evictBefore(long index) {
+        long maxBytes = budget.share() / 2;
+        maxBytes -= maxBytes / 8;
+        while (ringBytes > maxBytes && firstIndex < index) {
+            removeThrough(firstIndex);
+        }
+    }
+
     /** Returns whether any of the last entries is here. */
     boolean hasRecent() {
         return size > 0;

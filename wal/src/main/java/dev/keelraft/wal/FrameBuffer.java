@@ -13,6 +13,9 @@ final class FrameBuffer {
     private static final int SMALLEST_BYTES = 64 << 10;
     private static final int DOUBLED_UP_TO_BYTES = 16 << 20;
 
+    /** The buffer also grows to gather this many bytes of short frames for one write. */
+    private static final int GATHERED_BYTES = 256 << 10;
+
     private final Checksum checksum = new Checksum();
     private final RecordWriter records = new RecordWriter();
     private ByteBuffer buffer = allocate(SMALLEST_BYTES);
@@ -29,8 +32,12 @@ final class FrameBuffer {
         return buffer.position();
     }
 
-    /** Returns whether the given number of bytes fits without growing the buffer. */
-    boolean hasRoomFor(long more) {
+    /** Returns whether the waiting bytes should be written before more are added, so that the buffer stays small. */
+    boolean isTooFullFor(long more) {
+        return bytes() > 0 && !hasRoomFor(more) && bytes() + more > GATHERED_BYTES;
+    }
+
+    private boolean hasRoomFor(long more) {
         return more <= buffer.remaining();
     }
 

@@ -1,7 +1,5 @@
 package dev.keelraft.wal;
 
-import java.util.Arrays;
-
 /**
  * Maps the entries of a group to their frames. There is one row for each frame, in order of the index. The entries of a
  * frame are consecutive, so a row has only the first index, and the next row shows where the entries end. Rows are
@@ -10,14 +8,17 @@ import java.util.Arrays;
  */
 final class FrameIndex {
     private static final int SMALLEST = 4;
-    private static final long[] NO_LONGS = {};
-    private static final int[] NO_INTS = {};
+    private static final int[] NO_ROWS = {};
 
-    private long[] first = NO_LONGS;
-    private long[] lsn = NO_LONGS;
-    private int[] bytes = NO_INTS;
+    /* The fields of a row. They are side by side, because with many groups each array would cost a cache miss. */
+    private static final int FIRST = 0;
+    private static final int LSN = 2;
+    private static final int BYTES = 4;
+    private static final int ROW_INTS = 5;
 
-    /** Rows before this one were removed. Their space is reused when the arrays are full. */
+    private int[] cells = NO_ROWS;
+
+    /** Rows before this one were removed. Their space is reused when the array is full. */
     private int head;
 
     private int tail;
@@ -31,78 +32,112 @@ final class FrameIndex {
 
     /** Returns the first index that has a frame; if there is none, the index of the next entry. */
     long firstIndex() {
-        return head == tail ? end : first[head];
+        return head == tail ? end : firstIndex(head);
     }
 
     /** Returns the row of an index, which must have a frame. The row is valid until the next change. */
     int rowOf(long index) {
         assert index >= firstIndex() && index < end;
-        if (index >= first[tail - 1]) {
+        if (index >= firstIndex(tail - 1)) {
             return tail - 1;
         }
-        int found = Arrays.binarySearch(first, head, tail, index);
-        return found >= 0 ? found : -found - 2;
+        return firstAbove(FIRST, index, head, tail) - 1;
+    }
+
+    /** Returns the index after the entries whose frames start before a position. Fastest near the end of the log. */
+    long endIndexBefore(long position) {
+        int from = tail;
+        for (int step = 1; from > head && lsn(from - 1) >= position; step *= 2) {
+            from = Math.max(head, from - step);
+        }
+        int row = firstAbove(LSN, position - 1, from, tail);
+        return row == tail ? end : firstIndex(row);
+    }
+
+    /* Returns the first row in [from, to) whose field is above a value; otherwise `to`. */
+    private int firstAbove(int field, long value, int from, int to) {
+        int low = from;
+        int high = to;
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            if (get(middle, field) > value) {
+                high = middle;
+            } else {
+                low = middle + 1;
+            }
+        }
+        return low;
+    }
+
+    private long get(int row, int field) {
+        int at = row * ROW_INTS + field;
+        return ((long) cells[at + 1] << 32) | (cells[at] & 0xffffffffL);
+    }
+
+    private void set(int row, int field, long value) {
+        int at = row * ROW_INTS + field;
+        cells[at] = (int) value;
+        cells[at + 1] = (int) (value >>> 32);
     }
 
     /** Returns the first valid index of a row. */
     long firstIndex(int row) {
-        return first[row];
+        return get(row, FIRST);
     }
 
     /** Returns the index after the last valid one of a row. Later entries of its frame were overwritten. */
     long endIndex(int row) {
-        return row + 1 == tail ? end : first[row + 1];
+        return row + 1 == tail ? end : firstIndex(row + 1);
     }
 
     /** Returns the position of the frame of a row. */
     long lsn(int row) {
-        return lsn[row];
+        return get(row, LSN);
     }
 
     /** Returns the length of the frame of a row, with its header. */
     int bytes(int row) {
-        return bytes[row];
+        return cells[row * ROW_INTS + BYTES];
     }
 
     /** Adds a frame. Its entries replace all entries from their first index on. */
     void add(long firstIndex, int entryCount, long frameLsn, int frameBytes) {
-        truncateFrom(firstIndex);
-        if (tail == first.length) {
+        if (firstIndex < end) {
+            truncateFrom(firstIndex);
+        }
+        if (tail == capacity()) {
             makeRoom();
         }
-        first[tail] = firstIndex;
-        lsn[tail] = frameLsn;
-        bytes[tail] = frameBytes;
+        set(tail, FIRST, firstIndex);
+        set(tail, LSN, frameLsn);
+        cells[tail * ROW_INTS + BYTES] = frameBytes;
         tail++;
         end = firstIndex + entryCount;
     }
 
     private void truncateFrom(long index) {
-        while (tail > head && first[tail - 1] >= index) {
+        while (tail > head && firstIndex(tail - 1) >= index) {
             tail--;
         }
     }
 
     private void makeRoom() {
         int rows = tail - head;
-        int length = rows > first.length / 2 ? 2 * first.length : Math.max(first.length, SMALLEST);
+        int length = rows > capacity() / 2 ? 2 * capacity() : Math.max(capacity(), SMALLEST);
         move(length);
     }
 
     private void move(int length) {
         int rows = tail - head;
-        first = moved(first, new long[length]);
-        lsn = moved(lsn, new long[length]);
-        int[] movedBytes = new int[length];
-        System.arraycopy(bytes, head, movedBytes, 0, rows);
-        bytes = movedBytes;
+        int[] moved = new int[Math.multiplyExact(length, ROW_INTS)];
+        System.arraycopy(cells, head * ROW_INTS, moved, 0, rows * ROW_INTS);
+        cells = moved;
         head = 0;
         tail = rows;
     }
 
-    private long[] moved(long[] from, long[] to) {
-        System.arraycopy(from, head, to, 0, tail - head);
-        return to;
+    private int capacity() {
+        return cells.length / ROW_INTS;
     }
 
     /** Removes all entries up to an index. */
@@ -117,13 +152,13 @@ final class FrameIndex {
         while (endIndex(head) <= index + 1) {
             head++;
         }
-        first[head] = Math.max(first[head], index + 1);
+        set(head, FIRST, Math.max(firstIndex(head), index + 1));
     }
 
     /** Gives memory back that many frames have needed. */
     void trim() {
         int rows = tail - head;
-        if (first.length > 2 * Math.max(rows, SMALLEST)) {
+        if (capacity() > 2 * Math.max(rows, SMALLEST)) {
             move(rows);
         }
     }

@@ -118,13 +118,6 @@ final class Group {
         }
     }
 
-    /** Returns an empty batch. It is the same object until it is stored. */
-    Batch newBatch() {
-        Batch next = storage().nextBatch();
-        next.clear();
-        return next;
-    }
-
     /**
      * Returns the index up to which entries are released and no longer read. A view on another thread learns of a
      * release later.

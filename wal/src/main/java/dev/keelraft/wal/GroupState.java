@@ -34,7 +34,10 @@ final class GroupState {
     /** The highest allowed index. There is always an index after the last one. */
     static final long MAX_INDEX = Long.MAX_VALUE - 1;
 
-    private HardState hardState;
+    /* The hard state. A reference to a new object at each append would make the garbage collector scan each group. */
+    private long currentTerm;
+    private long vote;
+    private long commitIndex;
 
     /** From old to new. */
     private List<SavedSnapshot> snapshots;
@@ -62,7 +65,7 @@ final class GroupState {
             long startTerm,
             long lastIndex,
             long lastTerm) {
-        this.hardState = hardState;
+        hardState(hardState);
         this.snapshots = List.copyOf(snapshots);
         this.startIndex = startIndex;
         this.startTerm = startTerm;
@@ -73,11 +76,26 @@ final class GroupState {
 
     /** Returns whether the group has never stored anything. */
     boolean isEmpty() {
-        return hardState.isEmpty() && snapshots.isEmpty() && lastIndex == 0;
+        return !hasHardState() && snapshots.isEmpty() && lastIndex == 0;
     }
 
     HardState hardState() {
-        return hardState;
+        return new HardState(currentTerm, vote, commitIndex);
+    }
+
+    private void hardState(HardState changed) {
+        currentTerm = changed.term();
+        vote = changed.vote();
+        commitIndex = changed.commit();
+    }
+
+    boolean hasHardState() {
+        return (currentTerm | vote | commitIndex) != 0;
+    }
+
+    /** Returns the term of the hard state. Allocates nothing. */
+    long currentTerm() {
+        return currentTerm;
     }
 
     /** Returns the snapshots that a start can use, from old to new. */
@@ -152,23 +170,23 @@ final class GroupState {
         if (changed.isEmpty()) {
             return null;
         }
-        if (changed.term() < hardState.term()) {
-            return "the term goes back from " + hardState.term() + " to " + changed.term();
+        if (changed.term() < currentTerm) {
+            return "the term goes back from " + currentTerm + " to " + changed.term();
         }
-        if (changed.term() == hardState.term() && changed.vote() != hardState.vote() && hardState.vote() != 0) {
-            return "the vote of term " + changed.term() + " changes from " + Long.toUnsignedString(hardState.vote())
-                    + " to " + Long.toUnsignedString(changed.vote());
+        if (changed.term() == currentTerm && changed.vote() != vote && vote != 0) {
+            return "the vote of term " + changed.term() + " changes from " + Long.toUnsignedString(vote) + " to "
+                    + Long.toUnsignedString(changed.vote());
         }
-        if (changed.commit() < hardState.commit()) {
-            return "the commit index goes back from " + hardState.commit() + " to " + changed.commit();
+        if (changed.commit() < commitIndex) {
+            return "the commit index goes back from " + commitIndex + " to " + changed.commit();
         }
         return null;
     }
 
     private @Nullable String installViolation(SavedSnapshot installed) {
-        if (installed.index() <= hardState.commit() || installed.index() > MAX_INDEX) {
-            return "the installed snapshot at " + installed.index() + " is not after the commit index "
-                    + hardState.commit() + ", or its index is too large";
+        if (installed.index() <= commitIndex || installed.index() > MAX_INDEX) {
+            return "the installed snapshot at " + installed.index() + " is not after the commit index " + commitIndex
+                    + ", or its index is too large";
         }
         return null;
     }
@@ -181,9 +199,8 @@ final class GroupState {
             return "entries " + first + " to " + batch.lastIndex() + " do not continue the log, which has entries ("
                     + start + ", " + last + "]";
         }
-        if (first <= hardState.commit()) {
-            return "the entry at " + first + " would replace a committed entry: the commit index is "
-                    + hardState.commit();
+        if (first <= commitIndex) {
+            return "the entry at " + first + " would replace a committed entry: the commit index is " + commitIndex;
         }
         long before = batch.isInstalled() ? batch.snapshot().term() : Math.max(1, term(first - 1));
         for (int run = 0; run < batch.runCount(); run++) {
@@ -213,7 +230,7 @@ final class GroupState {
     }
 
     private long commitAfter(Batch batch) {
-        return Math.max(hardState.commit(), batch.hardState().commit());
+        return Math.max(commitIndex, batch.hardState().commit());
     }
 
     /** Returns which rule a snapshot of the application breaks, or null. */
@@ -246,7 +263,7 @@ final class GroupState {
     /** Applies a batch, which must not break a rule. */
     void apply(Batch batch) {
         if (!batch.hardState().isEmpty()) {
-            hardState = batch.hardState();
+            hardState(batch.hardState());
         }
         if (batch.isInstalled()) {
             install(batch.snapshot());
@@ -296,7 +313,9 @@ final class GroupState {
     /** Returns how the recorded state differs from this one, or null if they are equal. */
     @Nullable
     String disagreement(GroupState stated) {
-        boolean same = hardState.equals(stated.hardState)
+        boolean same = currentTerm == stated.currentTerm
+                && vote == stated.vote
+                && commitIndex == stated.commitIndex
                 && startIndex == stated.startIndex
                 && startTerm == stated.startTerm
                 && lastIndex == stated.lastIndex
@@ -312,7 +331,7 @@ final class GroupState {
 
     @Override
     public String toString() {
-        return hardState + ", entries (" + startIndex + " of term " + startTerm + ", " + lastIndex + " of term "
+        return hardState() + ", entries (" + startIndex + " of term " + startTerm + ", " + lastIndex + " of term "
                 + lastTerm + "], snapshots " + snapshots;
     }
 }

@@ -113,7 +113,8 @@ final class LogWriter {
             Groups groups,
             long bootCount,
             LogEnd end,
-            long mostStateBytes, int pieceBytes)
+            long mostStateBytes,
+            int pieceBytes)
             throws IOException {
         this.files = files;
         this.layout = layout;
@@ -210,7 +211,7 @@ final class LogWriter {
                 cut(group, payloadBytes);
             }
             long frameBytes = frameBytes(group, payloadBytes);
-            if (buffer.bytes() > 0 && !buffer.hasRoomFor(frameBytes)) {
+            if (buffer.isTooFullFor(frameBytes)) {
                 writeOrRefuse();
             }
             buffer.grow(frameBytes);

@@ -130,7 +130,7 @@ final class RecordWriter {
     }
 
     private void head(int type, int detail, long bodyBytes) {
-        out.put((byte) type).put((byte) 0).putShort((short) detail).putInt((int) bodyBytes);
+        out.putLong(type | ((long) detail << 16) | (bodyBytes << 32));
         out.putLong(group);
         count++;
     }

@@ -19,6 +19,9 @@ final class TermRuns {
     /** The index after the last covered one. */
     private long end;
 
+    /** The term of the last run, or {@link #UNKNOWN}. With many groups, a look at the arrays costs two cache misses. */
+    private long lastTerm = UNKNOWN;
+
     TermRuns(long nextIndex) {
         end = nextIndex;
     }
@@ -57,14 +60,16 @@ final class TermRuns {
      * Adds the entries of a batch. They must follow the last entry, or replace all entries from their first index on.
      */
     void add(Batch batch) {
-        truncateFrom(batch.firstIndex());
+        if (batch.firstIndex() != end) {
+            truncateFrom(batch.firstIndex());
+        }
         for (int run = 0; run < batch.runCount(); run++) {
             add(batch.runTerm(run), batch.runLength(run));
         }
     }
 
     private void add(long entryTerm, int count) {
-        if (size == 0 || term[size - 1] != entryTerm) {
+        if (entryTerm != lastTerm && (size == 0 || term[size - 1] != entryTerm)) {
             if (size == first.length) {
                 first = Arrays.copyOf(first, Math.max(1, 2 * size));
                 term = Arrays.copyOf(term, Math.max(1, 2 * size));
@@ -73,6 +78,7 @@ final class TermRuns {
             term[size] = entryTerm;
             size++;
         }
+        lastTerm = entryTerm;
         end += count;
     }
 
@@ -81,6 +87,7 @@ final class TermRuns {
         while (size > 0 && first[size - 1] >= index) {
             size--;
         }
+        lastTerm = UNKNOWN;
         end = index;
     }
 
@@ -103,6 +110,7 @@ final class TermRuns {
     /** Removes everything, and sets the index of the next entry. */
     void truncateAll(long nextIndex) {
         size = 0;
+        lastTerm = UNKNOWN;
         end = nextIndex;
     }
 }

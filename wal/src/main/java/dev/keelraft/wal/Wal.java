@@ -74,6 +74,9 @@ public final class Wal implements AutoCloseable {
     private final ThreadGuard guard = new ThreadGuard(
             "only one thread at a time may write a log. Queue the call for the thread that appends and syncs");
 
+    /** The batch of all groups, unless the log is on its own thread: then each batch waits for its view. */
+    private final Batch sharedBatch = new Batch();
+
     private boolean closed;
 
     Wal(
@@ -390,7 +393,7 @@ public final class Wal implements AutoCloseable {
         }
     }
 
-    private static Batch batchOf(
+    private Batch batchOf(
             Group group, HardState hardState, Snapshot snapshot, SnapshotFile snapshotFile, List<Entry> entries) {
         if (snapshot.isNone() != snapshotFile.isNone()) {
             throw new WalAppendRefused(
@@ -399,7 +402,7 @@ public final class Wal implements AutoCloseable {
                             : "there is no file for " + snapshot,
                     "Pass a file with a snapshot, and SnapshotFile.NONE without one");
         }
-        Batch batch = group.newBatch();
+        Batch batch = newBatch(group);
         batch.hardState(hardState);
         if (!snapshot.isNone()) {
             batch.snapshot(new SavedSnapshot(snapshot, snapshotFile), true);
@@ -569,7 +572,7 @@ public final class Wal implements AutoCloseable {
         boolean entered = guard.enter();
         try {
             Group saving = groups.of(group);
-            Batch batch = saving.newBatch();
+            Batch batch = newBatch(saving);
             batch.snapshot(new SavedSnapshot(snapshot, snapshotFile), false);
             store(saving, batch, prepared, List.of(), true);
             sync();
@@ -609,7 +612,7 @@ public final class Wal implements AutoCloseable {
             GroupState state = releasing.state();
             CallChecks.checkRelease(state, index);
             if (index > state.startIndex()) {
-                Batch batch = releasing.newBatch();
+                Batch batch = newBatch(releasing);
                 batch.compact(index, state.term(index));
                 store(releasing, batch, null, List.of(), true);
             }
@@ -780,6 +783,15 @@ public final class Wal implements AutoCloseable {
         }
     }
 
+    /** Returns an empty batch. It is the same object until it is stored. */
+    private Batch newBatch(Group group) {
+        // This also creates the view, which must copy the state before the batch changes it.
+        WalStorage view = group.storage();
+        Batch next = ownThread ? view.nextBatch() : sharedBatch;
+        next.clear();
+        return next;
+    }
+
     private void store(
             Group group, Batch batch, @Nullable PreparedSnapshot prepared, List<Entry> entries, boolean reserved) {
         // Without a thread of its own, the log changes the view in this call.
@@ -828,9 +840,11 @@ public final class Wal implements AutoCloseable {
                 unsettled.add(group);
             }
             // Last, because from here on the batch belongs to the thread of the view, which clears it.
-            group.storage().add(entries, lsn, (int) (writer.endLsn() - lsn));
-            if (!ownThread) {
-                group.storage().catchUp();
+            int frameBytes = (int) (writer.endLsn() - lsn);
+            if (ownThread) {
+                group.storage().add(entries, lsn, frameBytes);
+            } else {
+                group.storage().apply(batch, entries, lsn, frameBytes);
             }
         } catch (WalSpaceExhausted e) {
             throw e;

@@ -46,7 +46,11 @@ public final class WalStorage implements Storage {
                     + " To write the log on another thread, open it with WalOptions.onItsOwnThread,"
                     + " and call catchUp only on the node's thread");
 
-    private HardState hardState;
+    /* The hard state, as in GroupState. */
+    private long currentTerm;
+    private long vote;
+    private long commitIndex;
+
     private Snapshot snapshot;
     private long startIndex;
     private long startTerm;
@@ -66,7 +70,7 @@ public final class WalStorage implements Storage {
         this.terms = state.terms().copy();
         this.cache = new EntryCache(budget, state.lastIndex() + 1);
         this.reader = new EntryReader(segments, frames, cache);
-        this.hardState = state.hardState();
+        hardState(state.hardState());
         this.snapshot = state.newestSnapshot().snapshot();
         this.startIndex = state.startIndex();
         this.startTerm = state.startTerm();
@@ -83,12 +87,18 @@ public final class WalStorage implements Storage {
      * stop before it has an entry.
      */
     public boolean isNew() {
-        return hardState.isEmpty() && lastIndex == 0;
+        return hardState().isEmpty() && lastIndex == 0;
     }
 
     @Override
     public HardState hardState() {
-        return hardState;
+        return new HardState(currentTerm, vote, commitIndex);
+    }
+
+    private void hardState(HardState changed) {
+        currentTerm = changed.term();
+        vote = changed.vote();
+        commitIndex = changed.commit();
     }
 
     @Override
@@ -244,7 +254,6 @@ public final class WalStorage implements Storage {
                 apply(update.batch(), update.entries(), update.frameLsn(), update.frameBytes());
                 updates.removeFirst();
             }
-            releasedIndex = startIndex;
         } finally {
             guard.exit(entered);
         }
@@ -255,12 +264,13 @@ public final class WalStorage implements Storage {
         return releasedIndex;
     }
 
-    private void apply(Batch batch, List<Entry> entries, long frameLsn, int frameBytes) {
+    /** Changes the view at once. The caller must have entered {@link #guard}, and no update may wait. */
+    void apply(Batch batch, List<Entry> entries, long frameLsn, int frameBytes) {
         if (!batch.hardState().isEmpty()) {
-            if (batch.hardState().term() != hardState.term()) {
+            if (batch.hardState().term() != currentTerm) {
                 reader.forgetUnused();
             }
-            hardState = batch.hardState();
+            hardState(batch.hardState());
         }
         if (!batch.snapshot().isNone()) {
             snapshot = batch.snapshot().snapshot();
@@ -285,6 +295,9 @@ public final class WalStorage implements Storage {
             reader.forgetUnused();
         }
         evict();
+        if (releasedIndex != startIndex) {
+            releasedIndex = startIndex;
+        }
     }
 
     private void restart(long index, long term) {
@@ -298,14 +311,8 @@ public final class WalStorage implements Storage {
     }
 
     private void evict() {
-        while (cache.isOverFull()) {
-            int row = frames.rowOf(cache.oldestRecent());
-            if (frames.lsn(row) >= segments.writtenLsn()) {
-                return;
-            }
-            while (cache.isOverFull() && cache.oldestRecent() < frames.endIndex(row)) {
-                cache.removeThrough(cache.oldestRecent());
-            }
+        if (cache.isOverFull()) {
+            cache.evictBefore(frames.endIndexBefore(segments.writtenLsn()));
         }
     }
 
@@ -315,9 +322,7 @@ public final class WalStorage implements Storage {
      */
     public void trim() {
         catchUp();
-        while (cache.hasRecent() && frames.lsn(frames.rowOf(cache.oldestRecent())) < segments.writtenLsn()) {
-            cache.removeThrough(frames.endIndex(frames.rowOf(cache.oldestRecent())) - 1);
-        }
+        cache.removeThrough(frames.endIndexBefore(segments.writtenLsn()) - 1);
         cache.trim();
         reader.trim();
         frames.trim();
@@ -354,6 +359,6 @@ public final class WalStorage implements Storage {
 
     @Override
     public String toString() {
-        return "entries [" + firstIndex() + ", " + lastIndex + "], " + hardState + ", " + snapshot;
+        return "entries [" + firstIndex() + ", " + lastIndex + "], " + hardState() + ", " + snapshot;
     }
 }

@@ -288,4 +288,17 @@ class ValuesTest {
             assertThat(layout.isTemporary(other)).as(other).isFalse();
         }
     }
+
+    @Example
+    void a_frame_index_finds_the_entries_before_each_position_with_all_bits() {
+        long large = (5L << 32) - 7;
+        FrameIndex frames = new FrameIndex(large);
+        for (int row = 0; row < 20; row++) {
+            frames.add(large + 2L * row, 2, large + 8L * row, 8);
+        }
+        frames.removeThrough(large + 2);
+        for (int row = 0; row <= 20; row++) {
+            assertThat(frames.endIndexBefore(large + 8L * row)).isEqualTo(large + Math.max(3, 2 * row));
+        }
+    }
 }
