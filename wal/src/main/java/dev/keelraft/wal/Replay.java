@@ -158,20 +158,18 @@ final class Replay {
     void frame(SegmentReader reader, long lsn) throws MalformedRecordException {
         batch.clear();
         introduced = null;
-        Group group = groupOf(Groups.FIRST);
-        boolean begun = false;
+        Group group = null;
         RecordReader records = new RecordReader(reader.payload());
         while (records.next()) {
             if (records.type() == RecordType.STATE) {
                 stated(records);
                 continue;
             }
-            if (records.type() == RecordType.REMOVED && !begun) {
+            if (records.type() == RecordType.REMOVED && group == null) {
                 removed(records);
                 continue;
             }
-            if (!begun) {
-                begun = true;
+            if (group == null) {
                 group = groupOf(records.group());
                 if (isSparse && group.home() != segment) {
                     throw new MalformedRecordException("group " + Long.toUnsignedString(group.id())
@@ -184,6 +182,9 @@ final class Replay {
             take(records);
         }
         checkCount(records, reader);
+        if (group == null) {
+            group = groupOf(Groups.FIRST);
+        }
         String violation = group.state().violation(batch);
         if (violation != null) {
             throw new MalformedRecordException(violation);
