@@ -14,22 +14,6 @@ final class Checksum {
         return update(buffer, from, length);
     }
 
-    /** Returns the checksum of the first bytes of an array. */
-    int of(byte[] bytes, int length) {
-        crc.reset();
-        crc.update(bytes, 0, length);
-        return (int) crc.getValue();
-    }
-
-    /** Returns the checksum of a buffer from its position to its limit, and keeps the position. */
-    int ofRemaining(ByteBuffer buffer) {
-        int position = buffer.position();
-        crc.reset();
-        crc.update(buffer);
-        buffer.position(position);
-        return (int) crc.getValue();
-    }
-
     /** Returns the checksum of a salt, as eight bytes, followed by a part of a buffer. */
     int salted(long salt, ByteBuffer buffer, int from, int length) {
         crc.reset();

@@ -164,9 +164,6 @@ final class RecordReader {
      */
     int passLikeThis() {
         int stride = RecordType.HEAD_BYTES + bodyBytes;
-        if (limit - next < stride) {
-            return 0;
-        }
         long index = payload.getLong(body);
         if (bodyBytes % 8 != 0 || index > Long.MAX_VALUE - limit) {
             return 0; // The padding, or an overflow of the index, must be checked.

@@ -158,18 +158,20 @@ final class Replay {
     void frame(SegmentReader reader, long lsn) throws MalformedRecordException {
         batch.clear();
         introduced = null;
-        Group group = null;
+        Group group = groupOf(Groups.FIRST);
+        boolean begun = false;
         RecordReader records = new RecordReader(reader.payload());
         while (records.next()) {
             if (records.type() == RecordType.STATE) {
                 stated(records);
                 continue;
             }
-            if (records.type() == RecordType.REMOVED && group == null) {
+            if (records.type() == RecordType.REMOVED && !begun) {
                 removed(records);
                 continue;
             }
-            if (group == null) {
+            if (!begun) {
+                begun = true;
                 group = groupOf(records.group());
                 if (isSparse && group.home() != segment) {
                     throw new MalformedRecordException("group " + Long.toUnsignedString(group.id())
@@ -182,9 +184,6 @@ final class Replay {
             take(records);
         }
         checkCount(records, reader);
-        if (group == null) {
-            group = groupOf(Groups.FIRST);
-        }
         String violation = group.state().violation(batch);
         if (violation != null) {
             throw new MalformedRecordException(violation);

@@ -24,16 +24,7 @@ final class SegmentReader {
 
     private long bufferAt;
 
-    /** Shows a part of the buffer: see {@link #load}. */
-    private ByteBuffer window;
-
-    /**
-     * The salt, and then a copy of the frame header that {@link #isHeader} has looked at last. A log is opened in a new
-     * JVM, where the methods of a buffer are slow until they are compiled.
-     */
-    private final byte[] saltedHead = new byte[Long.BYTES + Frame.HEADER_BYTES];
-
-    private int frameBytes = Frame.HEADER_BYTES;
+    private ByteBuffer payload;
     private long batchSequence;
     private long durableLsn;
     private int recordCount;
@@ -50,7 +41,6 @@ final class SegmentReader {
         this.file = file;
         this.size = file.size();
         this.buffer = scratch.limit(0);
-        this.window = scratch.duplicate().order(ByteOrder.LITTLE_ENDIAN);
         if (size < Segment.HEADER_BYTES) {
             throw new MalformedRecordException("it has only " + size + " bytes");
         }
@@ -60,7 +50,7 @@ final class SegmentReader {
             throw new MalformedRecordException("it has " + size + " bytes, but was created with " + header.fileBytes());
         }
         this.chain = SegmentHeader.chain(page);
-        ByteBuffer.wrap(saltedHead).order(ByteOrder.LITTLE_ENDIAN).putLong(header.salt());
+        this.payload = page.limit(page.position());
     }
 
     /** Returns the buffer for the first reader. */
@@ -89,8 +79,12 @@ final class SegmentReader {
         if (!isHeader(offset)) {
             return false;
         }
-        int nextChain = checksum.chained(chain, headInt(Frame.HEADER_CRC));
-        if (headInt(Frame.CHAIN) != nextChain || headInt(Frame.RESERVED) != 0 || !readPayload(offset)) {
+        ByteBuffer head = load(offset, Frame.HEADER_BYTES);
+        int at = head.position();
+        int nextChain = checksum.chained(chain, head.getInt(at + Frame.HEADER_CRC));
+        if (head.getInt(at + Frame.CHAIN) != nextChain
+                || head.getInt(at + Frame.RESERVED) != 0
+                || !readPayload(offset)) {
             return false;
         }
         chain = nextChain;
@@ -105,14 +99,16 @@ final class SegmentReader {
     }
 
     private boolean readPayload(long offset) throws IOException {
-        int payloadBytes = headInt(Frame.PAYLOAD_BYTES);
-        int payloadCrc = headInt(Frame.PAYLOAD_CRC);
-        long sequence = headLong(Frame.BATCH_SEQUENCE);
-        long durable = headLong(Frame.DURABLE_LSN);
-        int records = headInt(Frame.RECORD_COUNT);
-        int flags = headInt(Frame.FLAGS);
+        ByteBuffer head = load(offset, Frame.HEADER_BYTES);
+        int at = head.position();
+        int payloadBytes = head.getInt(at + Frame.PAYLOAD_BYTES);
+        int payloadCrc = head.getInt(at + Frame.PAYLOAD_CRC);
+        long sequence = head.getLong(at + Frame.BATCH_SEQUENCE);
+        long durable = head.getLong(at + Frame.DURABLE_LSN);
+        int records = head.getInt(at + Frame.RECORD_COUNT);
+        int flags = head.getInt(at + Frame.FLAGS);
         ByteBuffer bytes = load(offset + Frame.HEADER_BYTES, payloadBytes);
-        if (checksum.ofRemaining(bytes) != payloadCrc) {
+        if (checksum.of(bytes, bytes.position(), payloadBytes) != payloadCrc) {
             return false;
         }
         if (flags != 0) {
@@ -120,7 +116,7 @@ final class SegmentReader {
                     + Integer.toHexString(flags)
                     + ". Nothing was changed. Open the log with the version that wrote it.");
         }
-        frameBytes = Frame.HEADER_BYTES + payloadBytes;
+        payload = bytes;
         batchSequence = sequence;
         durableLsn = durable;
         recordCount = records;
@@ -144,40 +140,27 @@ final class SegmentReader {
         if (offset + Frame.HEADER_BYTES > size) {
             return false;
         }
-        int at = locate(offset, Frame.HEADER_BYTES);
-        buffer.get(at, saltedHead, Long.BYTES, Frame.HEADER_BYTES);
-        if (headInt(0) != Frame.MAGIC
-                || headInt(Frame.HEADER_CRC) != checksum.of(saltedHead, Long.BYTES + Frame.HEADER_CRC)) {
+        ByteBuffer bytes = load(offset, Frame.HEADER_BYTES);
+        int at = bytes.position();
+        if (bytes.getInt(at) != Frame.MAGIC
+                || bytes.getInt(at + Frame.HEADER_CRC) != checksum.salted(header.salt(), bytes, at, Frame.HEADER_CRC)) {
             return false;
         }
-        int payloadBytes = headInt(Frame.PAYLOAD_BYTES);
+        int payloadBytes = bytes.getInt(at + Frame.PAYLOAD_BYTES);
         return payloadBytes > 0
                 && payloadBytes % 8 == 0
                 && payloadBytes <= Frame.MAX_PAYLOAD_BYTES
                 && payloadBytes <= size - offset - Frame.HEADER_BYTES;
     }
 
-    private int headInt(int field) {
-        byte[] bytes = saltedHead;
-        int at = Long.BYTES + field;
-        return (bytes[at] & 0xff)
-                | ((bytes[at + 1] & 0xff) << 8)
-                | ((bytes[at + 2] & 0xff) << 16)
-                | (bytes[at + 3] << 24);
-    }
-
-    private long headLong(int field) {
-        return (headInt(field) & 0xffffffffL) | ((long) headInt(field + 4) << 32);
-    }
-
     /** Returns the records of the last frame; valid until the next call. */
     ByteBuffer payload() {
-        return window;
+        return payload;
     }
 
     /** Returns the length of the last frame, with its header. */
     int frameBytes() {
-        return frameBytes;
+        return Frame.HEADER_BYTES + payload.remaining();
     }
 
     long batchSequence() {
@@ -238,7 +221,8 @@ final class SegmentReader {
     long highestClaim(long offset, long end) throws IOException {
         long highest = 0;
         for (long at = nextHeader(offset, end); at < end; at = nextHeader(at + 8, end)) {
-            highest = Math.max(highest, headLong(Frame.DURABLE_LSN));
+            ByteBuffer head = load(at, Frame.HEADER_BYTES);
+            highest = Math.max(highest, head.getLong(head.position() + Frame.DURABLE_LSN));
         }
         return highest;
     }
@@ -262,23 +246,20 @@ final class SegmentReader {
 
     /* Returns a part of the file, as the position and limit of a buffer. The next call may overwrite the buffer. */
     private ByteBuffer load(long offset, int length) throws IOException {
-        int at = locate(offset, length);
-        return window.limit(at + length).position(at);
-    }
-
-    /* Returns where the buffer has a part of the file. Reads the part if necessary, which may replace the buffer. */
-    private int locate(long offset, int length) throws IOException {
         if (offset < bufferAt || offset + length > bufferAt + buffer.limit()) {
             fill(offset, length);
         }
-        return (int) (offset - bufferAt);
+        int at = (int) (offset - bufferAt);
+        return buffer.duplicate()
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .limit(at + length)
+                .position(at);
     }
 
     private void fill(long offset, int length) throws IOException {
         long wanted = Math.min(size - offset, Math.max(length, PIECE_BYTES));
         if (wanted > buffer.capacity()) {
             buffer = allocate((int) wanted);
-            window = buffer.duplicate().order(ByteOrder.LITTLE_ENDIAN);
         }
         buffer.clear().limit((int) wanted);
         bufferAt = offset;
