@@ -85,7 +85,6 @@ public final class LogComparison {
                         "build",
                         "-q",
                         "--release",
-                        "--locked",
                         "--manifest-path=src/bench/rust/Cargo.toml",
                         "--target-dir=" + built);
             case "rocksdb" -> commands.put(name, java(classPath, RocksWorker.class, name));
