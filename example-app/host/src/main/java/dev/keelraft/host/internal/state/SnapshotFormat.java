@@ -39,9 +39,9 @@ import java.util.TreeMap;
  * What is known of members: count (4), then id (8), incarnation (8), address.
  * Format 2 is written only when the version of the state machine has risen, and 3 when the group has batches.
  *
- * From the host's format 6 on, what is known of members begins with rows of the id 0. Their addresses together are the
- * MemberHistory and the CommandTime, in Base64. An earlier keel-tool reads this far before it stores a backup, and its
- * restore drops all rows. An earlier host refuses the host's format.
+ * From the host's format 6 on, what is known of members begins with rows of the id 0, whose incarnations count down to 0.
+ * Their addresses together are the MemberHistory and the CommandTime, in Base64. An earlier keel-tool reads this far
+ * before it stores a backup, and its restore drops all rows. An earlier host refuses the host's format.
  */
 final class SnapshotFormat {
     private static final long SNAPSHOT = 0x4b45454c_484f5354L; // "KEELHOST"
@@ -132,7 +132,13 @@ final class SnapshotFormat {
         long extraIndexes = own >= WITH_BATCHES ? in.readLong() : 0;
         checkPoint(in, point);
         StringBuilder text = new StringBuilder();
-        Map<Long, MemberInfo> known = readKnown(in, text);
+        int count = in.readInt();
+        for (boolean isHistory = format >= ReplicatedState.HISTORY_FORMAT; isHistory && count > 0; count--) {
+            in.skipNBytes(Long.BYTES);
+            isHistory = in.readLong() > 0;
+            text.append(in.readUTF());
+        }
+        Map<Long, MemberInfo> known = readKnown(in, count);
         DataInputStream rows = new DataInputStream(Base64.getDecoder()
                 .wrap(new ByteArrayInputStream(text.toString().getBytes(StandardCharsets.US_ASCII))));
         MemberHistory history = text.isEmpty() ? MemberHistory.NONE : MemberHistory.read(rows);
@@ -226,7 +232,7 @@ final class SnapshotFormat {
         out.writeInt((history.length() + MAX_ROW_CHARS - 1) / MAX_ROW_CHARS + known.size());
         for (int from = 0; from < history.length(); from += MAX_ROW_CHARS) {
             out.writeLong(NodeId.NONE);
-            out.writeLong(0);
+            out.writeLong((history.length() - from - 1) / MAX_ROW_CHARS);
             out.writeUTF(history.substring(from, Math.min(from + MAX_ROW_CHARS, history.length())));
         }
         for (Map.Entry<Long, MemberInfo> each : known.entrySet()) {
@@ -237,19 +243,15 @@ final class SnapshotFormat {
     }
 
     static Map<Long, MemberInfo> readKnown(DataInputStream in) throws IOException {
-        return readKnown(in, new StringBuilder());
+        return readKnown(in, in.readInt());
     }
 
-    private static Map<Long, MemberInfo> readKnown(DataInputStream in, StringBuilder history) throws IOException {
+    private static Map<Long, MemberInfo> readKnown(DataInputStream in, int count) throws IOException {
         Map<Long, MemberInfo> known = new TreeMap<>();
-        for (int left = in.readInt(); left > 0; left--) {
+        for (int left = count; left > 0; left--) {
             long id = in.readLong();
             long incarnation = in.readLong();
-            if (id == NodeId.NONE) {
-                history.append(in.readUTF());
-            } else {
-                known.put(id, new MemberInfo(in.readUTF(), incarnation));
-            }
+            known.put(id, new MemberInfo(in.readUTF(), incarnation));
         }
         return known;
     }
