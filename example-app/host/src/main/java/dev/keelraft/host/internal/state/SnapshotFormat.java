@@ -132,13 +132,7 @@ final class SnapshotFormat {
         long extraIndexes = own >= WITH_BATCHES ? in.readLong() : 0;
         checkPoint(in, point);
         StringBuilder text = new StringBuilder();
-        int count = in.readInt();
-        for (boolean isHistory = format >= ReplicatedState.HISTORY_FORMAT; isHistory && count > 0; count--) {
-            in.skipNBytes(Long.BYTES);
-            isHistory = in.readLong() > 0;
-            text.append(in.readUTF());
-        }
-        Map<Long, MemberInfo> known = readKnown(in, count);
+        Map<Long, MemberInfo> known = readKnown(in, format >= ReplicatedState.HISTORY_FORMAT, text);
         DataInputStream rows = new DataInputStream(Base64.getDecoder()
                 .wrap(new ByteArrayInputStream(text.toString().getBytes(StandardCharsets.US_ASCII))));
         MemberHistory history = text.isEmpty() ? MemberHistory.NONE : MemberHistory.read(rows);
@@ -243,15 +237,23 @@ final class SnapshotFormat {
     }
 
     static Map<Long, MemberInfo> readKnown(DataInputStream in) throws IOException {
-        return readKnown(in, in.readInt());
+        return readKnown(in, false, new StringBuilder());
     }
 
-    private static Map<Long, MemberInfo> readKnown(DataInputStream in, int count) throws IOException {
+    /* A known member can have the id 0 too. After a restore by an earlier tool, no row has it. */
+    private static Map<Long, MemberInfo> readKnown(DataInputStream in, boolean mayHaveHistory, StringBuilder history)
+            throws IOException {
         Map<Long, MemberInfo> known = new TreeMap<>();
-        for (int left = count; left > 0; left--) {
+        boolean isInHistory = mayHaveHistory;
+        for (int left = in.readInt(); left > 0; left--) {
             long id = in.readLong();
             long incarnation = in.readLong();
-            known.put(id, new MemberInfo(in.readUTF(), incarnation));
+            if (isInHistory && id == NodeId.NONE) {
+                history.append(in.readUTF());
+                isInHistory = incarnation > 0;
+            } else {
+                known.put(id, new MemberInfo(in.readUTF(), incarnation));
+            }
         }
         return known;
     }

@@ -2,6 +2,7 @@ package dev.keelraft.host.internal.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.host.MemberInfo;
 import dev.keelraft.host.SnapshotPoint;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Snapshot;
@@ -56,14 +57,17 @@ class MemberHistoryTest {
         // More than one row of a snapshot holds.
         MemberHistory many =
                 new MemberHistory(Set.copyOf(LongStream.range(-7_000, 0).boxed().toList()), Set.of(5L), true);
-        HostData data = new HostData(empty.sessions(), empty.clients(), Map.of(), 1, format, 9, many, Optional.empty());
+        Map<Long, MemberInfo> known = Map.of(0L, new MemberInfo("", 0), -1L, new MemberInfo("a:1", 7));
+        HostData data = new HostData(empty.sessions(), empty.clients(), known, 1, format, 9, many, Optional.empty());
         MemberHistory expected = format == 6 ? many : MemberHistory.NONE;
         SnapshotPoint point = new SnapshotPoint(1, 2, 8, 1, THREE);
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         SnapshotFormat.writerOf(data, out -> {}, point).writeTo(bytes);
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes.toByteArray()));
         assertThat(SnapshotFormat.peekExtraIndexes(in)).isEqualTo(9);
-        assertThat(SnapshotFormat.readHostData(in, point).history()).isEqualTo(expected);
+        HostData read = SnapshotFormat.readHostData(in, point);
+        assertThat(read.history()).isEqualTo(expected);
+        assertThat(read.members()).isEqualTo(known);
 
         Map<Integer, byte[]> rows = new HostRows(new DiskStates.Owner(1, 2, 3, 4), data)
                 .changes(new Snapshot(8, 1, THREE, new byte[0]), data);
