@@ -69,6 +69,12 @@ class SimulationTest {
     }
 
     @Test
+    void a_leader_with_a_full_disk_may_tell_a_leaving_voter_the_commit_of_an_earlier_term() {
+        assertThat(Simulation.run(SimulationOptions.defaults(), 1230134858).violation())
+                .isEmpty();
+    }
+
+    @Test
     void a_second_snapshot_after_a_long_silence_of_its_receiver_breaks_no_rule() {
         assertThat(Simulation.run(SimulationOptions.defaults(), 15225740705750L).violation())
                 .isEmpty();

@@ -201,12 +201,12 @@ final class SafetyChecker {
     }
 
     /* To a member that loses its vote, a leader sends a lower commit index than its own. */
-    private static boolean countedFurther(SimulatedMember member, long told, long term) {
+    private boolean countedFurther(SimulatedMember member, long told, long term) {
         long counted =
                 member.status().map(status -> status.hardState().commit()).orElse(0L);
-        return counted > told
-                && member.expectedLog().written().lastIndex() >= counted
-                && member.expectedLog().written().term(counted) == term;
+        // The followers can be a quorum before the leader has written the entry.
+        TermLog written = terms.get(term);
+        return counted > told && written != null && counted >= written.first() && counted < written.end();
     }
 
     /*
