@@ -68,7 +68,7 @@ final class CommitChecker {
         }
         if (message.type().isResponse() && message.term() > term && !isKnown(member, message.from())) {
             checkIgnores(member, message);
-        } else {
+        } else if (of.heardAt != cluster.queue().now() || message.term() > of.heardTerm) {
             of.heardTerm = message.term();
             of.heardAt = cluster.queue().now();
         }
@@ -110,7 +110,7 @@ final class CommitChecker {
         long startedAt = member.startedAt();
         cluster.queue().in(0, () -> {
             Told of = told(member);
-            boolean heardOthers = of.heardAt == cluster.queue().now() && of.heardTerm == message.term();
+            boolean heardOthers = of.heardAt == cluster.queue().now() && of.heardTerm >= message.term();
             boolean campaigns = member.status()
                     .map(status -> status.hardState().vote() == member.id())
                     .orElse(false);
