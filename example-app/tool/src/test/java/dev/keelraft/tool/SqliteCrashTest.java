@@ -37,7 +37,7 @@ class SqliteCrashTest {
     private static final String SQLITE = "dev.keelraft.sqlite.";
     private static final String STATEMENT = SQLITE + "Migration#execute";
     private static final String READ = "java.io.RandomAccessFile#seek";
-    private static final String WRITE = "java.io.FileOutputStream#write";
+    private static final String WRITE = "java.io.RandomAccessFile#write";
 
     enum Fault {
         FULL_DISK,
