@@ -68,6 +68,14 @@ class RescueSimulationTest {
         assertThat(run.story).anyMatch(line -> line.contains("The voters [3] become [3, 5]"));
     }
 
+    @Test
+    void two_of_three_voters_serve_although_a_learner_has_the_removal_of_one() throws IOException {
+        Run run = new Run(25483548652415L);
+        assertThat(run.play()).isEqualTo(Result.HAS_MAJORITY);
+        assertThat(run.story)
+                .anyMatch(line -> line.contains("voters [1, 3] outgoing [] learners [4], committed voters [1, 2, 3]"));
+    }
+
     private static final class Run {
         private final Dice dice;
         private final VirtualHosts hosts;

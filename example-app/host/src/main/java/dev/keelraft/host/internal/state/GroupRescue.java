@@ -74,8 +74,14 @@ final class GroupRescue {
                     + " have different histories. Name those as lost whose history you give up");
         }
         LogEnd best = log(complete.get(0));
-        if (canContinue(best)) {
-            List<Long> gone = goneFrom(best);
+        Optional<LogEnd> continued = canContinue(best)
+                ? Optional.of(best)
+                : winnerOver(complete.get(0))
+                        .filter(complete::contains)
+                        .map(this::log)
+                        .filter(this::canContinue);
+        if (continued.isPresent()) {
+            List<Long> gone = goneFrom(continued.get());
             return new Unchanged("it has a majority; nothing changes"
                     + (gone.isEmpty() ? "" : ". Remove " + textOf(gone) + " with RaftGroup.remove"));
         }
@@ -106,6 +112,18 @@ final class GroupRescue {
                                 + " name " + textOf(without) + " as lost, which gives up these entries"));
     }
 
+    /**
+     * Returns the voter with the best log, if it can be elected although a member without a vote has a longer one. The
+     * end of that log is then overwritten, with any change of the members in it.
+     */
+    private Optional<Long> winnerOver(long owner) {
+        return bestFirst().stream()
+                .filter(member -> logs.values().stream()
+                        .anyMatch(log -> log.committedMembers().votes(member)))
+                .findFirst()
+                .filter(rivalsOf(owner)::contains);
+    }
+
     /** Returns the members that could win an election among the voters that they know, and so begin a second history. */
     private List<Long> rivalsOf(long owner) {
         return logs.keySet().stream()
@@ -116,7 +134,7 @@ final class GroupRescue {
     private boolean canWinWithout(long owner, long candidate) {
         LogEnd.Members known = log(candidate).committedMembers();
         return log(candidate).hasState()
-                && (known.voters().contains(candidate) || known.outgoing().contains(candidate))
+                && known.votes(candidate)
                 && known.hasMajority(voter -> voter != owner
                         && logs.containsKey(voter)
                         && LogEnd.LENGTH.compare(log(voter), log(candidate)) <= 0);

@@ -68,6 +68,10 @@ public record LogEnd(
             return all;
         }
 
+        boolean votes(long member) {
+            return voters.contains(member) || outgoing.contains(member);
+        }
+
         boolean hasMajority(LongPredicate counts) {
             return isMajority(voters, counts) && (outgoing.isEmpty() || isMajority(outgoing, counts));
         }
