@@ -62,6 +62,9 @@ final class Disasters {
                 .filter(server -> !survivors.contains(server))
                 .toList();
         run.note("the members " + idsOf(lost) + " are lost");
+        lost.forEach(Server::kill);
+        // A killed member may forget the last commits, and with them the incarnation of another member.
+        Logs stored = run.logs();
         List<Server> returning = lose(lost, logs);
         survivors.forEach(Server::kill);
         run.pass(dice.between(0, 5_000));
@@ -70,8 +73,14 @@ final class Disasters {
         run.calm();
         History history = run.any(run.histories());
         if (dice.nextBoolean()) {
+            // The runbook forbids a majority of lost members. An empty one counts where its old disk is unknown.
+            List<Server> harmless = lost.stream()
+                    .filter(server ->
+                            stored.isFenced(server) || returning.stream().allMatch(server::equals))
+                    .toList();
             run.operator.giveVote(
-                    history, dice.chance(700) ? run.operator.newcomer(history) : newDiskFor(run.any(lost), history));
+                    history,
+                    dice.chance(700) ? run.operator.newcomer(history) : newDiskFor(run.any(harmless), history));
         }
     }
 
@@ -84,7 +93,6 @@ final class Disasters {
         List<Server> sound =
                 lost.stream().filter(server -> server.hasRun && !server.isLost).toList();
         for (Server server : lost) {
-            server.kill();
             server.isLost = true;
             server.isSupervised = false;
         }
