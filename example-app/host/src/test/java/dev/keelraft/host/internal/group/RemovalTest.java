@@ -6,6 +6,8 @@ import static dev.keelraft.host.fixtures.VirtualHosts.address;
 import static dev.keelraft.host.fixtures.VirtualHosts.upTo;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.RawNode;
+import dev.keelraft.StepResult;
 import dev.keelraft.host.GroupMember;
 import dev.keelraft.host.Health;
 import dev.keelraft.host.MemberRemovedException;
@@ -85,6 +87,25 @@ class RemovalTest {
 
         applied.moveTo(Entry.normal(3, 13, new byte[0]));
         assertThat(applied.awaitsNotice()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void a_removal_does_not_count_while_committed_entries_are_missing(int missing, @TempDir Path directory) {
+        GroupParts parts = new GroupParts(directory);
+        RawNode node = parts.context.node();
+        ConfChange change = ConfChange.of(new ConfChange.Change(ConfChange.ChangeType.REMOVE, GroupParts.SELF));
+        Entry entry = new Entry(2, 11, change.entryType(), change.encode());
+        Message append = new Message(
+                MessageType.APPEND, 8, GroupParts.SELF, 2, new Body.Append(10, 2, 11L + missing, List.of(entry)));
+
+        assertThat(node.step(append)).isEqualTo(StepResult.HANDLED);
+        parts.view.heard(append);
+        assertThat(node.ready().committedEntries()).containsExactly(entry);
+        parts.context.applied().reconfigure(entry, node.applyConfChange(entry).confState(), Optional.of(change));
+
+        assertThat(node.isRemoved()).isTrue();
+        assertThat(new Removal(parts.context, parts.view).isApplied()).isEqualTo(missing == 0);
     }
 
     @Test
