@@ -103,7 +103,8 @@ final class EmptyStart {
             return waits("no initial member has the data of the cluster, and "
                     + (clusterExists ? "the cluster exists already" : "this process is not one of them")
                     + (surroundings.isJoining() ? ", as the file " + DataDirectory.JOINING + " shows" : "")
-                    + ". Add the address of a running member to the list, or restore a backup. " + round.problems());
+                    + ". Add the address of a running member to the list, or restore a backup"
+                    + (round.problems().isEmpty() ? "" : ". No answer from: " + round.problems()));
         }
         Set<Long> processes = new TreeSet<>();
         for (String other : line.initial().values()) {

@@ -72,6 +72,8 @@ final class Joining {
             own.findAddress(round);
             if (joins && own.address.isEmpty()) {
                 notes.waits(line.explainWildcard(round));
+            } else if (joins && round.current().findAny().isEmpty()) {
+                notes.waits("no member that it reaches has a leader. A join needs a running majority of the voters");
             }
             if (continuesAfter(round)) {
                 surroundings.later(Node.PAUSE_MILLIS, this::follow);

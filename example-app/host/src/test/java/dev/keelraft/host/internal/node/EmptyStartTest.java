@@ -92,6 +92,7 @@ class EmptyStartTest {
         startWithEmptyOthers(ONE);
 
         assertWaits("the cluster exists already");
+        assertThat(log.messages).anyMatch(line -> line.endsWith("or restore a backup"));
     }
 
     @Test
@@ -207,6 +208,17 @@ class EmptyStartTest {
         assertThat(node.asked).noneMatch(asked -> InitialMembers.isWildcard(asked.address()));
         assertThat(Stream.of("[::]:7000", "0:1")).allMatch(InitialMembers::isWildcard);
         assertThat(Stream.of("[::1]:7000", "10.0.0.0:1")).noneMatch(InitialMembers::isWildcard);
+    }
+
+    @Test
+    void a_process_that_joins_a_group_without_a_leader_says_so() {
+        node.at(TWO).serves(2, OWN, 2).isCurrent = false;
+        node.start(ONE, 0).awaitOpen();
+        node.hosts.network.run(10_000);
+
+        assertThat(log.messages)
+                .filteredOn(line -> line.contains("needs a running majority"))
+                .hasSize(1);
     }
 
     @Test
