@@ -88,7 +88,7 @@ final class Database {
             file = new StoreFile(directory);
             load();
         } catch (SQLException e) {
-            throw failure("open", e);
+            throw failure("open the database", e);
         }
     }
 
@@ -157,7 +157,7 @@ final class Database {
         try {
             link().run("COMMIT; PRAGMA synchronous = NORMAL; BEGIN IMMEDIATE");
         } catch (SQLException e) {
-            throw new UncheckedIOException(failure("open", e));
+            throw new UncheckedIOException(failure("open the database", e));
         }
     }
 
@@ -374,7 +374,7 @@ final class Database {
                 rows.put(row.getInt(1), requireNonNullElse(row.getBytes(2), new byte[0]));
             }
         } catch (SQLException e) {
-            throw failure("read", e);
+            throw failure("read the database", e);
         }
         return rows;
     }
@@ -464,7 +464,7 @@ final class Database {
             }
 
         } catch (SQLException e) {
-            throw failure("close", e);
+            throw failure("close the database", e);
         }
     }
 

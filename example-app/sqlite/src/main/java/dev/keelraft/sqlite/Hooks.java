@@ -127,7 +127,7 @@ final class Hooks extends StoreHooks {
         try {
             return new Commit(database.file().readers.open(), committedVersion);
         } catch (SQLException e) {
-            throw database.failure("read", e);
+            throw database.failure("read the database", e);
         }
     }
 
