@@ -89,8 +89,7 @@ final class Replacements {
 
     /** Returns whether {@link #renew} may begin: the group can spare a voter, and all members would detect its new disk. */
     boolean canRenew() {
-        ConfigurationHistory history = cluster.safetyChecker().configurations();
-        ConfState members = history.newest();
+        ConfState members = cluster.safetyChecker().configurations().newest();
         return replacing == null
                 && !members.isJoint()
                 && members.voters().size() >= 3
@@ -100,9 +99,7 @@ final class Replacements {
                 && cluster.memberList().stream().noneMatch(cluster.removals()::runsOn)
                 && cluster.memberList().stream()
                         .filter(member -> Members.names(members, member.id()))
-                        .allMatch(member ->
-                                member.expectedLog().durable().hardState().commit() >= history.newestIndex()
-                                        && !hasOpenChange(member));
+                        .allMatch(member -> knowsMembers(member) && !hasOpenChange(member));
     }
 
     /**
@@ -234,7 +231,14 @@ final class Replacements {
                 return false;
             }
         }
-        return true;
+        // If only the lost disk has the commit of the last change, the others still count by the members before it.
+        return cluster.memberList().stream()
+                .anyMatch(member -> member != lost && members.voters().contains(member.id()) && knowsMembers(member));
+    }
+
+    private boolean knowsMembers(SimulatedMember member) {
+        return member.expectedLog().durable().hardState().commit()
+                >= cluster.safetyChecker().configurations().newestIndex();
     }
 
     private boolean hasOpenChange(SimulatedMember member) {

@@ -51,6 +51,12 @@ class SimulationTest {
     }
 
     @Test
+    void the_only_disk_with_the_commit_of_a_promotion_is_not_replaced() {
+        long seed = 1087482972915L;
+        assertThat(Simulation.run(options(seed), seed).violation()).isEmpty();
+    }
+
+    @Test
     void the_same_seed_is_the_same_life() {
         for (long seed = 1; seed <= 5; seed++) {
             Report once = Simulation.run(options(seed), seed);
