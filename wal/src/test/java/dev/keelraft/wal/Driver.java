@@ -1,6 +1,7 @@
 package dev.keelraft.wal;
 
 import dev.keelraft.Readys;
+import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.EntryType;
@@ -359,9 +360,18 @@ final class Driver {
             byte[] data = new byte[bytes];
             payloads.nextBytes(data);
             EntryType type = ENTRY_TYPES.get(payloads.nextInt(3));
-            entries.add(new Entry(term, firstIndex + i, type, data));
+            Entry entry = new Entry(term, firstIndex + i, type, data);
+            entries.add(namesFirstMember(entry) ? Entry.normal(term, entry.index(), data) : entry);
         }
         return entries;
+    }
+
+    /* Random bytes can read as a bootstrap, and the log would then refuse a snapshot with MEMBERS. */
+    private static boolean namesFirstMember(Entry entry) {
+        return entry.index() == 1
+                && ConfChange.decode(entry).stream()
+                        .flatMap(change -> change.changes().stream())
+                        .anyMatch(change -> change.nodeId() != 0);
     }
 
     /** Saves a snapshot of the application's state at an index. */
