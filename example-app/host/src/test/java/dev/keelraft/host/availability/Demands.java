@@ -276,7 +276,7 @@ final class Demands {
         return isTrue ? Optional.empty() : Optional.of("this state has no cause");
     }
 
-    /* It must know the address of a member, and both must know the question. */
+    /* It must know the address of a member, and both must know the question. A member with a new directory is no witness. */
     private boolean canLearnOfRemoval(Place place, RaftGroup<?> group) {
         List<Long> known = Stream.concat(group.status().members().stream(), group.replicas().stream())
                 .map(GroupMember::id)
@@ -289,7 +289,8 @@ final class Demands {
                         .anyMatch(other -> known.contains(other.id)
                                 && !other.isOldRelease
                                 && areLinked(place.server, other)
-                                && mustServe(new Place(other, place.history)));
+                                && mustServe(new Place(other, place.history))
+                                && !new Logs(run).knowsEarlierDisk(place.server, other, place.history));
     }
 
     private Optional<String> untruthOf(List<Health.Follower> followers, Place place, long commit) {

@@ -163,6 +163,17 @@ final class Logs {
                 .allMatch(members -> members.incarnation(server.id) != 0);
     }
 
+    /** Returns whether a process has another incarnation for a member than that member has for itself. */
+    boolean knowsEarlierDisk(Server server, Server member, History history) {
+        return Stream.of(server, member)
+                        .flatMap(each -> Stream.ofNullable(of(history).get(each.id)))
+                        .mapToLong(log -> log.current().iterator().next().incarnation(member.id))
+                        .filter(incarnation -> incarnation != 0)
+                        .distinct()
+                        .count()
+                > 1;
+    }
+
     /** Returns whether a process is a voter in all that its own log says about a group. */
     boolean votes(Server server, History history) {
         Log log = of(history).get(server.id);
