@@ -64,7 +64,7 @@ final class Disasters {
         run.note("the members " + idsOf(lost) + " are lost");
         lost.forEach(Server::kill);
         // A killed member may forget the last commits, and with them the incarnation of another member.
-        Logs stored = run.logs();
+        Logs stored = new Logs(run);
         List<Server> returning = lose(lost, logs);
         survivors.forEach(Server::kill);
         run.pass(dice.between(0, 5_000));
