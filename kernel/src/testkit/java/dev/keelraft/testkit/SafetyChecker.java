@@ -507,6 +507,10 @@ final class SafetyChecker {
 
     /** Checks that all snapshots at the same index are equal. */
     void snapshot(Snapshot snapshot) {
+        if (snapshot.index() < founders) {
+            // The data may list the members. A founder knows them all at once, but one by one after a restart.
+            return;
+        }
         byte[] known = snapshots.putIfAbsent(snapshot.index(), snapshot.data());
         if (known != null && !Arrays.equals(known, snapshot.data())) {
             throw new Violation(
