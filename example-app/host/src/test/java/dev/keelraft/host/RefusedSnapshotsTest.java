@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.fixtures.VirtualMembers;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -38,5 +41,19 @@ class RefusedSnapshotsTest {
 
         assertThat(members.group(follower).installedSnapshots()).isOne();
         assertThat(members.group(follower).status().appliedIndex()).isGreaterThanOrEqualTo(last);
+    }
+
+    @Test
+    void a_snapshot_names_the_directory_of_its_sender_so_that_another_cluster_can_refuse_it() {
+        List<Long> incarnations = new ArrayList<>();
+        members.network.watchSnapshots((message, group) -> incarnations.add(message.incarnation()));
+        long leader = members.leader();
+        members.network.isolate(members.follower());
+        IntStream.range(0, 30).forEach(any -> members.write(leader, "x".repeat(100)));
+
+        members.network.heal();
+        members.network.run(4 * ELECTION_MILLIS);
+
+        assertThat(incarnations).isNotEmpty().doesNotContain(0L);
     }
 }

@@ -56,6 +56,7 @@ final class Strangers {
             case OTHER_SPELLING -> replaceWithOtherSpelling();
             case ROLLING_UPGRADE -> upgradeOneByOne();
             case UPGRADE_WHILE_CALLED -> upgradeWhileCalled();
+            case UPGRADE_BESIDE_IDLE_TWIN -> upgradeBesideIdleTwin();
         }
         run.finish();
     }
@@ -316,6 +317,21 @@ final class Strangers {
             cluster.startAll();
         }
         exchangePlaces(second);
+    }
+
+    /** The groups of the other cluster are quiescent, and their logs often end at the same index and term. */
+    private void upgradeBesideIdleTwin() {
+        Installation second = runningSecond();
+        first.fleet.pass(15_000);
+        first.dropIdentity();
+        Pod left = run.any(second.pods);
+        Pod stranger = counterpart(first, left);
+        run.occupy(first, stranger, run.vacate(second, left));
+        first.start(stranger);
+        first.fleet.pass(dice.between(0, 5_000));
+        run.disturb(List.of(left));
+        second.requireService(second.without(left));
+        first.requireService(first.pods);
     }
 
     private void replaceWithOtherSpelling() {

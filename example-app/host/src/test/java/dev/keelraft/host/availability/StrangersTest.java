@@ -2,6 +2,8 @@ package dev.keelraft.host.availability;
 
 import dev.keelraft.host.fixtures.Fleet;
 import dev.keelraft.host.fixtures.QuietHosts;
+import dev.keelraft.host.internal.quiescence.Quiescence;
+import dev.keelraft.testkit.Dice;
 import dev.keelraft.testsupport.Sampled;
 import dev.keelraft.testsupport.Seeds;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -33,11 +35,14 @@ class StrangersTest {
         ADDRESSES_ROTATE,
         OTHER_SPELLING,
         ROLLING_UPGRADE,
-        UPGRADE_WHILE_CALLED
+        UPGRADE_WHILE_CALLED,
+        UPGRADE_BESIDE_IDLE_TWIN
     }
 
     @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SOLE_FOUNDER_WHILE_CALLED")
+    @EnumSource(
+            mode = EnumSource.Mode.EXCLUDE,
+            names = {"SOLE_FOUNDER_WHILE_CALLED", "UPGRADE_BESIDE_IDLE_TWIN"})
     void nodes_keep_their_data_and_serve(Story story) {
         simulate(story, false);
     }
@@ -58,6 +63,10 @@ class StrangersTest {
                 Seeds.of(1, 20),
                 salt,
                 (fleet, dice) ->
-                        new Strangers(new StrangersRun(fleet, dice, isPlain ? dice.between(1, 3) : 0)).play(story));
+                        new Strangers(new StrangersRun(fleet, dice, isPlain ? groupsFor(story, dice) : 0)).play(story));
+    }
+
+    private static int groupsFor(Story story, Dice dice) {
+        return story == Story.UPGRADE_BESIDE_IDLE_TWIN ? Quiescence.Limits.USUAL.fewest() : dice.between(1, 3);
     }
 }

@@ -96,6 +96,11 @@ public final class Bootstrapper {
         return !waits() && histories.admits(snapshot);
     }
 
+    /** See {@link OtherHistories#knowsSenderOf}. Any thread. */
+    public boolean knowsSenderOf(Message snapshot) {
+        return histories.knowsSenderOf(snapshot);
+    }
+
     /** Returns whether this leader has yet to mark the group with the identity of the cluster. */
     boolean isMarking() {
         return view.leads()

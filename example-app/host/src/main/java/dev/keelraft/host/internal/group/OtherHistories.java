@@ -9,6 +9,7 @@ import dev.keelraft.host.internal.protocol.BootstrapAnswer;
 import dev.keelraft.host.internal.protocol.BootstrapAnswer.Knowledge;
 import dev.keelraft.host.internal.protocol.BootstrapQuestion;
 import dev.keelraft.host.internal.protocol.ClusterIdentity;
+import dev.keelraft.host.internal.protocol.Greeting;
 import dev.keelraft.host.internal.state.AppliedState;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.ConfState;
@@ -28,15 +29,21 @@ final class OtherHistories {
     /** A sole founder has no member to ask. For so many election timeouts, it listens for one that knows its id. */
     private static final int LISTENING_TIMEOUTS = 10;
 
-    /** After so many election timeouts, a member that has not answered is believed: release 0.2.0 never answers. */
+    /** After so many election timeouts, a member that may be unable to answer is believed. */
     private static final int ASKING_TIMEOUTS = 3;
 
     /** A directory that the group does not know, and what its member has said about this one. */
     private record Doubt(long incarnation, long sinceNanos, Knowledge answer) {}
 
+    /** The sender of an append or a heartbeat. */
+    private record Leader(long member, long term, long incarnation) {
+        static final Leader NONE = new Leader(NodeId.NONE, 0, 0);
+    }
+
     private final GroupContext context;
     private final GroupView view;
     private Map<Long, Doubt> doubts = Map.of();
+    private volatile Leader admitted = Leader.NONE;
 
     /** Whether this member was started as the only founder, and has a log. */
     private boolean isSoleFounder;
@@ -80,6 +87,10 @@ final class OtherHistories {
 
     /** Returns whether a message may go to the kernel. */
     boolean admits(Message message) {
+        if (message.type() == MessageType.INSTALL_SNAPSHOT) {
+            // It has passed knowsSenderOf before its first byte.
+            return fitsSoleVoter(message);
+        }
         long known = context.applied().confState().incarnation(message.from());
         boolean isKnown = known != 0 && known == message.incarnation();
         // The kernel counts no vote or acknowledgement of a directory that it does not know.
@@ -97,10 +108,39 @@ final class OtherHistories {
                 && context.host().greetings().hasUnknownRescue(message.from())) {
             return false;
         }
-        if (isKnown || message.type() == MessageType.APPEND || message.type() == MessageType.HEARTBEAT) {
+        boolean isFromLeader = message.type() == MessageType.APPEND || message.type() == MessageType.HEARTBEAT;
+        if (isKnown || isFromLeader) {
             context.host().greetings().identity().sharesHistoryWith(message.from());
         }
+        if (isFromLeader) {
+            noteLeader(message);
+        }
         return true;
+    }
+
+    /* The heartbeat that stands in for a quiescent leader has no incarnation. */
+    private void noteLeader(Message message) {
+        Leader last = admitted;
+        if (message.term() != last.term
+                || message.from() != last.member
+                || (message.incarnation() != 0 && message.incarnation() != last.incarnation)) {
+            admitted = new Leader(message.from(), message.term(), message.incarnation());
+        }
+    }
+
+    /**
+     * Returns whether a snapshot comes from a directory that the group knows, or from the leader that was admitted last.
+     * A snapshot has its own connection, so the greeting and the answers under its sender's id may be those of another
+     * process. Any thread.
+     */
+    boolean knowsSenderOf(Message snapshot) {
+        Leader last = admitted;
+        if (snapshot.incarnation() == 0) {
+            // Releases up to 0.5.0 may leave it out of this message.
+            return context.incarnation() == 0 || (snapshot.from() == last.member && snapshot.term() == last.term);
+        }
+        return snapshot.incarnation() == last.incarnation
+                || snapshot.incarnation() == context.applied().confState().incarnation(snapshot.from());
     }
 
     private boolean fitsSoleVoter(Message message) {
@@ -137,19 +177,26 @@ final class OtherHistories {
                 || (applied.hasMember(message.from()) && (known == 0 || known == message.incarnation()))
                 || !context.host().greetings().isUnproven(message.from())
                 || context.storage().term(last) <= 1
-                || knowsThisDirectory(message.from(), message.incarnation());
+                || knowsThisDirectory(message);
     }
 
     /* The member may have been added while this one was away. Then it has this member, with this directory. */
-    private boolean knowsThisDirectory(long member, long incarnation) {
+    private boolean knowsThisDirectory(Message message) {
+        long member = message.from();
+        long incarnation = message.incarnation();
         Doubt doubt = doubts.get(member);
         if (doubt == null || doubt.incarnation != incarnation) {
             doubt = new Doubt(incarnation, context.host().clock().nanos(), Knowledge.HAS_DATA);
             doubts = new HashMap<>(doubts);
             doubts.put(member, doubt);
         }
+        // Release 0.2.0 never answers. A candidate may be unable to, until a leader lets it apply its log.
+        boolean maySayNothing = message.body() instanceof Body.Vote
+                || context.host().greetings().of(member).equals(Greeting.NONE);
         if (doubt.answer == Knowledge.AWAITS_YOU
-                || (doubt.answer == Knowledge.HAS_DATA && havePassed(ASKING_TIMEOUTS, doubt.sinceNanos))) {
+                || (maySayNothing
+                        && doubt.answer == Knowledge.HAS_DATA
+                        && havePassed(ASKING_TIMEOUTS, doubt.sinceNanos))) {
             return true;
         }
         ask(member, incarnation);

@@ -269,7 +269,8 @@ final class SnapshotTransfers {
                 context.member(),
                 member,
                 view.leaderTerm(),
-                new Body.InstallSnapshot(stored.snapshot()));
+                new Body.InstallSnapshot(stored.snapshot()),
+                context.incarnation());
         try {
             FileChannel channel = context.host().files().open(stored.file());
             sending.removeIf(earlier -> !earlier.isOpen());

@@ -231,6 +231,9 @@ public final class InboundHandler implements TransportHandler {
         if (receiver == null || receiver.driver().ended().isDone()) {
             throw new IOException("this member has no group " + group);
         }
+        if (!receiver.driver().bootstrapper().knowsSenderOf(message)) {
+            throw new IOException("this member has not accepted the sender as the leader of group " + group);
+        }
         if (stuck.contains(group) || !receiving.compareAndSet(null, receiver)) {
             throw new BusyException("the member is receiving another snapshot");
         }

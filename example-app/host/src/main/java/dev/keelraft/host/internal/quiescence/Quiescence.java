@@ -580,7 +580,10 @@ public final class Quiescence implements PeerMonitor.Listener {
             case LEADS -> {
                 boolean isAsked = group.view().leader() == NodeId.NONE
                         || (group.view().leader() == member && !group.isQuiescent());
-                if (isAsked && group.lastIndex() == news.index()) {
+                if (isAsked && group.doubts(member)) {
+                    // The leader wakes for an empty log. Its own heartbeats then show its incarnation.
+                    peers.send(member, new News(Kind.SEEKS, group.id(), 0, 0));
+                } else if (isAsked && group.lastIndex() == news.index()) {
                     if (group.follows(member, news.term(), news.index()) && group.tryToQuiesce()) {
                         group.saveMemory();
                     }

@@ -274,6 +274,11 @@ public final class QuiescibleGroup {
 
     // What the kernel hears
 
+    /** Returns whether a process may belong to another cluster, whose log can end at the same index and term. */
+    boolean doubts(long member) {
+        return context.host().greetings().isUnproven(member);
+    }
+
     /** Stands in for a heartbeat of a quiescent leader, whose process has said that it leads. This wakes no group. */
     void follow(long leader, long term) {
         Body.Heartbeat heartbeat = new Body.Heartbeat(0, new byte[0]);

@@ -6,21 +6,33 @@ import static dev.keelraft.host.internal.group.GroupParts.TERM;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.fixtures.QuietHosts;
+import dev.keelraft.host.internal.member.GroupContext;
+import dev.keelraft.host.internal.protocol.BootstrapAnswer;
+import dev.keelraft.host.internal.protocol.ClusterIdentity;
+import dev.keelraft.host.internal.protocol.Greeting;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
+import dev.keelraft.model.Snapshot;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which messages of a later term reach the kernel of the only voter. */
+/** Which messages of a later term reach the kernel. */
 @ExtendWith(QuietHosts.class)
 class OtherHistoriesTest {
     private static final long DEMOTED = 8;
     private static final long REMOVED = 9;
+
+    /** A leader that the group does not list, and its incarnation. */
+    private static final long UNKNOWN = 10;
+
+    private static final long DIRECTORY = 77;
 
     @Test
     void the_only_voter_hears_the_term_of_a_learner_that_has_missed_its_demotion(@TempDir Path directory) {
@@ -32,6 +44,71 @@ class OtherHistoriesTest {
         assertThat(histories.admits(voteRequest(DEMOTED, false))).isTrue();
         assertThat(histories.admits(voteRequest(DEMOTED, true))).isFalse();
         assertThat(histories.admits(voteRequest(REMOVED, false))).isFalse();
+    }
+
+    @Test
+    void a_snapshot_must_come_from_the_admitted_leader(@TempDir Path directory) {
+        GroupParts parts = new GroupParts(directory);
+        OtherHistories histories = withHistory(parts);
+        assertThat(histories.knowsSenderOf(snapshot(TERM + 1, DIRECTORY))).isFalse();
+        assertThat(histories.knowsSenderOf(snapshot(TERM + 1, 0))).isFalse();
+
+        assertThat(histories.admits(heartbeat())).isTrue();
+
+        assertThat(histories.knowsSenderOf(snapshot(TERM + 1, DIRECTORY))).isTrue();
+        assertThat(histories.knowsSenderOf(snapshot(TERM + 1, DIRECTORY + 1))).isFalse();
+        assertThat(histories.knowsSenderOf(snapshot(TERM + 1, 0)))
+                .as("an earlier release")
+                .isTrue();
+        assertThat(histories.knowsSenderOf(snapshot(TERM + 2, 0))).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_lost_answer_admits_only_a_leader_of_an_earlier_release(boolean isEarlier, @TempDir Path directory) {
+        GroupParts parts = new GroupParts(directory);
+        OtherHistories histories = withHistory(parts);
+        parts.context
+                .host()
+                .greetings()
+                .heard(UNKNOWN, isEarlier ? Greeting.NONE : Greeting.of(ClusterIdentity.NONE, 1));
+        assertThat(histories.admits(heartbeat())).isFalse();
+
+        parts.pass(4 * GroupParts.ELECTION);
+        assertThat(histories.admits(heartbeat())).isEqualTo(isEarlier);
+
+        histories.heard(new BootstrapAnswer(UNKNOWN, SELF, BootstrapAnswer.Knowledge.AWAITS_YOU, DIRECTORY, 0));
+        assertThat(histories.admits(heartbeat())).isTrue();
+    }
+
+    /** Returns the guard of a member with an incarnation, whose log has an entry of a leader. */
+    private static OtherHistories withHistory(GroupParts parts) {
+        for (int i = 0; i < 30; i++) {
+            parts.member.tick();
+        }
+        GroupContext plain = parts.context;
+        return new OtherHistories(
+                new GroupContext(
+                        plain.group(),
+                        1,
+                        plain.host(),
+                        plain.loop(),
+                        parts,
+                        plain.node(),
+                        plain.storage(),
+                        plain.applied()),
+                parts.view);
+    }
+
+    private static Message heartbeat() {
+        return new Message(
+                MessageType.HEARTBEAT, UNKNOWN, SELF, TERM + 1, new Body.Heartbeat(0, new byte[0]), DIRECTORY);
+    }
+
+    private static Message snapshot(long term, long incarnation) {
+        Snapshot snapshot = new Snapshot(APPLIED + 1, term, ConfState.of(List.of(SELF, UNKNOWN)), new byte[0]);
+        return new Message(
+                MessageType.INSTALL_SNAPSHOT, UNKNOWN, SELF, term, new Body.InstallSnapshot(snapshot), incarnation);
     }
 
     private static Message voteRequest(long from, boolean isTransfer) {

@@ -218,6 +218,16 @@ class InboundHandlerTest {
     // Snapshots
 
     @Test
+    void a_snapshot_of_an_unknown_directory_is_refused_before_its_first_byte() throws IOException {
+        Message message = new Message(
+                MessageType.INSTALL_SNAPSHOT, 9, SingleMember.ID, 1, new Body.InstallSnapshot(snapshot), 77);
+        assertThatThrownBy(() -> inbound().receiveSnapshot(SingleMember.GROUP, message, bytes.length))
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining("has not accepted the sender as the leader");
+        receive().abort();
+    }
+
+    @Test
     void one_snapshot_is_received_at_a_time() throws IOException {
         SnapshotSink first = receive();
         assertThatThrownBy(this::receive).isInstanceOf(IOException.class).hasMessageContaining("another snapshot");
