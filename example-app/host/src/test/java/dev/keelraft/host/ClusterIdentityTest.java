@@ -75,6 +75,39 @@ class ClusterIdentityTest {
     }
 
     @Test
+    void a_founder_with_a_proposed_identity_refuses_a_caller_that_its_addresses_do_not_lead_to() {
+        hosts.startDiary(1, 3);
+        hosts.startDiary(2, 3);
+        hosts.until(() -> !identityOf(1).isNone());
+        assertThat(identityOf(1).settled().isNone()).isTrue();
+        assertRefusesCaller(1);
+
+        hosts.kill(1);
+        hosts.kill(2);
+        hosts.startDiary(1, 3);
+        assertRefusesCaller(1);
+    }
+
+    @Test
+    void a_founder_that_restarts_before_the_first_election_refuses_such_a_caller_too() {
+        hosts.network.drop(message -> message.type() == MessageType.PRE_VOTE);
+        RaftGroup<Diary> group = hosts.startDiary(1, 3);
+        hosts.startDiary(2, 3);
+        hosts.until(() -> group.status().appliedIndex() == 3);
+
+        hosts.close(1);
+        hosts.startDiary(1, 3);
+
+        assertRefusesCaller(1);
+    }
+
+    private void assertRefusesCaller(long id) {
+        Greeting stranger = Greeting.of(ClusterIdentity.of(new Mark(GROUP, 0, 77, true)), 1);
+        assertThatThrownBy(() -> HostAccess.partsOf(hosts.host(id)).greetings().check(3, stranger, true))
+                .hasMessageContaining("its own addresses lead to none");
+    }
+
+    @Test
     @Sampled
     void members_that_lose_their_power_while_they_draw_it_never_refuse_each_other() {
         Seeds.of(5, 100).forEach(seed -> {

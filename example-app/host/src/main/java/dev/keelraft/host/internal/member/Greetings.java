@@ -8,6 +8,7 @@ import dev.keelraft.host.internal.protocol.ClusterIdentity;
 import dev.keelraft.host.internal.protocol.Greeting;
 import dev.keelraft.host.internal.threads.Ids;
 import dev.keelraft.wal.Wal;
+import dev.keelraft.wal.WalStorage;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -41,8 +42,10 @@ public final class Greetings {
     private volatile long ticks;
     private volatile boolean isEnding;
 
-    // For a host that has started without data.
     private final boolean wasEmpty;
+
+    // For a host whose logs may be too short to tell its cluster from another one.
+    private final boolean wasNew;
     private volatile ClusterIdentity listed = ClusterIdentity.NONE;
     private volatile boolean hasList;
     private volatile long calledUntil;
@@ -58,6 +61,14 @@ public final class Greetings {
         this.claims = new Claims(parts.transport);
         this.wasEmpty =
                 wal.groups().stream().allMatch(group -> wal.recovered(group).lastIndex() == 0);
+        this.wasNew = wasEmpty
+                || (!identity.durable().isNone() && identity.durable().settled().isNone())
+                || wal.groups().stream().map(wal::storage).anyMatch(Greetings::hasOnlyFounders);
+    }
+
+    /* The first leader has term 2. */
+    private static boolean hasOnlyFounders(WalStorage log) {
+        return log.term(log.lastIndex()) == 1;
     }
 
     public OwnIdentity identity() {
@@ -119,21 +130,23 @@ public final class Greetings {
         } else {
             copies.clear(member);
         }
-        if (wasEmpty
-                && identity.durable().isNone()
+        // An identity that is only proposed excludes no other one.
+        if (wasNew
+                && own.identity().settled().isNone()
+                && !own.identity().matches(other.identity())
                 && !other.identity().settled().isNone()) {
             refuseUnlisted(member, other.identity(), isIncoming);
         }
     }
 
-    /* Any cluster may call an address that was once its own. Only the list says which cluster an empty member is for. */
+    /* Any cluster may call an address that was once its own. Only the list says which cluster a new member is for. */
     private void refuseUnlisted(long member, ClusterIdentity other, boolean isIncoming) throws IOException {
         if (!isIncoming) {
             listed = other;
         } else if (hasList && !listed.matches(other)) {
             calledUntil = ticks + (long) CALLING_TIMEOUTS * electionTicks;
             throw new IOException("member " + Ids.text(member) + " has the identity " + other + ". Member "
-                    + Ids.text(self) + " is empty, and its own addresses lead to " + listed
+                    + Ids.text(self) + " is new, and its own addresses lead to " + listed
                     + " so far. If this lasts, give it the address of a running member");
         }
     }
