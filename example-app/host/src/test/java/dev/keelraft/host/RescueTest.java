@@ -11,7 +11,9 @@ import dev.keelraft.host.fixtures.ScriptedStore;
 import dev.keelraft.host.fixtures.TcpMembers;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.host.fixtures.VirtualMembers;
+import dev.keelraft.host.internal.disk.IdentityFile;
 import dev.keelraft.host.internal.disk.StoreDirectories;
+import dev.keelraft.host.internal.protocol.ClusterIdentity;
 import dev.keelraft.host.internal.protocol.Report;
 import dev.keelraft.host.internal.state.LogEnd;
 import dev.keelraft.host.internal.state.LogEnds;
@@ -80,6 +82,22 @@ class RescueTest {
     }
 
     @Test
+    void a_rescuer_that_has_missed_the_identity_takes_it_from_the_reports() {
+        VirtualMembers members = five();
+        members.withLog(5, wal -> Files.deleteIfExists(members.directory(5).resolve(IdentityFile.NAME)));
+        LogEnds[] reports = {report(members, 1), report(members, 5)};
+        LogEnds asEarlierReleasesRead = LogEnds.parse(reports[0].toString().replaceAll("identity .*", ""));
+
+        String plan = rescue(members, 5, Set.of(2L, 3L, 4L), reports);
+
+        assertThat(report(members, 5).identity())
+                .isEqualTo(reports[0].identity())
+                .isNotEqualTo(ClusterIdentity.NONE);
+        assertThat(rescue(members, 1, Set.of(2L, 3L, 4L), asEarlierReleasesRead, reports[1]))
+                .startsWith(plan.substring(0, plan.indexOf(':')));
+    }
+
+    @Test
     void of_two_remaining_members_only_the_one_with_the_longer_log_rescues() {
         VirtualMembers members = five();
         Set<Long> lost = Set.of(2L, 3L, 4L);
@@ -87,7 +105,7 @@ class RescueTest {
 
         assertThatThrownBy(() -> rescue(members, 1, lost, reports[0]))
                 .hasMessageContaining("needs the Rescue.report of the members [5]");
-        LogEnds old = new LogEnds(reports[1].cluster(), 5, List.of(), reports[0].groups());
+        LogEnds old = new LogEnds(reports[1].cluster(), 5, List.of(), reports[0].groups(), ClusterIdentity.NONE);
         assertThatThrownBy(() -> rescue(members, 5, lost, reports[0], old))
                 .hasMessageContaining("has changed since the report");
         assertThat(rescue(members, 1, lost, reports)).contains("member 5 rescues it");
@@ -387,7 +405,12 @@ class RescueTest {
         LogEnd.Members plain = new LogEnd.Members(List.of(1L, 2L), List.of(), List.of());
         LogEnd end =
                 new LogEnd(3, 20, 30, new TreeMap<>(Map.of(3L, 2L, 25L, 4L)), joint, plain, Report.Condition.NO_STATE);
-        LogEnds report = new LogEnds(-5, -7, List.of(8L, 9L), Map.of(1L, end, -2L, end));
+        LogEnds report = new LogEnds(
+                -5,
+                -7,
+                List.of(8L, 9L),
+                Map.of(1L, end, -2L, end),
+                ClusterIdentity.of(new ClusterIdentity.Mark(-2, 0, -3, true)));
         String text = report.toString();
 
         assertThat(LogEnds.parse(

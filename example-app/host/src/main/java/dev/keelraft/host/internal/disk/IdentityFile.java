@@ -22,6 +22,7 @@ import java.util.function.Predicate;
  */
 public final class IdentityFile {
     public static final String NAME = "cluster-identity";
+    public static final String MARK = "\\p{XDigit}{16} -?\\d+ -?\\d+ (settled|proposed)";
 
     private static final String PEER = "peer ";
 
@@ -74,8 +75,15 @@ public final class IdentityFile {
                 : Content.NONE;
     }
 
-    private static Mark markOf(String line) {
-        if (!line.matches("\\p{XDigit}{16} -?\\d+ -?\\d+ (settled|proposed)")) {
+    /** Returns the line for a mark, which matches {@link #MARK}. */
+    public static String lineOf(Mark mark) {
+        return HexFormat.of().toHexDigits(mark.number()) + " " + mark.group() + " " + mark.soleVoter()
+                + (mark.isSettled() ? " settled" : " proposed");
+    }
+
+    /** Reads the text of {@link #lineOf}. */
+    public static Mark markOf(String line) {
+        if (!line.matches(MARK)) {
             throw new IllegalArgumentException(line);
         }
         String[] words = line.split(" ", -1);
@@ -90,8 +98,7 @@ public final class IdentityFile {
     public static void write(Wal wal, ClusterIdentity identity, Set<Long> peers) throws IOException {
         StringBuilder text = new StringBuilder(headOf(wal.identity()) + directoryOf(wal) + "\n");
         for (Mark mark : identity.marks()) {
-            text.append(HexFormat.of().toHexDigits(mark.number()) + " " + mark.group() + " " + mark.soleVoter()
-                    + (mark.isSettled() ? " settled\n" : " proposed\n"));
+            text.append(lineOf(mark)).append('\n');
         }
         peers.stream().sorted().forEach(peer -> text.append(PEER + Long.toUnsignedString(peer) + "\n"));
         TextFile.write(StoreDirectories.dataOf(wal), NAME, text.toString());

@@ -1,7 +1,9 @@
 package dev.keelraft.host.internal.state;
 
+import dev.keelraft.host.internal.disk.IdentityFile;
 import dev.keelraft.host.internal.disk.KnownGroups;
 import dev.keelraft.host.internal.disk.LostMembers;
+import dev.keelraft.host.internal.protocol.ClusterIdentity;
 import dev.keelraft.wal.Wal;
 import java.io.IOException;
 import java.util.List;
@@ -17,12 +19,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param givenUp the members that earlier rescues have given up
  * @param groups by their ids
+ * @param identity the settled marks of the member; none in a report of release 0.5.0 or earlier
  */
 /* Release 0.3.0 must not understand this text: it would make another plan from it. */
-public record LogEnds(long cluster, long member, List<Long> givenUp, Map<Long, LogEnd> groups) {
+public record LogEnds(
+        long cluster, long member, List<Long> givenUp, Map<Long, LogEnd> groups, ClusterIdentity identity) {
     private static final Pattern HEAD = Pattern.compile(
             "report of member (\\d{1,20}) in cluster (-?\\d{1,19}), given up \\[([\\d, ]*)\\], groups: (\\d{1,9})\\.");
     private static final Pattern GROUP = Pattern.compile("group (-?\\d{1,19}): " + LogEnd.TEXT + "\\.");
+    private static final Pattern MARK = Pattern.compile("identity (" + IdentityFile.MARK + ")\\.");
     private static final Pattern OLD_HEAD = Pattern.compile("member (\\d+) of cluster -?\\d+, groups: ");
 
     /** Reads the ends of a log that no host uses. It leaves out the groups that a start would refuse. */
@@ -36,7 +41,11 @@ public record LogEnds(long cluster, long member, List<Long> givenUp, Map<Long, L
             }
         }
         return new LogEnds(
-                wal.identity().clusterId(), wal.identity().memberId(), List.copyOf(LostMembers.of(wal)), groups);
+                wal.identity().clusterId(),
+                wal.identity().memberId(),
+                List.copyOf(LostMembers.of(wal)),
+                groups,
+                IdentityFile.read(wal).identity().settled());
     }
 
     /** Reads the text of {@link #toString}, with any white space, and with anything around it. */
@@ -62,7 +71,11 @@ public record LogEnds(long cluster, long member, List<Long> givenUp, Map<Long, L
                     Long.parseLong(head.group(2)),
                     Long.parseUnsignedLong(head.group(1)),
                     LogEnd.idsIn(head.group(3)),
-                    groups);
+                    groups,
+                    new ClusterIdentity(MARK.matcher(text)
+                            .results()
+                            .map(found -> IdentityFile.markOf(found.group(1)))
+                            .toList()));
         } catch (NumberFormatException e) {
             throw incomplete(text, e);
         }
@@ -75,10 +88,16 @@ public record LogEnds(long cluster, long member, List<Long> givenUp, Map<Long, L
                 cause);
     }
 
+    /** Returns what earlier releases read of this report. */
+    LogEnds withoutIdentity() {
+        return new LogEnds(cluster, member, givenUp, groups, ClusterIdentity.NONE);
+    }
+
     @Override
     public String toString() {
         StringBuilder text = new StringBuilder("report of member " + Long.toUnsignedString(member) + " in cluster "
                 + cluster + ", given up " + LogEnd.textOf(givenUp) + ", groups: " + groups.size() + ".\n");
+        identity.marks().forEach(mark -> text.append("identity " + IdentityFile.lineOf(mark) + ".\n"));
         groups.forEach((group, end) -> text.append("group " + group + ": " + end + ".\n"));
         return text.toString();
     }

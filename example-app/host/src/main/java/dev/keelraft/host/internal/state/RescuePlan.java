@@ -3,8 +3,10 @@ package dev.keelraft.host.internal.state;
 import static dev.keelraft.host.internal.state.LogEnd.textOf;
 
 import dev.keelraft.ForcedConfiguration;
+import dev.keelraft.host.internal.disk.IdentityFile;
 import dev.keelraft.host.internal.disk.KnownGroups;
 import dev.keelraft.host.internal.disk.LostMembers;
+import dev.keelraft.host.internal.protocol.ClusterIdentity;
 import dev.keelraft.host.internal.state.GroupRescue.Decision;
 import dev.keelraft.host.internal.state.GroupRescue.Impossible;
 import dev.keelraft.host.internal.state.GroupRescue.Rescued;
@@ -45,6 +47,7 @@ public final class RescuePlan {
     private final long leastTerm;
     private final String warning;
     private final Map<Long, LogEnds> reports = new TreeMap<>();
+    private final List<ClusterIdentity> identities = new ArrayList<>();
     private final Map<Long, Decision> decisions = new TreeMap<>();
 
     /** Makes the plan for a log that no host uses, and changes nothing. */
@@ -86,8 +89,11 @@ public final class RescuePlan {
                     + report.cluster() + " is not that of a remaining member of cluster " + own.cluster()
                     + ". This rescue or an earlier one gives up the members " + textOf(lost));
         }
-        LogEnds earlier = reports.put(report.member(), report);
-        if (earlier != null && !earlier.equals(report)) {
+        identities.add(report.identity());
+        // The number of the plan must be the same on a member with an earlier release.
+        LogEnds logs = report.withoutIdentity();
+        LogEnds earlier = reports.put(report.member(), logs);
+        if (earlier != null && !earlier.equals(logs)) {
             throw new IllegalArgumentException(
                     "member " + Ids.text(report.member()) + " has two reports: stop it, and take a new one");
         }
@@ -131,6 +137,7 @@ public final class RescuePlan {
         if (!LogEnds.of(wal).equals(own)) {
             throw new IllegalStateException("the log has changed since this plan was made: make a new one");
         }
+        adoptIdentities(wal);
         LostMembers.add(wal, lost);
         decisions.forEach((group, decision) -> {
             if (decision instanceof Rescued rescue && rescue.member() == own.member() && !isDone(group, rescue)) {
@@ -138,6 +145,23 @@ public final class RescuePlan {
                         group, forced(rescue, wal.storage(group).hardState().term()));
             }
         });
+    }
+
+    /*
+     * The voters that remain need not be among the majority that has stored the identity. They would draw a second one,
+     * and the other remaining members would refuse them.
+     */
+    private void adoptIdentities(Wal wal) throws IOException {
+        IdentityFile.Content stored = IdentityFile.read(wal);
+        ClusterIdentity pooled = stored.identity();
+        for (ClusterIdentity reported : identities) {
+            if (!pooled.excludes(reported)) {
+                pooled = pooled.with(reported);
+            }
+        }
+        if (!pooled.equals(stored.identity())) {
+            IdentityFile.write(wal, pooled, stored.peers());
+        }
     }
 
     /*

@@ -2,6 +2,7 @@ package dev.keelraft.host.internal.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.host.internal.protocol.ClusterIdentity;
 import dev.keelraft.host.internal.protocol.Report.Condition;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +19,7 @@ class GroupRescueTest {
     private static LogEnds report(long member, long last) {
         LogEnd log = new LogEnd(
                 0, 8, last, new TreeMap<>(Map.of(1L, 2L)), last < DEMOTION ? BEFORE : AFTER, BEFORE, Condition.SOUND);
-        return new LogEnds(7, member, List.of(), Map.of(1L, log));
+        return new LogEnds(7, member, List.of(), Map.of(1L, log), ClusterIdentity.NONE);
     }
 
     @Test
