@@ -44,6 +44,8 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** How hosts get one identity, and never refuse their own cluster. In virtual time. */
 @ExtendWith(QuietHosts.class)
@@ -80,31 +82,29 @@ class ClusterIdentityTest {
         hosts.startDiary(2, 3);
         hosts.until(() -> !identityOf(1).isNone());
         assertThat(identityOf(1).settled().isNone()).isTrue();
-        assertRefusesCaller(1);
 
-        hosts.kill(1);
-        hosts.kill(2);
-        hosts.startDiary(1, 3);
-        assertRefusesCaller(1);
-    }
-
-    @Test
-    void a_founder_that_restarts_before_the_first_election_refuses_such_a_caller_too() {
-        hosts.network.drop(message -> message.type() == MessageType.PRE_VOTE);
-        RaftGroup<Diary> group = hosts.startDiary(1, 3);
-        hosts.startDiary(2, 3);
-        hosts.until(() -> group.status().appliedIndex() == 3);
-
-        hosts.close(1);
-        hosts.startDiary(1, 3);
-
-        assertRefusesCaller(1);
-    }
-
-    private void assertRefusesCaller(long id) {
         Greeting stranger = Greeting.of(ClusterIdentity.of(new Mark(GROUP, 0, 77, true)), 1);
-        assertThatThrownBy(() -> HostAccess.partsOf(hosts.host(id)).greetings().check(3, stranger, true))
+        assertThatThrownBy(() -> HostAccess.partsOf(hosts.host(1)).greetings().check(3, stranger, true))
                 .hasMessageContaining("its own addresses lead to none");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_waiting_message_is_dropped_if_another_process_takes_the_connection(boolean isTaken) {
+        RaftGroup<Diary> group = hosts.startDiary(1, 2);
+        hosts.startDiary(2, 2);
+        awaitOneIdentity(2);
+        hosts.network.run(ELECTION_MILLIS);
+        hosts.pause(1, 100);
+        hosts.send(new Message(MessageType.HEARTBEAT, 2, 1, 100, new Body.Heartbeat(0, new byte[0])));
+        hosts.network.run(50);
+
+        if (isTaken) {
+            HostAccess.partsOf(hosts.host(1)).greetings().heard(2, Greeting.of(ClusterIdentity.NONE, 1));
+        }
+        hosts.network.run(200);
+
+        assertThat(group.status().term() < 100).isEqualTo(isTaken);
     }
 
     @Test

@@ -61,7 +61,7 @@ final class Forwarding implements Writes.Proposer, Reads.Question {
     @Override
     public void propose(byte[] untimed, Writes.Answer answer) {
         byte[] data = withTime(untimed);
-        if (view.leader() == NodeId.NONE) {
+        if (view.leader() == NodeId.NONE || view.isLeaderReplaced()) {
             answer.attempted(Writes.Attempt.NOT_ACCEPTED);
         } else if (view.leads()) {
             answer.attempted(attemptOf(context.node().propose(data)));
@@ -163,7 +163,7 @@ final class Forwarding implements Writes.Proposer, Reads.Question {
         if (view.leader() == NodeId.NONE || context.disk().isFull()) {
             return false;
         }
-        return view.leads() || context.transport().isReachable(view.leader());
+        return view.leads() || (context.transport().isReachable(view.leader()) && !view.isLeaderReplaced());
     }
 
     @Override

@@ -173,7 +173,7 @@ final class Members implements MemberChanges.Group {
     public void propose(ConfChange change, Consumer<ProposalResult> answer) {
         if (view.leads()) {
             answer.accept(proposeHere(change));
-        } else if (view.leader() != NodeId.NONE) {
+        } else if (view.leader() != NodeId.NONE && !view.isLeaderReplaced()) {
             var unused = context.transport()
                     .propose(
                             context.group(),

@@ -33,7 +33,7 @@ final class OtherHistories {
     private static final int ASKING_TIMEOUTS = 3;
 
     /** A directory that the group does not know, and what its member has said about this one. */
-    private record Doubt(long incarnation, long sinceNanos, Knowledge answer) {}
+    private record Doubt(long incarnation, Greeting greeting, long sinceNanos, Knowledge answer) {}
 
     /** The sender of an append or a heartbeat. */
     private record Leader(long member, long term, long incarnation) {
@@ -171,13 +171,18 @@ final class OtherHistories {
             return false;
         }
         long known = applied.incarnationOf(message.from());
+        boolean isMember = applied.hasMember(message.from());
+        if (message.incarnation() == 0
+                || (isMember && known == message.incarnation())
+                || !context.host().greetings().isUnproven(message.from())) {
+            return true;
+        }
         long last = context.storage().lastIndex();
         // The first leader has term 2, so a log of term 1 has no history yet.
-        return message.incarnation() == 0
-                || (applied.hasMember(message.from()) && (known == 0 || known == message.incarnation()))
-                || !context.host().greetings().isUnproven(message.from())
-                || context.storage().term(last) <= 1
-                || knowsThisDirectory(message);
+        if ((isMember && known == 0) || context.storage().term(last) <= 1) {
+            return context.host().greetings().vouchFor(message.from());
+        }
+        return knowsThisDirectory(message);
     }
 
     /* The member may have been added while this one was away. Then it has this member, with this directory. */
@@ -185,14 +190,17 @@ final class OtherHistories {
         long member = message.from();
         long incarnation = message.incarnation();
         Doubt doubt = doubts.get(member);
-        if (doubt == null || doubt.incarnation != incarnation) {
-            doubt = new Doubt(incarnation, context.host().clock().nanos(), Knowledge.HAS_DATA);
+        if (doubt == null || !isAbout(doubt, member, incarnation)) {
+            doubt = new Doubt(
+                    incarnation,
+                    context.host().greetings().of(member),
+                    context.host().clock().nanos(),
+                    Knowledge.HAS_DATA);
             doubts = new HashMap<>(doubts);
             doubts.put(member, doubt);
         }
         // Release 0.2.0 never answers. A candidate may be unable to, until a leader lets it apply its log.
-        boolean maySayNothing = message.body() instanceof Body.Vote
-                || context.host().greetings().of(member).equals(Greeting.NONE);
+        boolean maySayNothing = message.body() instanceof Body.Vote || doubt.greeting.equals(Greeting.NONE);
         if (doubt.answer == Knowledge.AWAITS_YOU
                 || (maySayNothing
                         && doubt.answer == Knowledge.HAS_DATA
@@ -201,6 +209,11 @@ final class OtherHistories {
         }
         ask(member, incarnation);
         return false;
+    }
+
+    /* The real member may get the question for a stranger with its id, and does know this directory. */
+    private boolean isAbout(Doubt doubt, long member, long incarnation) {
+        return doubt.incarnation == incarnation && !context.host().greetings().isReplaced(member, doubt.greeting);
     }
 
     private void ask(long member, long number) {
@@ -239,8 +252,11 @@ final class OtherHistories {
     /** Takes an answer that has come while the group runs. */
     void heard(BootstrapAnswer answer) {
         Doubt doubt = doubts.get(answer.from());
-        if (doubt != null && doubt.incarnation == answer.number() && answer.knowledge() != Knowledge.HAS_DATA) {
-            doubts.put(answer.from(), new Doubt(doubt.incarnation, doubt.sinceNanos, answer.knowledge()));
+        if (doubt != null
+                && isAbout(doubt, answer.from(), answer.number())
+                && answer.knowledge() != Knowledge.HAS_DATA) {
+            doubts.put(
+                    answer.from(), new Doubt(doubt.incarnation, doubt.greeting, doubt.sinceNanos, answer.knowledge()));
         }
         KnownGroups known = context.host().known();
         long group = context.group();

@@ -142,7 +142,7 @@ public final class InboundHandler implements TransportHandler {
             return false;
         }
         if (own != null) {
-            return received(group, own);
+            return received(group, message.from(), own);
         }
         ScheduledGroup receiver = groups.get(group);
         if (receiver == null) {
@@ -153,14 +153,16 @@ public final class InboundHandler implements TransportHandler {
         if (receiver == null || message.type() == MessageType.PROPOSE) {
             return false;
         }
-        return receiver.inbox().offer(() -> receiver.receive(message), bytesOf(message));
+        return receiver.inbox()
+                .offer(unlessReplaced(message.from(), () -> receiver.receive(message)), bytesOf(message));
     }
 
-    private boolean received(long group, HostMessage message) {
+    private boolean received(long group, long from, HostMessage message) {
         if (message instanceof PeerHeartbeat heartbeat) {
             boolean isTaken = true;
             for (LoopThread loop : loops) {
-                isTaken &= loop.inbox().offer(() -> loop.groups().received(heartbeat), OVERHEAD_BYTES);
+                isTaken &= loop.inbox()
+                        .offer(unlessReplaced(from, () -> loop.groups().received(heartbeat)), OVERHEAD_BYTES);
             }
             return isTaken;
         }
@@ -170,7 +172,18 @@ public final class InboundHandler implements TransportHandler {
         } else if (message instanceof BootstrapAnswer answer && (receiver == null || receiver.isRemoved())) {
             absent.answered(group, answer);
         }
-        return receiver != null && receiver.inbox().offer(() -> receiver.receive(message), OVERHEAD_BYTES);
+        return receiver != null
+                && receiver.inbox().offer(unlessReplaced(from, () -> receiver.receive(message)), OVERHEAD_BYTES);
+    }
+
+    /* The loop thread judges a message by the present greeting under its sender's id, and adopts that identity. */
+    private Inbox.Task unlessReplaced(long sender, Runnable receive) {
+        Greeting greeting = greetings.of(sender);
+        return () -> {
+            if (!greetings.isReplaced(sender, greeting)) {
+                receive.run();
+            }
+        };
     }
 
     private static long bytesOf(Message message) {

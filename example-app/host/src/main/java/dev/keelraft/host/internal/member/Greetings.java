@@ -8,7 +8,6 @@ import dev.keelraft.host.internal.protocol.ClusterIdentity;
 import dev.keelraft.host.internal.protocol.Greeting;
 import dev.keelraft.host.internal.threads.Ids;
 import dev.keelraft.wal.Wal;
-import dev.keelraft.wal.WalStorage;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -44,8 +43,8 @@ public final class Greetings {
 
     private final boolean wasEmpty;
 
-    // For a host whose logs may be too short to tell its cluster from another one.
-    private final boolean wasNew;
+    // For a host whose logs are too short to tell its cluster from another one.
+    private volatile boolean isNew;
     private volatile ClusterIdentity listed = ClusterIdentity.NONE;
     private volatile boolean hasList;
     private volatile long calledUntil;
@@ -61,14 +60,7 @@ public final class Greetings {
         this.claims = new Claims(parts.transport);
         this.wasEmpty =
                 wal.groups().stream().allMatch(group -> wal.recovered(group).lastIndex() == 0);
-        this.wasNew = wasEmpty
-                || (!identity.durable().isNone() && identity.durable().settled().isNone())
-                || wal.groups().stream().map(wal::storage).anyMatch(Greetings::hasOnlyFounders);
-    }
-
-    /* The first leader has term 2. */
-    private static boolean hasOnlyFounders(WalStorage log) {
-        return log.term(log.lastIndex()) == 1;
+        this.isNew = wasEmpty;
     }
 
     public OwnIdentity identity() {
@@ -111,6 +103,15 @@ public final class Greetings {
         return member == self ? own() : heard.getOrDefault(member, Greeting.NONE);
     }
 
+    /**
+     * Returns whether another process has taken a member's connection since {@link #of} returned a greeting, and may be
+     * of another cluster. Until both clusters have identities, two such processes can take turns.
+     */
+    public boolean isReplaced(long member, Greeting earlier) {
+        Greeting now = heard.getOrDefault(member, earlier);
+        return now.process() != earlier.process() && !now.identity().matches(earlier.identity());
+    }
+
     /** See {@code TransportHandler.checkGreeting}. */
     public void check(long member, Greeting other, boolean isIncoming) throws IOException {
         Greeting own = own();
@@ -130,25 +131,41 @@ public final class Greetings {
         } else {
             copies.clear(member);
         }
-        // An identity that is only proposed excludes no other one.
-        if (wasNew
-                && own.identity().settled().isNone()
-                && !own.identity().matches(other.identity())
-                && !other.identity().settled().isNone()) {
-            refuseUnlisted(member, other.identity(), isIncoming);
-        }
+        refuseUnlisted(member, other.identity(), isIncoming);
     }
 
     /* Any cluster may call an address that was once its own. Only the list says which cluster a new member is for. */
     private void refuseUnlisted(long member, ClusterIdentity other, boolean isIncoming) throws IOException {
-        if (!isIncoming) {
+        if (!isIncoming && !other.settled().isNone()) {
             listed = other;
-        } else if (hasList && !listed.matches(other)) {
+        } else if (isNew && isUnlisted(other)) {
             calledUntil = ticks + (long) CALLING_TIMEOUTS * electionTicks;
             throw new IOException("member " + Ids.text(member) + " has the identity " + other + ". Member "
                     + Ids.text(self) + " is new, and its own addresses lead to " + listed
                     + " so far. If this lasts, give it the address of a running member");
         }
+    }
+
+    /* An identity that is only proposed excludes no other one. */
+    private boolean isUnlisted(ClusterIdentity other) {
+        ClusterIdentity own = identity.durable();
+        return hasList
+                && !own.matches(other)
+                && own.settled().isNone()
+                && !other.settled().isNone()
+                && !listed.matches(other);
+    }
+
+    /**
+     * Decides for a group that does not know a member's directory yet. If the answer is false, the next {@link #check}
+     * closes the connection, and this host calls the member at the address in its own list.
+     */
+    public boolean vouchFor(long member) {
+        if (isUnproven(member) && isUnlisted(of(member).identity())) {
+            isNew = true;
+            return false;
+        }
+        return true;
     }
 
     /** Returns whether a cluster calls this empty member, which may have lost its disk. */

@@ -3,6 +3,7 @@ package dev.keelraft.host.internal.member;
 import dev.keelraft.host.GroupMember;
 import dev.keelraft.host.GroupStatus;
 import dev.keelraft.host.internal.disk.DiskSpace;
+import dev.keelraft.host.internal.protocol.Greeting;
 import dev.keelraft.host.internal.threads.Ids;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.HardState;
@@ -65,6 +66,8 @@ public final class GroupView {
 
     /** The highest commit index in the appends of leaders since the start; 0 before the first. */
     private long knownCommit;
+
+    private Greeting leaderGreeting = Greeting.NONE;
 
     /** The end of the log at the start, or the commit index in the first append if that is higher. */
     private long historyEnd;
@@ -182,6 +185,11 @@ public final class GroupView {
         return excuses;
     }
 
+    /** Returns whether a proposal for the leader would reach a process that has not led this member. */
+    public boolean isLeaderReplaced() {
+        return !leads() && context.host().greetings().isReplaced(leader, leaderGreeting);
+    }
+
     /** Returns whether the present tick does not count against the leader. */
     public boolean isLeaderExcused() {
         return slowTicks == context.timing().electionTicks();
@@ -273,6 +281,9 @@ public final class GroupView {
         }
         if (type == MessageType.HEARTBEAT && !wasMember) {
             wasMember = true;
+        }
+        if ((type == MessageType.HEARTBEAT || type == MessageType.APPEND) && message.term() >= term()) {
+            leaderGreeting = context.host().greetings().of(message.from());
         }
         if (type == MessageType.VOTE && phase == Phase.AWAITS_CANDIDATE) {
             phase = Phase.ELECTS;

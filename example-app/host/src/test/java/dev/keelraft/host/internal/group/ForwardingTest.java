@@ -2,6 +2,11 @@ package dev.keelraft.host.internal.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.host.internal.protocol.ClusterIdentity;
+import dev.keelraft.host.internal.protocol.Greeting;
+import dev.keelraft.model.Body;
+import dev.keelraft.model.Message;
+import dev.keelraft.model.MessageType;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,5 +26,24 @@ class ForwardingTest {
         parts.pass(0);
 
         assertThat(attempts).containsExactly(Writes.Attempt.UNKNOWN);
+    }
+
+    @Test
+    @SuppressWarnings("NullAway") // Forwarding a proposal stores nothing.
+    void no_command_goes_to_a_process_that_has_taken_the_connection_of_the_leader(@TempDir Path directory) {
+        GroupParts parts = new GroupParts(directory);
+        Forwarding forwarding = new Forwarding(parts.context, parts.view, null);
+        parts.context.host().greetings().heard(8, Greeting.of(ClusterIdentity.NONE, 1));
+        parts.view.heard(new Message(
+                MessageType.HEARTBEAT, 8, GroupParts.SELF, GroupParts.TERM, new Body.Heartbeat(0, new byte[0])));
+        parts.follow(8);
+        assertThat(forwarding.canPropose()).isTrue();
+
+        parts.context.host().greetings().heard(8, Greeting.of(ClusterIdentity.NONE, 2));
+
+        assertThat(forwarding.canPropose()).isFalse();
+        List<Writes.Attempt> attempts = new ArrayList<>();
+        forwarding.propose(new byte[1], attempts::add);
+        assertThat(attempts).containsExactly(Writes.Attempt.NOT_ACCEPTED);
     }
 }

@@ -6,6 +6,7 @@ import static dev.keelraft.host.internal.group.GroupParts.TERM;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.fixtures.QuietHosts;
+import dev.keelraft.host.internal.member.Greetings;
 import dev.keelraft.host.internal.member.GroupContext;
 import dev.keelraft.host.internal.protocol.BootstrapAnswer;
 import dev.keelraft.host.internal.protocol.ClusterIdentity;
@@ -15,8 +16,10 @@ import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.model.Snapshot;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -79,6 +82,36 @@ class OtherHistoriesTest {
 
         histories.heard(new BootstrapAnswer(UNKNOWN, SELF, BootstrapAnswer.Knowledge.AWAITS_YOU, DIRECTORY, 0));
         assertThat(histories.admits(heartbeat())).isTrue();
+    }
+
+    @Test
+    void a_member_that_knows_no_directories_yet_follows_only_the_cluster_that_it_has_called(@TempDir Path directory)
+            throws IOException {
+        GroupParts parts = new GroupParts(directory);
+        OtherHistories histories = new OtherHistories(parts.context, parts.view);
+        Greetings greetings = parts.context.host().greetings();
+        greetings.started(Map.of(UNKNOWN, "elsewhere:1"));
+        Greeting caller = Greeting.of(ClusterIdentity.of(new ClusterIdentity.Mark(0, 0, 5, true)), 1);
+        greetings.heard(UNKNOWN, caller);
+
+        assertThat(histories.admits(heartbeat())).isFalse();
+        greetings.check(UNKNOWN, caller, false);
+        assertThat(histories.admits(heartbeat())).isTrue();
+    }
+
+    @Test
+    void the_answer_of_another_process_admits_no_leader(@TempDir Path directory) {
+        GroupParts parts = new GroupParts(directory);
+        OtherHistories histories = withHistory(parts);
+        Greetings greetings = parts.context.host().greetings();
+        greetings.heard(UNKNOWN, Greeting.of(ClusterIdentity.NONE, 1));
+        assertThat(histories.admits(heartbeat())).isFalse();
+
+        greetings.heard(UNKNOWN, Greeting.of(ClusterIdentity.NONE, 2));
+        histories.heard(new BootstrapAnswer(UNKNOWN, SELF, BootstrapAnswer.Knowledge.AWAITS_YOU, DIRECTORY, 0));
+        greetings.heard(UNKNOWN, Greeting.of(ClusterIdentity.NONE, 1));
+
+        assertThat(histories.admits(heartbeat())).isFalse();
     }
 
     /** Returns the guard of a member with an incarnation, whose log has an entry of a leader. */
