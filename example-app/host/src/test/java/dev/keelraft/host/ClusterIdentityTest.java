@@ -5,6 +5,7 @@ import static dev.keelraft.host.fixtures.VirtualHosts.GROUP;
 import static dev.keelraft.host.fixtures.VirtualHosts.address;
 import static dev.keelraft.host.fixtures.VirtualHosts.upTo;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.host.fixtures.Diary;
@@ -86,6 +87,25 @@ class ClusterIdentityTest {
         Greeting stranger = Greeting.of(ClusterIdentity.of(new Mark(GROUP, 0, 77, true)), 1);
         assertThatThrownBy(() -> HostAccess.partsOf(hosts.host(1)).greetings().check(3, stranger, true))
                 .hasMessageContaining("its own addresses lead to none");
+    }
+
+    @Test
+    void one_new_group_does_not_lock_out_the_callers_of_a_member_with_data() throws IOException {
+        hosts.startDiary(1, 3);
+        hosts.startDiary(2, 3);
+        awaitOneIdentity(2);
+        hosts.close(1);
+        hosts.close(2);
+        hosts.withLog(1, wal -> Files.deleteIfExists(hosts.directory(1).resolve(IdentityFile.NAME)));
+        hosts.startDiary(1, 3);
+        Greetings greetings = HostAccess.partsOf(hosts.host(1)).greetings();
+        Greeting caller = Greeting.of(ClusterIdentity.of(new Mark(GROUP, 0, 77, true)), 1);
+        greetings.heard(3, caller);
+
+        assertThat(greetings.vouchFor(3)).isFalse();
+
+        assertThatThrownBy(() -> greetings.check(3, caller, true)).hasMessageContaining("is new");
+        assertThatCode(() -> greetings.check(3, caller, true)).doesNotThrowAnyException();
     }
 
     @ParameterizedTest

@@ -139,6 +139,8 @@ public final class Greetings {
         if (!isIncoming && !other.settled().isNone()) {
             listed = other;
         } else if (isNew && isUnlisted(other)) {
+            // At the next call, another group may know the caller's directory.
+            isNew = wasEmpty;
             calledUntil = ticks + (long) CALLING_TIMEOUTS * electionTicks;
             throw new IOException("member " + Ids.text(member) + " has the identity " + other + ". Member "
                     + Ids.text(self) + " is new, and its own addresses lead to " + listed
