@@ -98,6 +98,24 @@ class RescueTest {
     }
 
     @Test
+    void the_report_of_a_twin_cluster_is_refused_and_a_damaged_identity_hides_no_log() {
+        VirtualMembers members = five();
+        LogEnds own = report(members, 5);
+        LogEnds twin =
+                LogEnds.parse(report(members, 1).toString().replaceAll("identity \\w+", "identity " + "7".repeat(16)));
+
+        assertThatThrownBy(() -> rescue(members, 5, Set.of(2L, 3L, 4L), twin, own))
+                .hasMessageContaining("the members [1, 5] are from different clusters");
+
+        members.withLog(5, wal -> {
+            Path file = members.directory(5).resolve(IdentityFile.NAME);
+            Files.delete(file);
+            return Files.writeString(file, "my notes", StandardOpenOption.CREATE_NEW);
+        });
+        assertThat(report(members, 5).groups()).isEqualTo(own.groups());
+    }
+
+    @Test
     void of_two_remaining_members_only_the_one_with_the_longer_log_rescues() {
         VirtualMembers members = five();
         Set<Long> lost = Set.of(2L, 3L, 4L);

@@ -45,7 +45,16 @@ public record LogEnds(
                 wal.identity().memberId(),
                 List.copyOf(LostMembers.of(wal)),
                 groups,
-                IdentityFile.read(wal).identity().settled());
+                identityOf(wal));
+    }
+
+    private static ClusterIdentity identityOf(Wal wal) {
+        try {
+            return IdentityFile.read(wal).identity().settled();
+        } catch (IOException e) {
+            // The logs can still be inspected. A rescue or a start names the file.
+            return ClusterIdentity.NONE;
+        }
     }
 
     /** Reads the text of {@link #toString}, with any white space, and with anything around it. */

@@ -47,7 +47,7 @@ public final class RescuePlan {
     private final long leastTerm;
     private final String warning;
     private final Map<Long, LogEnds> reports = new TreeMap<>();
-    private final List<ClusterIdentity> identities = new ArrayList<>();
+    private final Map<Long, ClusterIdentity> identities = new TreeMap<>();
     private final Map<Long, Decision> decisions = new TreeMap<>();
 
     /** Makes the plan for a log that no host uses, and changes nothing. */
@@ -89,7 +89,15 @@ public final class RescuePlan {
                     + report.cluster() + " is not that of a remaining member of cluster " + own.cluster()
                     + ". This rescue or an earlier one gives up the members " + textOf(lost));
         }
-        identities.add(report.identity());
+        identities.forEach((member, identity) -> {
+            if (identity.excludes(report.identity())) {
+                throw new IllegalArgumentException(
+                        "the reports of the members " + textOf(List.of(member, report.member()))
+                                + " are from different clusters, with the identities " + identity + " and "
+                                + report.identity());
+            }
+        });
+        identities.put(report.member(), report.identity());
         // The number of the plan must be the same on a member with an earlier release.
         LogEnds logs = report.withoutIdentity();
         LogEnds earlier = reports.put(report.member(), logs);
@@ -154,7 +162,7 @@ public final class RescuePlan {
     private void adoptIdentities(Wal wal) throws IOException {
         IdentityFile.Content stored = IdentityFile.read(wal);
         ClusterIdentity pooled = stored.identity();
-        for (ClusterIdentity reported : identities) {
+        for (ClusterIdentity reported : identities.values()) {
             if (!pooled.excludes(reported)) {
                 pooled = pooled.with(reported);
             }
