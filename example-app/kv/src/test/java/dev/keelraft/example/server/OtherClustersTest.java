@@ -184,7 +184,7 @@ class OtherClustersTest {
                 .create(empty);
 
         try (KeelServer other = startThird(empty, reused, list)) {
-            awaitRefusal("is empty");
+            awaitRefusal("is new");
             assertThat(other.status().term()).isZero();
             assertThat(other.ended()).isNotDone();
         }
