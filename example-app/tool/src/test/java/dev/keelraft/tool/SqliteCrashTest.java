@@ -174,7 +174,8 @@ class SqliteCrashTest {
             Map<Integer, Breakpoint> senders = new TreeMap<>();
             set.running().forEach(pod -> senders.putAll(stopAt(pod, SQLITE + "Pages#write", READ, READ)));
             set.scale(PODS);
-            recover(strike(senders, "no snapshot could be written"));
+            // A command can meet the full disk first. The stopped group then does not report its snapshot.
+            recover(strike(senders, "no snapshot could be written|cannot commit in .*SQLITE_FULL"));
 
             inReceiver(SQLITE + "Pages#read", WRITE, WRITE);
             if (fault != Fault.FULL_DISK) {
