@@ -98,11 +98,21 @@ class RescueTest {
     }
 
     @Test
+    void a_report_with_a_damaged_or_missing_identity_line_is_refused() {
+        String whole = report(five(), 1).toString();
+
+        for (String cut : List.of("ttled", "identity \\w{16}.*", "identity lines.*")) {
+            assertThatThrownBy(() -> LogEnds.parse(whole.replaceAll(cut, "")))
+                    .hasMessageContainingAll("member 1", "damaged or missing");
+        }
+    }
+
+    @Test
     void the_report_of_a_twin_cluster_is_refused_and_a_damaged_identity_hides_no_log() {
         VirtualMembers members = five();
         LogEnds own = report(members, 5);
-        LogEnds twin =
-                LogEnds.parse(report(members, 1).toString().replaceAll("identity \\w+", "identity " + "7".repeat(16)));
+        LogEnds twin = LogEnds.parse(
+                report(members, 1).toString().replaceAll("identity \\w{16}", "identity " + "7".repeat(16)));
 
         assertThatThrownBy(() -> rescue(members, 5, Set.of(2L, 3L, 4L), twin, own))
                 .hasMessageContaining("the members [1, 5] are from different clusters");

@@ -28,6 +28,7 @@ public record LogEnds(
             "report of member (\\d{1,20}) in cluster (-?\\d{1,19}), given up \\[([\\d, ]*)\\], groups: (\\d{1,9})\\.");
     private static final Pattern GROUP = Pattern.compile("group (-?\\d{1,19}): " + LogEnd.TEXT + "\\.");
     private static final Pattern MARK = Pattern.compile("identity (" + IdentityFile.MARK + ")\\.");
+    private static final Pattern MARK_COUNT = Pattern.compile("identity lines: (\\d{1,9})\\.");
     private static final Pattern OLD_HEAD = Pattern.compile("member (\\d+) of cluster -?\\d+, groups: ");
 
     /** Reads the ends of a log that no host uses. It leaves out the groups that a start would refuse. */
@@ -81,13 +82,23 @@ public record LogEnds(
                     Long.parseUnsignedLong(head.group(1)),
                     LogEnd.idsIn(head.group(3)),
                     groups,
-                    new ClusterIdentity(MARK.matcher(text)
-                            .results()
-                            .map(found -> IdentityFile.markOf(found.group(1)))
-                            .toList()));
+                    identityIn(text, head.group(1)));
         } catch (NumberFormatException e) {
             throw incomplete(text, e);
         }
+    }
+
+    private static ClusterIdentity identityIn(String text, String member) {
+        List<ClusterIdentity.Mark> marks = MARK.matcher(text)
+                .results()
+                .map(found -> IdentityFile.markOf(found.group(1)))
+                .toList();
+        Matcher count = MARK_COUNT.matcher(text);
+        if (marks.size() != (count.find() ? Integer.parseInt(count.group(1)) : 0)) {
+            throw new IllegalArgumentException("in the report of member " + member
+                    + ", a line that begins with \"identity\" is damaged or missing. Copy the whole report again");
+        }
+        return new ClusterIdentity(marks);
     }
 
     private static IllegalArgumentException incomplete(String text, @Nullable Exception cause) {
@@ -106,6 +117,9 @@ public record LogEnds(
     public String toString() {
         StringBuilder text = new StringBuilder("report of member " + Long.toUnsignedString(member) + " in cluster "
                 + cluster + ", given up " + LogEnd.textOf(givenUp) + ", groups: " + groups.size() + ".\n");
+        if (!identity.isNone()) {
+            text.append("identity lines: " + identity.marks().size() + ".\n");
+        }
         identity.marks().forEach(mark -> text.append("identity " + IdentityFile.lineOf(mark) + ".\n"));
         groups.forEach((group, end) -> text.append("group " + group + ": " + end + ".\n"));
         return text.toString();
