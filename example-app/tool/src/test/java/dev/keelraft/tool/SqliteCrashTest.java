@@ -173,9 +173,16 @@ class SqliteCrashTest {
             set.loseVolume(receiver);
             Map<Integer, Breakpoint> senders = new TreeMap<>();
             set.running().forEach(pod -> senders.putAll(stopAt(pod, SQLITE + "Pages#write", READ, READ)));
+            if (fault == Fault.FULL_DISK) {
+                // Otherwise a command can meet the full disk first, and stop the group before the snapshot fails.
+                customers.pause();
+            }
             set.scale(PODS);
-            // A command can meet the full disk first. The stopped group then does not report its snapshot.
-            recover(strike(senders, "no snapshot could be written|cannot commit in .*SQLITE_FULL"));
+            int victim = strike(senders, "no snapshot could be written");
+            if (fault == Fault.FULL_DISK) {
+                customers.continueWith(BankServer.CLUSTER);
+            }
+            recover(victim);
 
             inReceiver(SQLITE + "Pages#read", WRITE, WRITE);
             if (fault != Fault.FULL_DISK) {
