@@ -22,6 +22,7 @@ import dev.keelraft.host.internal.protocol.ClusterIdentity;
 import dev.keelraft.host.internal.protocol.ClusterIdentity.Mark;
 import dev.keelraft.host.internal.protocol.Greeting;
 import dev.keelraft.host.internal.state.RescuePlan;
+import dev.keelraft.host.transport.GreetingExchange;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
@@ -33,6 +34,7 @@ import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalIdentity;
 import dev.keelraft.wal.WalOptions;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -87,6 +89,25 @@ class ClusterIdentityTest {
         Greeting stranger = Greeting.of(ClusterIdentity.of(new Mark(GROUP, 0, 77, true)), 1);
         assertThatThrownBy(() -> HostAccess.partsOf(hosts.host(1)).greetings().check(3, stranger, true))
                 .hasMessageContaining("its own addresses lead to none");
+    }
+
+    @Test
+    void a_caller_that_gets_its_identity_after_it_has_connected_is_still_a_caller() {
+        hosts.startDiary(1, 3);
+        Greetings greetings = HostAccess.partsOf(hosts.host(1)).greetings();
+        TransportHandler handler = (TransportHandler) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {TransportHandler.class}, (proxy, method, arguments) -> {
+                    if (method.getName().equals("checkGreeting")) {
+                        greetings.check(3, Greeting.decode((byte[]) arguments[1]), (boolean) arguments[2]);
+                    }
+                    return null;
+                });
+        byte[] first = Greeting.of(ClusterIdentity.NONE, 1).encode();
+        byte[] later =
+                Greeting.of(ClusterIdentity.of(new Mark(GROUP, 0, 77, true)), 1).encode();
+        GreetingExchange exchange = new GreetingExchange(handler, 3, first, true, own -> true);
+
+        assertThatThrownBy(() -> exchange.received(later)).hasMessageContaining("its own addresses lead to none");
     }
 
     @Test

@@ -15,12 +15,11 @@ public final class GreetingExchange {
     /** A few refusals depend on other connections, and do not show in either greeting. */
     private static final int REVIEWS_PER_CHECK = 10;
 
-    private record Heard(byte[] greeting, boolean isIncoming) {}
-
     private final TransportHandler host;
     private final long member;
     private final Predicate<byte[]> sender;
-    private volatile Heard heard;
+    private final boolean isIncoming;
+    private volatile byte[] heard;
     private byte[] sent = {};
     private long reviews;
 
@@ -35,15 +34,16 @@ public final class GreetingExchange {
         this.host = host;
         this.member = member;
         this.sender = sender;
-        this.heard = new Heard(first, isIncoming);
+        this.isIncoming = isIncoming;
+        this.heard = first;
         host.greeted(member, first);
     }
 
     /** Checks a later greeting, and passes it to the host. Call it in the order of the messages. */
     public void received(byte[] greeting) throws IOException {
-        if (!Arrays.equals(greeting, heard.greeting)) {
-            host.checkGreeting(member, greeting, false);
-            heard = new Heard(greeting, false);
+        if (!Arrays.equals(greeting, heard)) {
+            host.checkGreeting(member, greeting, isIncoming);
+            heard = greeting;
             host.greeted(member, greeting);
         }
     }
@@ -55,13 +55,13 @@ public final class GreetingExchange {
      * @param hasNewMembers whether this is the call in {@code members}
      */
     public synchronized void review(byte[] own, boolean hasNewMembers) throws IOException {
-        Heard last = heard;
+        byte[] last = heard;
         boolean isNew = !Arrays.equals(own, sent);
         if (isNew || hasNewMembers || ++reviews % REVIEWS_PER_CHECK == 0) {
-            host.checkGreeting(member, last.greeting, last.isIncoming);
+            host.checkGreeting(member, last, isIncoming);
         }
         // A release without greetings would take one for a malformed message.
-        if (isNew && (last.greeting.length == 0 || sender.test(own))) {
+        if (isNew && (last.length == 0 || sender.test(own))) {
             sent = own;
         }
     }
