@@ -77,7 +77,7 @@ public interface TransportHandler {
      * connections that carry messages, as {@link dev.keelraft.host.transport.GreetingExchange} does.
      *
      * @param greeting empty if the process has sent none
-     * @param isIncoming whether this is the first greeting on a connection that the other process has opened
+     * @param isIncoming whether the other process has opened the connection
      * @throws IOException if the transport must close the connection; the message is for the logs of both processes
      * @since 0.5.0
      */
@@ -85,7 +85,9 @@ public interface TransportHandler {
 
     /**
      * Receives each checked greeting of the connection that carries the messages of a member, even an empty one, before
-     * the messages that follow it.
+     * the messages that follow it. If the process may belong to another cluster than the previous one, the call waits
+     * until the host has finished with its current message or proposal, for at most 250 ms. The transport must not give
+     * that process the proposals that it had queued for the previous one.
      *
      * @since 0.5.0
      */

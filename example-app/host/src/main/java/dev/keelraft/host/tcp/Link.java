@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -75,6 +76,9 @@ final class Link {
     /** For how much longer a handshake at the own port may turn out to be that member's. */
     private static final long HANDSHAKE_MILLIS = 500;
 
+    /** How long a new connection waits for the reader of the previous one, which may be stuck in the host. */
+    private static final long LAST_FRAME_NANOS = 250_000_000L;
+
     private static final int PROPOSALS_MAX = 4096;
 
     private record Greeted(Connection connection, GreetingExchange exchange) {}
@@ -92,6 +96,7 @@ final class Link {
 
     private volatile MemberQueue queue;
     private volatile State state = State.CONNECTING;
+    private volatile String problem = "";
 
     /** The writer of the present connection. */
     private volatile @Nullable Writer writer;
@@ -121,7 +126,6 @@ final class Link {
     private boolean wasClosed;
 
     private boolean closed;
-    private String problem = "";
     /** The time since the last good connection. */
     private final Outage outage = new Outage(System::nanoTime);
 
@@ -205,7 +209,7 @@ final class Link {
         if (!offer.isTaken()) {
             future.completeExceptionally(new IOException(
                     offer == Offer.CLOSED
-                            ? "member " + Hello.name(member) + " cannot be reached: " + problem()
+                            ? "member " + Hello.name(member) + " cannot be reached: " + problem
                             : "the queue for member " + Hello.name(member) + " is full"));
         }
         return future;
@@ -213,10 +217,6 @@ final class Link {
 
     static CompletableFuture<ProposalResult> failed(String why) {
         return CompletableFuture.failedFuture(new IOException(why));
-    }
-
-    private synchronized String problem() {
-        return problem;
     }
 
     /** Replaces the addresses. If they have changed, connects again. */
@@ -540,10 +540,19 @@ final class Link {
         Consumer<Throwable> whenEnded = cause -> ended(connection, System.nanoTime() - start, cause);
         try {
             lastWord.write();
+            awaitLastFrame();
             begin(connection, hello, whenEnded);
         } catch (IOException | RuntimeException | Error e) {
             connection.close();
             whenEnded.accept(e);
+        }
+    }
+
+    /* The host judges a message by the last greeting, so the previous connection must finish before the next greets. */
+    private void awaitLastFrame() {
+        long begin = System.nanoTime();
+        while (reading.isLocked() && System.nanoTime() - begin < LAST_FRAME_NANOS) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
         }
     }
 
@@ -554,16 +563,15 @@ final class Link {
             if (closed || chosen == null || chosen.connection != connection) {
                 throw new IOException("the connection is not needed any more");
             }
-            if (state == State.DOWN) {
-                queue = newQueue();
-            }
-            MemberQueue frames = queue;
+            MemberQueue frames = state == State.DOWN ? newQueue() : queue;
             GreetingExchange exchange = new GreetingExchange(
                     context.handler(),
                     member,
                     hello.greeting(),
                     !chosen.isOutgoing,
                     own -> frames.offer(new Frame.OfGreeting(own)).isTaken());
+            // Only now, when the host knows which process gets its proposals.
+            queue = frames;
             greetings = new Greeted(connection, exchange);
             Incoming incoming = new Incoming(context, member, proposals, queue, exchange, whenEnded);
             FrameChannel channel = new FrameChannel(context, connection, hello, queue, reading, incoming);

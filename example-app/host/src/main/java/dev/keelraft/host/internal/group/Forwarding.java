@@ -14,6 +14,7 @@ import dev.keelraft.host.internal.state.TimedEntry;
 import dev.keelraft.model.NodeId;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,9 +62,7 @@ final class Forwarding implements Writes.Proposer, Reads.Question {
     @Override
     public void propose(byte[] untimed, Writes.Answer answer) {
         byte[] data = withTime(untimed);
-        if (view.leader() == NodeId.NONE || view.isLeaderReplaced()) {
-            answer.attempted(Writes.Attempt.NOT_ACCEPTED);
-        } else if (view.leads()) {
+        if (view.leads()) {
             answer.attempted(attemptOf(context.node().propose(data)));
         } else {
             forward(data, answer);
@@ -81,12 +80,17 @@ final class Forwarding implements Writes.Proposer, Reads.Question {
     }
 
     private void forward(byte[] data, Writes.Answer answer) {
+        if (!LeaderCalls.propose(context, view, data, PATIENCE, call -> track(call, answer))) {
+            answer.attempted(Writes.Attempt.NOT_ACCEPTED);
+        }
+    }
+
+    private void track(CompletableFuture<ProposalResult> call, Writes.Answer answer) {
         long number = ++lastNumber;
         forwarded = forwarded == null ? new SequenceMap<>() : forwarded;
         forwarded.put(number, new Forwarded(context.host().clock().nanos(), answer));
-        var unused = context.transport()
-                .propose(context.group(), view.leader(), data, PATIENCE)
-                .whenComplete((result, failure) -> context.scheduler().runLater(() -> answered(number, result)));
+        var unused =
+                call.whenComplete((result, failure) -> context.scheduler().runLater(() -> answered(number, result)));
     }
 
     private void answered(long number, @Nullable ProposalResult result) {
@@ -163,7 +167,7 @@ final class Forwarding implements Writes.Proposer, Reads.Question {
         if (view.leader() == NodeId.NONE || context.disk().isFull()) {
             return false;
         }
-        return view.leads() || (context.transport().isReachable(view.leader()) && !view.isLeaderReplaced());
+        return view.leads() || LeaderCalls.canPropose(context, view);
     }
 
     @Override

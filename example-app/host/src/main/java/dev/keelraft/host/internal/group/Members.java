@@ -16,7 +16,6 @@ import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
-import dev.keelraft.model.NodeId;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -173,14 +172,11 @@ final class Members implements MemberChanges.Group {
     public void propose(ConfChange change, Consumer<ProposalResult> answer) {
         if (view.leads()) {
             answer.accept(proposeHere(change));
-        } else if (view.leader() != NodeId.NONE && !view.isLeaderReplaced()) {
-            var unused = context.transport()
-                    .propose(
-                            context.group(),
-                            view.leader(),
-                            new ForwardedChange(change).encode(),
-                            context.timing().election())
-                    .thenAccept(result -> context.scheduler().runLater(() -> answer.accept(result)));
+        } else {
+            byte[] data = new ForwardedChange(change).encode();
+            LeaderCalls.propose(context, view, data, context.timing().election(), call -> {
+                var unused = call.thenAccept(result -> context.scheduler().runLater(() -> answer.accept(result)));
+            });
         }
     }
 

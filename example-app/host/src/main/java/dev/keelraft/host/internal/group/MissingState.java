@@ -6,7 +6,6 @@ import dev.keelraft.host.internal.member.GroupView;
 import dev.keelraft.host.internal.protocol.SnapshotRequest;
 import dev.keelraft.host.internal.state.ReplicatedState;
 import dev.keelraft.model.Entry;
-import dev.keelraft.model.NodeId;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -41,16 +40,11 @@ final class MissingState {
     /** Lets a tick pass. */
     void tick() {
         pauseTicks = Math.max(0, pauseTicks - 1);
-        if (pauseTicks == 0 && kept == null && view.leader() != NodeId.NONE && !view.leads()) {
+        if (pauseTicks == 0 && kept == null && LeaderCalls.canPropose(context, view)) {
             pauseTicks = context.timing().electionTicks();
             byte[] request =
                     new SnapshotRequest(context.member(), context.applied().index()).encode();
-            var unused = context.transport()
-                    .propose(
-                            context.group(),
-                            view.leader(),
-                            request,
-                            context.timing().election());
+            LeaderCalls.propose(context, view, request, context.timing().election(), call -> {});
         }
     }
 

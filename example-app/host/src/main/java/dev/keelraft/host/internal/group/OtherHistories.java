@@ -211,7 +211,7 @@ final class OtherHistories {
         return false;
     }
 
-    /* The real member may get the question for a stranger with its id, and does know this directory. */
+    /* An answer counts only from the process in doubt. Otherwise the real member could answer for a stranger. */
     private boolean isAbout(Doubt doubt, long member, long incarnation) {
         return doubt.incarnation == incarnation && !context.host().greetings().isReplaced(member, doubt.greeting);
     }

@@ -179,11 +179,7 @@ public final class InboundHandler implements TransportHandler {
     /* The loop thread judges a message by the present greeting under its sender's id, and adopts that identity. */
     private Inbox.Task unlessReplaced(long sender, Runnable receive) {
         Greeting greeting = greetings.of(sender);
-        return () -> {
-            if (!greetings.isReplaced(sender, greeting)) {
-                receive.run();
-            }
-        };
+        return () -> greetings.runUnlessReplaced(sender, greeting, receive);
     }
 
     private static long bytesOf(Message message) {

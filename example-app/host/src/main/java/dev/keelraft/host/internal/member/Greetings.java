@@ -36,6 +36,7 @@ public final class Greetings {
     private final Copies copies;
     private final Claims claims;
     private final Map<Long, Greeting> heard = new ConcurrentHashMap<>();
+    private final ReplacementLock replacements = new ReplacementLock();
 
     private volatile String address = "";
     private volatile long ticks;
@@ -108,7 +109,24 @@ public final class Greetings {
      * of another cluster. Until both clusters have identities, two such processes can take turns.
      */
     public boolean isReplaced(long member, Greeting earlier) {
-        Greeting now = heard.getOrDefault(member, earlier);
+        return replaces(heard.getOrDefault(member, earlier), earlier);
+    }
+
+    /** Runs an action unless the member {@linkplain #isReplaced is replaced}, and returns whether it has run. */
+    public boolean runUnlessReplaced(long member, Greeting earlier, Runnable action) {
+        replacements.beginAction();
+        try {
+            if (isReplaced(member, earlier)) {
+                return false;
+            }
+            action.run();
+            return true;
+        } finally {
+            replacements.endAction();
+        }
+    }
+
+    private static boolean replaces(Greeting now, Greeting earlier) {
         return now.process() != earlier.process() && !now.identity().matches(earlier.identity());
     }
 
@@ -152,18 +170,18 @@ public final class Greetings {
     private boolean isUnlisted(ClusterIdentity other) {
         ClusterIdentity own = identity.durable();
         return hasList
-                && !own.matches(other)
+                && !identity.matches(other)
                 && own.settled().isNone()
                 && !other.settled().isNone()
                 && !listed.matches(other);
     }
 
     /**
-     * Decides for a group that does not know a member's directory yet. If the answer is false, the next {@link #check}
-     * closes the connection, and this host calls the member at the address in its own list.
+     * Returns whether a group may follow a member whose directory it does not know yet. If not, the next {@link #check}
+     * closes the connection. This host then calls the member at the address in its own list.
      */
     public boolean vouchFor(long member) {
-        if (isUnproven(member) && isUnlisted(of(member).identity())) {
+        if (isUnlisted(of(member).identity())) {
             isNew = true;
             return false;
         }
@@ -177,6 +195,14 @@ public final class Greetings {
 
     /** See {@code TransportHandler.greeted}. */
     public void heard(long member, Greeting other) {
+        if (replaces(other, heard.getOrDefault(member, other))) {
+            replacements.replace(() -> note(member, other));
+        } else {
+            note(member, other);
+        }
+    }
+
+    private void note(long member, Greeting other) {
         copies.clear(member);
         heard.put(member, other);
         if (other.equals(Greeting.NONE)) {

@@ -185,9 +185,9 @@ public final class GroupView {
         return excuses;
     }
 
-    /** Returns whether a proposal for the leader would reach a process that has not led this member. */
-    public boolean isLeaderReplaced() {
-        return !leads() && context.host().greetings().isReplaced(leader, leaderGreeting);
+    /** Returns the greeting of the process that has sent the last append or heartbeat. */
+    public Greeting leaderGreeting() {
+        return leaderGreeting;
     }
 
     /** Returns whether the present tick does not count against the leader. */

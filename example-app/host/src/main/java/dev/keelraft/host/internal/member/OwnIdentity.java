@@ -63,6 +63,11 @@ public final class OwnIdentity {
         return durable;
     }
 
+    /** Returns whether this host shares the given identity, even if it has not stored it yet. */
+    boolean matches(ClusterIdentity other) {
+        return latest.matches(other);
+    }
+
     /** Returns whether a member has shown the identity of this host. */
     public boolean isSharedBy(long member) {
         return latest.matches(others.getOrDefault(member, ClusterIdentity.NONE));
