@@ -86,6 +86,7 @@ final class IncomingStreams {
                 while (open.getFirst() != stream) {
                     end(open.getFirst(), REPLACED);
                 }
+                stream.greetings.makeCurrent();
                 receiver.receive(message);
             }
             stream.call.request(1);

@@ -6,11 +6,15 @@ import dev.keelraft.host.TransportHandler;
 import dev.keelraft.model.Message;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Passes everything on to the host's handler, which the transport receives when it starts. Accepts nothing before that. */
 final class LateHandler implements TransportHandler {
+    private final Map<Long, byte[]> lastGreetings = new ConcurrentHashMap<>();
     private volatile @Nullable TransportHandler host;
 
     void set(TransportHandler handler) {
@@ -59,7 +63,13 @@ final class LateHandler implements TransportHandler {
         TransportHandler handler = host;
         if (handler != null) {
             handler.greeted(member, greeting);
+            lastGreetings.put(member, greeting);
         }
+    }
+
+    /** Returns whether this is the last greeting that the host has received under a member's id. */
+    boolean wasGreetedWith(long member, byte[] greeting) {
+        return Arrays.equals(lastGreetings.get(member), greeting);
     }
 
     @Override

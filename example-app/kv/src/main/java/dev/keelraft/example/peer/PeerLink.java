@@ -3,7 +3,6 @@ package dev.keelraft.example.peer;
 import dev.keelraft.ProposalResult;
 import dev.keelraft.example.net.EndpointResolver;
 import dev.keelraft.example.peer.wire.ClusterDescription;
-import dev.keelraft.host.TransportHandler;
 import dev.keelraft.host.transport.Backoff;
 import dev.keelraft.host.transport.OutgoingSnapshot;
 import dev.keelraft.host.transport.Progress;
@@ -72,7 +71,7 @@ final class PeerLink {
     private final String self;
     private final Peer peer;
     private final PeerOptions options;
-    private final TransportHandler handler;
+    private final LateHandler handler;
     private final Traffic traffic;
     private final Workers workers;
     private final ManagedChannel channel;
@@ -100,8 +99,8 @@ final class PeerLink {
 
     private @Nullable ClientCall<byte[], byte[]> call;
 
-    /** Null unless the peer has accepted {@link #call}, and the host has not refused the peer. */
-    private @Nullable GreetingFrames greetings;
+    /** Null unless the peer has accepted {@link #call}, and the host has not refused the peer. Any thread may read it. */
+    private volatile @Nullable GreetingFrames greetings;
 
     private boolean closed;
     private long attempt;
@@ -130,7 +129,7 @@ final class PeerLink {
             ManagedChannel channel,
             EndpointResolver addresses,
             PeerOptions options,
-            TransportHandler handler,
+            LateHandler handler,
             Traffic traffic,
             Workers workers,
             Runnable whenRefused) {
@@ -208,6 +207,13 @@ final class PeerLink {
         if (state == State.DOWN) {
             return CompletableFuture.failedFuture(Status.UNAVAILABLE
                     .withDescription("keel: peer " + peer.described() + " cannot be reached: " + reason)
+                    .asException());
+        }
+        GreetingFrames called = greetings;
+        if (called != null && !called.isCurrent()) {
+            return CompletableFuture.failedFuture(Status.UNAVAILABLE
+                    .withDescription("keel: peer " + peer.described()
+                            + " may be another process than the one that calls this member")
                     .asException());
         }
         if (data.length > options.maxMessageBytes()) {

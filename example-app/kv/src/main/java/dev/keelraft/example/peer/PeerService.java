@@ -4,7 +4,6 @@ import dev.keelraft.ProposalResult;
 import dev.keelraft.example.peer.wire.Proposal;
 import dev.keelraft.example.peer.wire.ProposeResponse;
 import dev.keelraft.example.peer.wire.SnapshotFrame;
-import dev.keelraft.host.TransportHandler;
 import dev.keelraft.host.transport.Traffic;
 import dev.keelraft.host.transport.Traffic.Drop;
 import dev.keelraft.model.Message;
@@ -51,7 +50,7 @@ final class PeerService {
     private final Peer self;
     private final PeerOptions options;
     private final DecodeLimits limits;
-    private final TransportHandler handler;
+    private final LateHandler handler;
     private final Traffic traffic;
     private final Workers workers;
     private final Consumer<Peer> hasCalled;
@@ -69,7 +68,7 @@ final class PeerService {
     PeerService(
             Handshake handshake,
             PeerOptions options,
-            TransportHandler handler,
+            LateHandler handler,
             Traffic traffic,
             Workers workers,
             Consumer<Peer> hasCalled,

@@ -119,6 +119,32 @@ class HandshakeTest {
     }
 
     @Test
+    void two_processes_with_one_id_share_neither_a_greeting_nor_a_proposal() throws Exception {
+        try (TestNet net = new TestNet()) {
+            Peer a = TestNet.peer(TestNet.A, TestNet.freePort());
+            Peer b = TestNet.peer(TestNet.B, TestNet.freePort());
+            Recorder caller = new Recorder();
+            Recorder called = new Recorder();
+            caller.greeting = "caller";
+            called.greeting = "called";
+            PeerTransport ofA = net.start(a, List.of(b), host);
+            PeerTransport ofCaller = net.start(TestNet.peer(TestNet.B, TestNet.freePort()), List.of(a), caller);
+            Await.that("the caller", () -> ofCaller.isReachable(TestNet.A));
+            net.start(b, List.of(TestNet.peer(TestNet.A, TestNet.freePort())), called);
+            Await.that("the called process", () -> ofA.isReachable(TestNet.B));
+
+            ofCaller.send(PeerTransport.GROUP, TestNet.heartbeat(TestNet.B, TestNet.A, 1));
+            Await.that("the message", () -> !host.received.isEmpty());
+
+            assertThat(host.greetings).endsWith("called", "caller");
+            assertThat(ofA.propose(PeerTransport.GROUP, TestNet.B, new byte[1], Await.PATIENCE))
+                    .failsWithin(Await.PATIENCE)
+                    .withThrowableThat()
+                    .withMessageContaining("may be another process");
+        }
+    }
+
+    @Test
     void a_call_without_a_hello_is_refused() throws Exception {
         refused(null, Status.Code.UNAUTHENTICATED, "no hello", "keel-hello-bin");
     }
