@@ -48,6 +48,15 @@ final class CatchUp {
         return target > 0;
     }
 
+    /**
+     * Returns whether the node has joined so recently that it has never led. A forwarded request is then meant for an
+     * earlier member with its id. The node may follow the sender in an older term, so the two would pass the request back
+     * and forth.
+     */
+    boolean cannotHaveLed() {
+        return isEmpty() || isBehind();
+    }
+
     /** Returns the vote that the host must store for this term. */
     long voteToStore(long vote) {
         return mark == NodeId.NONE ? vote : mark;

@@ -56,6 +56,9 @@ final class Follower extends Role {
                 yield StepResult.HANDLED;
             }
             case PROPOSE -> {
+                if (raft.catchUp().cannotHaveLed()) {
+                    yield StepResult.PROPOSAL_REFUSED;
+                }
                 ProposalResult result = propose(message.from(), ((Body.Propose) message.body()).entries());
                 yield result.outcome() == ProposalResult.Outcome.FORWARDED
                         ? StepResult.HANDLED
@@ -64,6 +67,9 @@ final class Follower extends Role {
             case READ_INDEX -> {
                 if (raft.lead() == NodeId.NONE) {
                     yield StepResult.NO_LEADER;
+                }
+                if (raft.catchUp().cannotHaveLed()) {
+                    yield StepResult.UNEXPECTED;
                 }
                 // The leader answers the node from which the read comes.
                 raft.outbox().forward(MessageType.READ_INDEX, message.from(), raft.lead(), 0, message.body());

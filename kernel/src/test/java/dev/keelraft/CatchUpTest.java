@@ -312,4 +312,23 @@ class CatchUpTest {
         append(node, COMMIT, COMMIT);
         assertCampaigns(node);
     }
+
+    @ParameterizedTest
+    @CsvSource({"0, UNEXPECTED, PROPOSAL_REFUSED", "6, UNEXPECTED, PROPOSAL_REFUSED", "9, HANDLED, HANDLED"})
+    void it_passes_on_the_requests_of_others_only_when_it_has_caught_up(
+            int last, StepResult ofRead, StepResult ofProposal) {
+        TestNode node = TestNode.fresh(defaults(1).forwardProposals(true));
+        node.step(MessageType.HEARTBEAT, LEADER, TERM, new Body.Heartbeat(0, new byte[0]));
+        if (last > 0) {
+            append(node, 0, last);
+        }
+        Body read = new Body.ReadIndex(bytes("read"));
+        Body proposal = new Body.Propose(List.of(Entry.normal(0, 0, bytes("write"))));
+
+        assertThat(node.raw.step(new Message(MessageType.READ_INDEX, LEADER, 1, 0, read)))
+                .isEqualTo(ofRead);
+        assertThat(node.raw.step(new Message(MessageType.PROPOSE, LEADER, 1, 0, proposal)))
+                .isEqualTo(ofProposal);
+        assertThat(node.raw.readIndex(bytes("own"))).isEqualTo(ReadResult.FORWARDED);
+    }
 }
