@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Receives the incoming traffic and the events of a {@link Transport}. The host implements this interface, and passes
  * its handler to {@link Transport#start}. The transport may call the methods concurrently, and none of them blocks
- * except {@link #receiveSnapshot}.
+ * except {@link #receiveSnapshot} and, briefly, {@link #greeted}.
  *
  * @since 0.2.0
  */

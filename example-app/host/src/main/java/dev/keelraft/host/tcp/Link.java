@@ -548,7 +548,7 @@ final class Link {
         }
     }
 
-    /* The host judges a message by the last greeting, so the previous connection must finish before the next greets. */
+    /* Without this wait, the host could attribute a message of the old connection to the process of the new one. */
     private void awaitLastFrame() {
         long begin = System.nanoTime();
         while (reading.isLocked() && System.nanoTime() - begin < LAST_FRAME_NANOS) {
@@ -570,7 +570,7 @@ final class Link {
                     hello.greeting(),
                     !chosen.isOutgoing,
                     own -> frames.offer(new Frame.OfGreeting(own)).isTaken());
-            // Only now, when the host knows which process gets its proposals.
+            // The queue opens after the greeting, so that the host knows which process gets its proposals.
             queue = frames;
             greetings = new Greeted(connection, exchange);
             Incoming incoming = new Incoming(context, member, proposals, queue, exchange, whenEnded);

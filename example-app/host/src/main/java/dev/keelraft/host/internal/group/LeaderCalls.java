@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Sends a follower's proposals, but only to the process that has led it. A proposal has no term or index, so the leader
+ * Sends a follower's proposals, but only to the process that it follows. A proposal has no term or index, so the leader
  * of another cluster would accept it. Only on the loop thread.
  */
 final class LeaderCalls {
