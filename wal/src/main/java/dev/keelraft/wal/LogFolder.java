@@ -38,6 +38,16 @@ enum LogFolder {
         return this == MISSING || this == NEW;
     }
 
+    /*
+     * Only the operator can create the file again. A process may hold the lock of the deleted file, and neither MARK nor
+     * OWNER can prove the opposite: the process may be opening the log, or may run in another container.
+     */
+    static String explainMissingLock(Layout layout) {
+        return layout.lock() + " is missing. It holds no data, but keeps a second process out. Nothing was changed."
+                + " Make sure that no process has this log open. Then create an empty file with that name, as the"
+                + " user of the member, and try again.";
+    }
+
     static String explainVacant(Layout layout) {
         return layout.raft()
                 + " exists, but has no log. Nothing was changed. If this member has run before, mount its disk."

@@ -18,7 +18,6 @@ import java.util.function.LongConsumer;
 final class LogInspector {
     private final FileLayer files;
     private final Layout layout;
-    private final Optional<WalIdentity> expected;
     private final boolean live;
     private final Recovery recovery;
 
@@ -38,7 +37,6 @@ final class LogInspector {
             FileLayer files, Layout layout, Optional<WalIdentity> expected, boolean live, Recovery.Frames observer) {
         this.files = files;
         this.layout = layout;
-        this.expected = expected;
         this.live = live;
         this.recovery = new Recovery(files, layout, expected, live ? Recovery.DURABLE : Recovery.NO_LIMIT, observer);
     }
@@ -104,7 +102,13 @@ final class LogInspector {
     private WalVerdict verdict() {
         try {
             recovery.read();
-            return good();
+            return files.exists(layout.lock())
+                    ? good()
+                    : plain(
+                            Kind.IO_ERROR,
+                            LogFolder.explainMissingLock(layout),
+                            layout.lock().toString(),
+                            0);
         } catch (WalCorrupt e) {
             return corrupt(e);
         } catch (WalUnsupportedVersion e) {
@@ -161,6 +165,10 @@ final class LogInspector {
             how = "the log is whole, up to position " + end + ". The log was "
                     + (mark.clean() ? "closed." : "not closed.");
         }
+        if (!recovery.withStrayBytes().isEmpty()) {
+            how += " Unused bytes have changed in " + recovery.withStrayBytes()
+                    + ". They do no harm, and a repair clears them. Check the disk.";
+        }
         return new WalVerdict(
                 dropped > 0 ? Kind.TORN : Kind.CLEAN,
                 how,
@@ -179,6 +187,22 @@ final class LogInspector {
 
     private WalVerdict corrupt(WalCorrupt e) {
         long end = soundEnd();
+        if (e.isLossless()) {
+            return new WalVerdict(
+                    Kind.CORRUPT,
+                    text(e),
+                    e.file(),
+                    e.offset(),
+                    end,
+                    e.certifiedLsn(),
+                    0,
+                    List.of(),
+                    List.of(),
+                    0,
+                    0,
+                    -1,
+                    "a repair without a cut restores the whole log");
+        }
         SalvageScan salvage = SalvageScan.after(
                 files,
                 recovery.hasIdentity() ? recovery.identity().content().walId() : new Id(0, 0),
@@ -229,18 +253,13 @@ final class LogInspector {
         if (recovery.soundEnd() == null) {
             return "no part of the log is good";
         }
-        Recovery kept = new Recovery(files, layout, expected, soundEnd(), (frame, file, lsn) -> {});
         try {
-            kept.readOnce();
-            return "";
-        } catch (WalMustRejoin e) {
-            return "";
+            Recovery.ofWhole(files, layout, soundEnd());
+            return files.exists(layout.lock()) ? "" : LogFolder.explainMissingLock(layout);
         } catch (WalCorrupt e) {
             return e.what();
         } catch (WalException | IOException e) {
             return String.valueOf(e.getMessage());
-        } finally {
-            close(kept);
         }
     }
 

@@ -22,6 +22,10 @@ import java.nio.file.Path;
 final class MarkFile {
     private static final int SLOT_BYTES = 4096;
     private static final int SLOTS = 2;
+    static final int BYTES = SLOTS * SLOT_BYTES;
+
+    /** The offset after the mark in the second slot. */
+    static final int USED_BYTES = SLOT_BYTES + Mark.BYTES;
 
     private OpenFile file;
 
@@ -47,6 +51,16 @@ final class MarkFile {
     /** Creates the file, and syncs it. */
     static void create(FileLayer files, Path path, Mark first) throws IOException {
         written(files, path, first).close();
+    }
+
+    /** Replaces the file by a new one with this mark. The old file stays unchanged until the rename. */
+    static void replace(FileLayer files, Layout layout, Mark mark) throws IOException {
+        if (files.exists(layout.nextMark())) {
+            files.delete(layout.nextMark());
+        }
+        create(files, layout.nextMark(), mark);
+        files.rename(layout.nextMark(), layout.mark());
+        files.syncDirectory(layout.raft());
     }
 
     private static OpenFile written(FileLayer files, Path path, Mark first) throws IOException {

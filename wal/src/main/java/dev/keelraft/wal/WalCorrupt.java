@@ -9,6 +9,8 @@ import java.nio.file.Path;
  * <p>Entries or votes that this member has acknowledged may be lost. Do not cut the log and start the member with it.
  * Remove the member from its group, and let it join again with an empty directory and a new id; or restore these files
  * from an exact copy.
+ *
+ * <p>If only unused parts of files are damaged, the message says so, and {@link WalRepair#mend} repairs the log.
  */
 public final class WalCorrupt extends WalException {
     private static final long serialVersionUID = 1L;
@@ -17,6 +19,7 @@ public final class WalCorrupt extends WalException {
     private final long offset;
     private final long certifiedLsn;
     private final String what;
+    private final boolean isLossless;
 
     WalCorrupt(Path file, long offset, long certifiedLsn, String what) {
         super(
@@ -32,6 +35,30 @@ public final class WalCorrupt extends WalException {
         this.offset = offset;
         this.certifiedLsn = certifiedLsn;
         this.what = what;
+        this.isLossless = false;
+    }
+
+    private WalCorrupt(WalCorrupt found, Path data) {
+        super(
+                found.what + " (" + found.file
+                        + "). Only unused parts of files are damaged: no data is lost. Nothing was"
+                        + " changed. Run \"keel-tool wal repair " + data
+                        + "\" or WalRepair.mend, and start the member again.",
+                null);
+        this.file = found.file;
+        this.offset = found.offset;
+        this.certifiedLsn = found.certifiedLsn;
+        this.what = found.what;
+        this.isLossless = true;
+    }
+
+    /** Returns the same damage, with the advice for a log whose data is whole. */
+    WalCorrupt withoutLoss(Path data) {
+        return new WalCorrupt(this, data);
+    }
+
+    boolean isLossless() {
+        return isLossless;
     }
 
     /** Returns the damaged file. */

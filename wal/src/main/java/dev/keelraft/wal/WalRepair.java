@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * Repairs a damaged log as far as possible: without loss if a second copy of the damaged part exists, or with loss, by
@@ -93,7 +92,8 @@ public final class WalRepair {
 
     /**
      * Restores a damaged copy of {@code IDENTITY} from the other copy, or a damaged slot of {@code MARK} from the other
-     * slot. Nothing is lost. If the log is damaged in another way, this method does nothing.
+     * slot. Also restores the unused parts of files. Nothing is lost. If the log is damaged in another way, or has no
+     * file {@code LOCK}, this method does nothing.
      *
      * @throws WalNotFound if there is no log
      * @throws WalLocked if the log is open, in this process or in another one
@@ -167,7 +167,10 @@ public final class WalRepair {
         List<String> done = new ArrayList<>();
         boolean mustRejoin =
                 found.identity().map(WalReport.Identity::mustRejoin).orElse(false);
-        if (verdict.opens() || (mustRejoin && verdict.kind() == WalVerdict.Kind.IDENTITY)) {
+        if (verdict.opens()
+                || (mustRejoin && verdict.kind() == WalVerdict.Kind.IDENTITY)
+                || (verdict.kind() == WalVerdict.Kind.CORRUPT && Recovery.lacksOnlyPadding(files, layout))) {
+            restoreUnusedBytes(done);
             mend(done);
         } else if (position >= 0 && verdict.cutPosition() >= 0) {
             if (position != verdict.cutPosition()) {
@@ -177,6 +180,35 @@ public final class WalRepair {
             cut(verdict, done);
         }
         return new Outcome(done, found, done.isEmpty() ? found : inspection.readLocked());
+    }
+
+    private void restoreUnusedBytes(List<String> done) throws IOException {
+        RestoredPadding view = new RestoredPadding(files, layout);
+        Recovery whole = Recovery.ofWhole(view, layout, Recovery.NO_LIMIT);
+        List<Path> written = new ArrayList<>();
+        if (view.restored().contains(layout.identity())) {
+            whole.identity().content().replace(files, layout);
+            written.add(layout.identity());
+        }
+        if (view.restored().contains(layout.mark())) {
+            MarkFile.replace(files, layout, whole.mark().found());
+            written.add(layout.mark());
+        }
+        List<Segment> segments = whole.segments();
+        for (int i = 0; i < segments.size(); i++) {
+            Segment segment = segments.get(i);
+            if (view.restored().contains(segment.path())
+                    || whole.withStrayBytes().contains(segment.path())) {
+                replace(
+                        view,
+                        segment,
+                        i + 1 < segments.size()
+                                ? segments.get(i + 1).startLsn()
+                                : whole.end().lsn());
+                written.add(segment.path());
+            }
+        }
+        written.forEach(path -> done.add("the unused part of " + path + " was restored. Nothing is lost."));
     }
 
     private void mend(List<String> done) throws IOException {
@@ -233,14 +265,7 @@ public final class WalRepair {
     }
 
     private void cut(WalVerdict verdict, List<String> done) throws IOException {
-        Recovery kept = new Recovery(files, layout, Optional.empty(), verdict.cutPosition(), (frame, file, lsn) -> {});
-        try {
-            kept.readOnce();
-        } catch (WalMustRejoin again) {
-            // An earlier repair has set the flag.
-        } finally {
-            new Segments(kept.segments()).close();
-        }
+        Recovery kept = Recovery.ofWhole(files, layout, verdict.cutPosition());
         LogEnd end = kept.end();
         Segment tail = kept.segments().get(kept.segments().size() - 1);
         List<Path> later = segmentsAfter(tail.sequence());
@@ -251,7 +276,7 @@ public final class WalRepair {
         claim();
         quarantine(kept, tail, later, done);
         mark(kept.identity(), loses, done);
-        replace(tail, end);
+        replace(files, tail, end.lsn());
         for (Path segment : later) {
             files.delete(segment);
         }
@@ -317,14 +342,14 @@ public final class WalRepair {
     }
 
     /* Does the same as TailRewrite, but never writes in place, even if the disk is full. */
-    private void replace(Segment tail, LogEnd end) throws IOException {
+    private void replace(FileLayer source, Segment tail, long end) throws IOException {
         Path path = layout.nextSegment();
         if (files.exists(path)) {
             files.delete(path);
         }
-        try (OpenFile old = files.openToRead(tail.path());
+        try (OpenFile old = source.openToRead(tail.path());
                 OpenFile copy = files.create(path)) {
-            new Segment(tail.path(), old, tail.header(), tail.groups()).copyTo(copy, end.lsn() - tail.startLsn());
+            new Segment(tail.path(), old, tail.header(), tail.groups()).copyTo(copy, end - tail.startLsn());
             copy.force(true);
         }
         files.rename(path, tail.path());

@@ -158,6 +158,8 @@ final class BytesFromDisk {
 
     private static Outcome open(Map<String, byte[]> log) {
         MemoryFiles files = GoldenLogs.with(log);
+        // Without this file, an open reads nothing.
+        files.put(Layout.in(GoldenLogs.DATA).lock(), new byte[0]);
         int before = files.operations();
         Wal opened;
         try {

@@ -60,7 +60,7 @@ class FailureTextsTest {
     void a_damaged_log() {
         host.create();
         host.close();
-        host.files().flip(LAYOUT.segment(1), 8 * 5000);
+        host.files().flip(LAYOUT.segment(1), 8 * 4100);
         assertText(WalCorrupt.class, host::open, "0000000000000001.wal", "Nothing was changed", "Keep the directory");
     }
 

@@ -23,6 +23,7 @@ class SweepTest {
     private static final Layout LAYOUT = Layout.in(Driver.DATA);
     private static final WalOptions OPTIONS = Driver.smallOptions(77);
 
+    private List<WalReport.SegmentFile> segments = List.of();
     private int refused;
     private int accepted;
 
@@ -33,6 +34,7 @@ class SweepTest {
         for (Path file : files(host)) {
             byte[] content = host.files().content(file);
             boolean segment = file.startsWith(LAYOUT.segments());
+            int end = endOfFrames(host, file);
             for (int at = 0; at < content.length; at++) {
                 // All bits of the used part take part. The rest has only zeros, so one bit in each byte is enough.
                 boolean used = segment ? !isZero(content, at) : at % 4096 < 96;
@@ -43,7 +45,7 @@ class SweepTest {
                     boolean open = tryFlipped(host, file, 8L * at + bit);
                     assertThat(open && segment)
                             .as("%s, bit %s of byte %s", file, bit, at)
-                            .isFalse();
+                            .isEqualTo(segment && at >= end);
                 }
             }
         }
@@ -166,9 +168,20 @@ class SweepTest {
         Driver copy = host.copy();
         copy.files().put(file, damaged);
         boolean open = tryDamaged(copy, host.all());
-        assertThat(open && file.startsWith(LAYOUT.segments()) && !Arrays.equals(damaged, content))
-                .as("%s", file)
-                .isFalse();
+        if (file.startsWith(LAYOUT.segments())) {
+            int end = endOfFrames(host, file);
+            assertThat(open).as("%s", file).isEqualTo(Arrays.equals(damaged, 0, end, content, 0, end));
+        }
+    }
+
+    private int endOfFrames(Driver host, Path file) {
+        if (segments.isEmpty()) {
+            segments = WalInspection.of(host.files(), LAYOUT).read().segments();
+        }
+        return segments.stream()
+                .filter(segment -> file.endsWith(segment.name()))
+                .mapToInt(segment -> (int) (segment.endPosition() - segment.position()))
+                .sum();
     }
 
     /* Returns whether the log could be opened; if so, the log must have been complete. */

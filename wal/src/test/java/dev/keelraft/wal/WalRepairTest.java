@@ -2,6 +2,7 @@ package dev.keelraft.wal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.keelraft.model.HardState;
 import dev.keelraft.testkit.internal.Damage;
@@ -77,7 +78,7 @@ class WalRepairTest extends SegmentFixture {
         threeEntries();
         host.close();
         long end = new Forger(files).endOfTail();
-        WalInspectionTest.write(files, segment(1), end + 8, new byte[] {1, 2, 3});
+        tornFrameAfterClose(end);
         WalVerdict verdict = report(files).verdict();
         assertThat(verdict.kind()).isEqualTo(Kind.CORRUPT);
         assertThat(verdict.cutPosition()).isEqualTo(position(files, end));
@@ -157,7 +158,7 @@ class WalRepairTest extends SegmentFixture {
         threeEntries();
         host.close();
         long end = new Forger(files).endOfTail();
-        WalInspectionTest.write(files, segment(1), end + 8, new byte[] {1, 2, 3});
+        tornFrameAfterClose(end);
         repair(files).cut(position(files, end));
         host.open();
         host.close();
@@ -167,7 +168,7 @@ class WalRepairTest extends SegmentFixture {
         String name = name(1) + "." + end;
         assertThat(files.content(LAYOUT.quarantine().resolve("1").resolve(name)))
                 .endsWith(1, 2, 3)
-                .hasSize(11);
+                .hasSize(203);
         byte[] second = files.content(LAYOUT.quarantine().resolve("2").resolve(name));
         assertThat(second).isEqualTo(Arrays.copyOfRange(old, (int) end, (int) end + second.length));
     }
@@ -208,7 +209,7 @@ class WalRepairTest extends SegmentFixture {
         threeEntries();
         host.close();
         long end = new Forger(files).endOfTail();
-        WalInspectionTest.write(files, segment(1), end + 8, new byte[] {1, 2, 3});
+        tornFrameAfterClose(end);
         files.flip(LAYOUT.identity(), 8 * 50);
         WalReport left = repair(files).cut(position(files, end)).left();
         assertThat(left.verdict().kind()).isEqualTo(Kind.CLEAN);
@@ -283,7 +284,6 @@ class WalRepairTest extends SegmentFixture {
         fourSegments();
         for (Consumer<MemoryFiles> damage : List.<Consumer<MemoryFiles>>of(
                 f -> f.remove(LAYOUT.mark()),
-                f -> f.remove(LAYOUT.lock()),
                 f -> f.remove(LAYOUT.identity()),
                 f -> f.remove(segment(1)),
                 f -> f.flip(segment(1), 8 * 50),
@@ -353,6 +353,79 @@ class WalRepairTest extends SegmentFixture {
             assertDone(copy, files);
         }
         assertThat(refused).isGreaterThan(50);
+    }
+
+    // ---------------------------------------------------------------- damage that costs no data
+
+    @Example
+    void without_its_lock_file_a_log_admits_no_writer_and_names_the_harmless_step() {
+        threeEntries();
+        files.remove(LAYOUT.lock());
+        List<String> log = files.log();
+        assertThatThrownBy(() -> Driver.open(files, OPTIONS))
+                .isInstanceOf(WalFailed.class)
+                .hasMessageContaining("create an empty file")
+                .hasMessage(report(files).verdict().text())
+                .hasMessage(repair(files).mend().left().verdict().text());
+        assertThat(report(files).groups()).hasSize(1);
+        assertThat(log).isEmpty();
+        files.kill();
+        files.put(LAYOUT.lock(), new byte[0]);
+        host.open();
+    }
+
+    @Example
+    void a_missing_lock_file_hides_no_damage() {
+        fourSegments();
+        files.remove(LAYOUT.lock());
+        files.flip(segment(2), 8 * 5000);
+        assertThat(report(files).verdict().file()).endsWith(name(2));
+        assertThat(report(files).verdict().cutProblem()).contains("LOCK is missing");
+    }
+
+    @Example
+    void unused_parts_of_files_are_restored_even_if_the_repair_is_interrupted() {
+        fourSegments();
+        for (Consumer<MemoryFiles> damage : List.<Consumer<MemoryFiles>>of(
+                f -> f.flip(segment(2), 8 * 16_000),
+                f -> f.flip(segment(4), 8 * 16_000),
+                f -> f.flip(segment(1), 8 * 2000),
+                f -> resize(f, segment(2), -100),
+                f -> resize(f, segment(4), -100),
+                f -> resize(f, segment(4), 1),
+                f -> resize(f, LAYOUT.mark(), 1),
+                f -> resize(f, LAYOUT.identity(), -100))) {
+            boolean isDone = false;
+            for (int step = 1; !isDone; step++) {
+                Driver copy = host.copy();
+                MemoryFiles disk = copy.files();
+                damage.accept(disk);
+                assertThat(report(disk).verdict().text()).contains("repair").doesNotContain("remove the member");
+                assertThat(report(disk).verdict().cutPosition()).isEqualTo(-1);
+                Random random = new Random(step);
+                disk.powerOffAt(disk.operations() + step, random);
+                isDone = catchThrowable(() -> repair(disk).mend()) == null;
+                disk.powerOffAt(0, random);
+                disk.crash(random, Damage.TORN);
+                assertThat(repair(disk).mend().left().verdict())
+                        .isEqualTo(report(files).verdict());
+                copy.open();
+            }
+        }
+    }
+
+    @Example
+    void a_shortened_segment_is_not_restored_if_frames_may_be_missing() {
+        threeEntries();
+        files.kill();
+        resize(files, segment(1), -100);
+        assertThat(report(files).verdict().text()).contains("remove the member");
+        assertThat(repair(files).mend().done()).isEmpty();
+    }
+
+    private static void resize(MemoryFiles disk, Path file, int difference) {
+        byte[] content = disk.content(file);
+        disk.put(file, Arrays.copyOf(content, content.length + difference));
     }
 
     // ---------------------------------------------------------------- interrupted
@@ -519,7 +592,6 @@ class WalRepairTest extends SegmentFixture {
         damage(damaged, closed, "in a header", files -> files.flip(segment(3), 8 * 20));
         damage(damaged, closed, "in a first frame", files -> files.flip(segment(3), 8 * 4100));
         damage(damaged, closed, "a missing segment", files -> files.remove(segment(3)));
-        damage(damaged, closed, "after the end", files -> files.flip(segment(4), 8 * 16_000));
         damage(damaged, closed, "one copy of all", files -> {
             files.flip(LAYOUT.identity(), 8 * 4100);
             files.flip(LAYOUT.mark(), 8 * 4100);
@@ -545,6 +617,16 @@ class WalRepairTest extends SegmentFixture {
         host.create();
         host.append(new HardState(1, 1, 0), host.some(1, 1, 3, 50));
         host.sync();
+    }
+
+    /* MARK says that the log was closed at the offset, but a later run has begun to write there. */
+    private void tornFrameAfterClose(long end) {
+        Driver later = host.copy();
+        later.open();
+        later.close();
+        files.put(segment(1), later.files().content(segment(1)));
+        files.flip(segment(1), 8 * (end + Frame.HEADER_BYTES));
+        WalInspectionTest.write(files, segment(1), end + 200, new byte[] {1, 2, 3});
     }
 
     private void fourSegments() {
