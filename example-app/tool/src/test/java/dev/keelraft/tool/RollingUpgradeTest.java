@@ -19,6 +19,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Real processes with a {@link RaftNode} on keel-sqlite go from an earlier release to this build, under load. Each answer
@@ -30,7 +32,6 @@ class RollingUpgradeTest {
     /** The release with the old rules for SQL. */
     private static final Release OLD = Release.V0_4_0;
 
-    private static final Release LAST = Release.V0_5_0;
     private static final Release NEW = Release.THIS_BUILD;
     private static final int PODS = 3;
 
@@ -119,10 +120,13 @@ class RollingUpgradeTest {
         }
     }
 
-    @Test
-    void nodes_of_the_last_release_and_of_this_build_have_the_same_rules_snapshots_and_digests() throws IOException {
-        Tool lastTool = new ReleasedTool(LAST, directory)::run;
-        startMissingPods(LAST, 3);
+    /* The mixed group has format 5 with release 0.5.0, and format 6 with 0.6.0. */
+    @ParameterizedTest
+    @EnumSource(names = {"V0_5_0", "V0_6_0"})
+    void nodes_of_a_release_and_of_this_build_have_the_same_rules_snapshots_and_digests(Release release)
+            throws IOException {
+        Tool releasedTool = new ReleasedTool(release, directory)::run;
+        startMissingPods(release, 3);
         try (Customers customers = startCustomers()) {
             try (SqlClient client = new SqlClient(set, 0)) {
                 client.awaitNewRules();
@@ -132,41 +136,44 @@ class RollingUpgradeTest {
             customers.pause();
             String inBackup = SqlClient.selectEverywhere(set, SqlClient.EVERYTHING);
             Path backup = directory.resolve("backup");
-            lastTool.run("backup", backup, set.at()).succeeded();
+            releasedTool.run("backup", backup, set.at()).succeeded();
             customers.continueWith(BankServer.CLUSTER);
             operate(Call::of, "of-old-members");
 
             // An old leader admits a new process, and then that process admits an old one.
             replace(1, NEW, customers);
-            replace(2, LAST, customers);
+            replace(2, release, customers);
             removeAndRejoin(1, 2, customers);
             set.end(0, true);
             startMissingPods(NEW, 3);
-            operate(lastTool, "of-new-members");
+            operate(releasedTool, "of-new-members");
             Call.untilSuccess(() -> Call.of("raise-version", "3", "--yes", set.at()));
             checkRules(NEW, customers);
 
             // After this rollback and upgrade, only equal digests of both versions can outvote pod 1.
             set.end(0, true);
-            startMissingPods(LAST, 3);
+            startMissingPods(release, 3);
             set.end(2, false);
             startMissingPods(NEW, 3);
             checkStore(0, customers);
             checkRules(NEW, customers);
             NEW.assertLoadedIn(Files.readString(set.log(0, NEW)));
-            LAST.assertLoadedIn(Files.readString(set.log(2, LAST)));
+            release.assertLoadedIn(Files.readString(set.log(2, release)));
             checkDigests();
             customers.pause();
             long cluster = restore(Call::of, backup, inBackup);
 
-            // The restored group has no old member, so it begins the new format. A backup job keeps its old tool.
-            Await.that("the new format", () -> set.output(0).contains("all members read format 6"));
+            if (release == Release.V0_5_0) {
+                // The restored group has no old member, so it begins the new format.
+                Await.that("the new format", () -> set.output(0).contains("all members read format 6"));
+            }
             try (SqlClient client = new SqlClient(cluster, List.of(set.forClients(0)))) {
                 client.execute(NOTE + "CURRENT_TIMESTAMP").join();
                 inBackup = client.select(SqlClient.EVERYTHING).join();
             }
-            lastTool.run("backup", backup, "--at", set.forOperators(0)).succeeded();
-            restore(lastTool, backup, inBackup);
+            // A backup job keeps its old tool.
+            releasedTool.run("backup", backup, "--at", set.forOperators(0)).succeeded();
+            restore(releasedTool, backup, inBackup);
         }
     }
 

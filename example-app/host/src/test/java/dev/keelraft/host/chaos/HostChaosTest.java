@@ -160,6 +160,11 @@ class HostChaosTest {
         upgradeAndReturnWithRemoteClients(Release.V0_5_0);
     }
 
+    @Test
+    void members_go_from_release_0_6_0_to_this_one_and_back_while_remote_clients_of_both_write() throws Exception {
+        upgradeAndReturnWithRemoteClients(Release.V0_6_0);
+    }
+
     /* At first the new client finds only old ports, and after three steps the old client finds only new ones. */
     private void upgradeAndReturnWithRemoteClients(Release old) throws Exception {
         Collections.fill(releases, old);
