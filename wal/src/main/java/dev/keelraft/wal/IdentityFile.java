@@ -18,7 +18,7 @@ import java.nio.file.Path;
  *     another one
  * @param walId a random id of the log; every other file of the log repeats it
  * @param createdMillis when the log was created, for information only
- * @param mustRejoin whether a repair has dropped durable bytes; then the log can no longer be opened
+ * @param mustRejoin whether a repair has dropped durable bytes; then only a rescue can open the log
  */
 record IdentityFile(WalIdentity identity, Id incarnation, Id walId, long createdMillis, boolean mustRejoin) {
     private static final long MAGIC = 0x544E44494C45454BL; // "KEELIDNT"
@@ -111,6 +111,11 @@ record IdentityFile(WalIdentity identity, Id incarnation, Id walId, long created
     /** Returns a copy of this content that records that a repair has dropped durable bytes. */
     IdentityFile mustRejoinNow() {
         return new IdentityFile(identity, incarnation, walId, createdMillis, true);
+    }
+
+    /** Returns a copy of this content for a log whose groups are all rescued. */
+    IdentityFile rescued() {
+        return new IdentityFile(identity, incarnation, walId, createdMillis, false);
     }
 
     /** Replaces the file by a new one with this content. The old file stays unchanged until the rename. */

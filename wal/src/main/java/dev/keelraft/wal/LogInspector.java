@@ -208,7 +208,7 @@ final class LogInspector {
                 recovery.hasIdentity() ? recovery.identity().content().walId() : new Id(0, 0),
                 damaged(end),
                 end);
-        String cutProblem = cutProblem();
+        String cutProblem = cutProblem(salvage);
         return new WalVerdict(
                 Kind.CORRUPT,
                 text(e),
@@ -245,8 +245,8 @@ final class LogInspector {
         }
     }
 
-    /* Returns why the good part cannot be used alone as a log; empty if it can. */
-    private String cutProblem() {
+    /* Returns why a cut would leave no log that can be used; empty if it would. */
+    private String cutProblem(SalvageScan salvage) {
         if (live) {
             return "the log is in use";
         }
@@ -254,7 +254,9 @@ final class LogInspector {
             return "no part of the log is good";
         }
         try {
-            Recovery.ofWhole(files, layout, soundEnd());
+            if (!new CutPlan(Recovery.ofFrames(files, layout, soundEnd()), salvage).keepsData()) {
+                return "no group would keep any data. Restore a backup if no other member has the data";
+            }
             return files.exists(layout.lock()) ? "" : LogFolder.explainMissingLock(layout);
         } catch (WalCorrupt e) {
             return e.what();

@@ -8,7 +8,7 @@ import java.nio.file.Path;
  *
  * <p>Entries or votes that this member has acknowledged may be lost. Do not cut the log and start the member with it.
  * Remove the member from its group, and let it join again with an empty directory and a new id; or restore these files
- * from an exact copy.
+ * from an exact copy. If no other member has the data, see {@link WalRepair}.
  *
  * <p>If only unused parts of files are damaged, the message says so, and {@link WalRepair#mend} repairs the log.
  */

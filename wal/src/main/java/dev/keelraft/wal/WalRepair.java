@@ -1,10 +1,10 @@
 package dev.keelraft.wal;
 
-import dev.keelraft.wal.files.DiskFiles;
 import dev.keelraft.wal.files.FileLayer;
 import dev.keelraft.wal.files.HeldLock;
 import dev.keelraft.wal.files.NoSpaceException;
 import dev.keelraft.wal.files.OpenFile;
+import dev.keelraft.wal.files.OwnedFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,14 +14,13 @@ import java.util.List;
  * Repairs a damaged log as far as possible: without loss if a second copy of the damaged part exists, or with loss, by
  * cutting the log where the damage begins.
  *
- * <p>A cut does not make the member usable again. If a cut drops durable bytes, the log records that its member must be
- * removed from its group, and {@link Wal#open} then refuses the log with {@link WalMustRejoin}. Cut a log only to read
- * what is left, or if the group has lost all other members. A log that is only torn needs no repair, because an open
- * drops the torn end.
+ * <p>A cut alone does not make the member usable again. If a cut drops durable bytes, {@link Wal#open} refuses the log
+ * with {@link WalMustRejoin}. Cut a log only if no other member has the data, and then {@linkplain #rescue rescue} it. A
+ * log that is only torn needs no repair, because an open drops the torn end.
  *
  * <p>A repair takes the same lock as a process that writes the log. It changes nothing in place, and removes nothing
  * before a copy is on the disk. If a repair is interrupted at any point, run it again. Running a completed repair again
- * changes nothing.
+ * changes nothing. Files keep their owners and modes, even if root runs the repair.
  */
 /*
  * The order of a cut at position E. Each step is durable before the next one begins:
@@ -34,6 +33,9 @@ import java.util.List;
  *      zeros after E                                  | the position in MARK, or a segment begins after E, or a segment
  *   4. delete the segments after it                   / is missing
  *   5. write MARK again, so that it ends with E         a whole log
+ *
+ * The supplement of a CutPlan becomes the next segment between steps 2 and 3, while its sources still exist. E is then
+ * the end of the supplement.
  *
  * So after an interrupted repair, the next repair finds either the same case or a completed cut.
  */
@@ -56,7 +58,8 @@ public final class WalRepair {
      * @param directory the directory that {@link Wal#create} was given
      */
     public static WalRepair of(Path directory) {
-        return new WalRepair(new DiskFiles(), Layout.in(directory), WalProgress.NONE, WalOptions.defaults());
+        Layout layout = Layout.in(directory);
+        return new WalRepair(new OwnedFiles(layout.segments()), layout, WalProgress.NONE, WalOptions.defaults());
     }
 
     /** Returns a copy of this repair that reports its progress. */
@@ -106,7 +109,7 @@ public final class WalRepair {
 
     /**
      * Does the same as {@link #mend}, and cuts a damaged log. The caller accepts the loss of everything after the
-     * position.
+     * position. A group keeps a later snapshot whose record and file are whole. The outcome says what each group loses.
      *
      * @param position the {@code cutPosition} of the log's {@link WalVerdict}
      * @throws IllegalArgumentException if the position is negative, or if the log is damaged and must be cut at another
@@ -121,6 +124,50 @@ public final class WalRepair {
             throw new IllegalArgumentException("the position must not be negative: " + position);
         }
         return locked(position);
+    }
+
+    /**
+     * Makes a log that was {@linkplain #cut cut} usable again, as the last copy of its data. In each group, this method
+     * declares all entries committed, raises the term, and removes all other members, with the risks of
+     * {@link dev.keelraft.RawNode#forceConfiguration}. A group without any entry or snapshot is
+     * {@linkplain Wal#remove removed}. {@link Wal#open} refuses the log until all groups are done, so repeat an
+     * interrupted call.
+     *
+     * <p><b>Stop all other members of all groups permanently first</b>, including members that only the lost part of the
+     * log names. Restart each state machine from its snapshot, because a newer state may have entries that the log has
+     * lost. For a directory of keel-host, use its class {@code Rescue} instead.
+     *
+     * @throws IllegalStateException if the log was not cut, is already rescued, or has no data; no group was changed
+     * @throws WalException as {@link Wal#open} and {@link Wal#forceConfiguration} do
+     * @since 0.7.0
+     */
+    public void rescue(WalIdentity identity) {
+        try (Wal wal = openForRescue(identity)) {
+            IdentityFile stored = IdentityFile.read(files, layout.identity()).content();
+            if (!stored.mustRejoin()) {
+                throw new IllegalStateException(
+                        "the log in " + layout.raft() + " was not cut, or is already rescued: start the member");
+            }
+            if (wal.groups().stream().allMatch(group -> wal.storage(group).lastIndex() == 0)) {
+                throw new IllegalStateException("the cut has left no data in " + layout.raft() + ": restore a backup");
+            }
+            wal.groups().forEach(group -> SoleMember.force(wal, group));
+            stored.rescued().replace(files, layout);
+        } catch (IOException e) {
+            throw failed(e);
+        }
+    }
+
+    /**
+     * Opens a log as {@link Wal#open} does, even if it was cut, so that a host can read it and prepare a rescue. Files
+     * keep their owners and modes. A cut log stays refused by {@link Wal#open} until {@link #rescue} completes.
+     * <b>Never run a node on the result</b>: the node could vote twice in a term.
+     *
+     * @throws WalException as {@link Wal#open} does, but not {@link WalMustRejoin}
+     * @since 0.7.0
+     */
+    public Wal openForRescue(WalIdentity identity) {
+        return new LogOpener(files, layout.data(), identity, options).openForRescue();
     }
 
     private Outcome locked(long position) {
@@ -265,25 +312,50 @@ public final class WalRepair {
     }
 
     private void cut(WalVerdict verdict, List<String> done) throws IOException {
-        Recovery kept = Recovery.ofWhole(files, layout, verdict.cutPosition());
+        Recovery kept = Recovery.ofFrames(files, layout, verdict.cutPosition());
         LogEnd end = kept.end();
         Segment tail = kept.segments().get(kept.segments().size() - 1);
         List<Path> later = segmentsAfter(tail.sequence());
+        CutPlan plan = new CutPlan(
+                kept, SalvageScan.after(files, tail.header().walId(), segmentsAfter(tail.sequence() - 1), end.lsn()));
         boolean loses = !later.isEmpty()
+                || plan.hasSupplement()
                 || kept.mark().found().lastSegment() > tail.sequence()
                 || verdict.certifiedPosition() > end.lsn()
                 || kept.lacksMark();
         claim();
         quarantine(kept, tail, later, done);
         mark(kept.identity(), loses, done);
+        long last = tail.sequence() + (plan.hasSupplement() ? 1 : 0);
+        LogEnd newEnd = plan.hasSupplement() ? supplement(plan, last) : end;
         replace(files, tail, end.lsn());
-        for (Path segment : later) {
+        for (Path segment : segmentsAfter(last)) {
             files.delete(segment);
         }
         files.syncDirectory(layout.segments());
-        renewMark(kept.mark(), end, tail.sequence(), false);
-        done.add("the log was cut at position " + end.lsn() + ", and now ends with batch " + end.lastBatch() + " in "
-                + tail.path() + ".");
+        renewMark(kept.mark(), newEnd, last, false);
+        done.add("the log was cut at position " + end.lsn() + ", and now ends with batch " + newEnd.lastBatch() + " in "
+                + layout.segment(last) + ".");
+        if (loses) {
+            done.addAll(plan.losses());
+        }
+    }
+
+    private LogEnd supplement(CutPlan plan, long sequence) throws IOException {
+        LogEnd end;
+        try (OpenFile file = createNextSegment()) {
+            end = plan.writeSupplement(file, options);
+        }
+        files.rename(layout.nextSegment(), layout.segment(sequence));
+        files.syncDirectory(layout.segments());
+        return end;
+    }
+
+    private OpenFile createNextSegment() throws IOException {
+        if (files.exists(layout.nextSegment())) {
+            files.delete(layout.nextSegment());
+        }
+        return files.create(layout.nextSegment());
     }
 
     private List<Path> segmentsAfter(long sequence) throws IOException {
@@ -337,22 +409,19 @@ public final class WalRepair {
         }
         files.syncDirectory(layout.raft());
         if (loses) {
-            done.add("durable data was cut off. IDENTITY now says that this member must be removed from its group.");
+            done.add(
+                    "durable data was cut off. IDENTITY now says that this member must be removed from its group, or be rescued.");
         }
     }
 
     /* Does the same as TailRewrite, but never writes in place, even if the disk is full. */
     private void replace(FileLayer source, Segment tail, long end) throws IOException {
-        Path path = layout.nextSegment();
-        if (files.exists(path)) {
-            files.delete(path);
-        }
         try (OpenFile old = source.openToRead(tail.path());
-                OpenFile copy = files.create(path)) {
+                OpenFile copy = createNextSegment()) {
             new Segment(tail.path(), old, tail.header(), tail.groups()).copyTo(copy, end - tail.startLsn());
             copy.force(true);
         }
-        files.rename(path, tail.path());
+        files.rename(layout.nextSegment(), tail.path());
         files.syncDirectory(layout.segments());
     }
 }

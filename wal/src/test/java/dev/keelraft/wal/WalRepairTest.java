@@ -46,7 +46,7 @@ class WalRepairTest extends SegmentFixture {
         long cut = before.verdict().cutPosition();
         WalRepair.Outcome outcome = repair(files).cut(cut);
         assertThat(outcome.isWhole()).isTrue();
-        assertThat(outcome.done()).hasSize(3);
+        assertThat(outcome.done()).hasSize(4);
         assertThat(outcome.done().get(1)).contains("must be removed from its group");
         assertThat(outcome.left().verdict().kind()).isEqualTo(Kind.IDENTITY);
         assertThat(outcome.left().verdict().endPosition()).isEqualTo(cut);
@@ -301,7 +301,7 @@ class WalRepairTest extends SegmentFixture {
 
     /* Only a segment after the damage says where the log begins; no segment has the entries before this index. */
     @Example
-    void a_log_whose_release_would_be_cut_off_cannot_be_cut() {
+    void a_log_whose_release_would_be_cut_off_can_be_cut_only_with_its_snapshot() {
         host.create();
         WalInspectionTest.fourSegments(host);
         host.hardState(1, 1, host.now().lastIndex());
@@ -311,11 +311,14 @@ class WalRepairTest extends SegmentFixture {
         host.close();
         List<WalReport.SegmentFile> segments = report(files).segments();
         files.flip(LAYOUT.segment(segments.get(0).number() + 1), 8 * 5000);
+        assertThat(attempt(files.copy()).isWhole()).isTrue();
+        files.remove(LAYOUT.snapshots()
+                .resolve(report(files).snapshots().get(0).file().name()));
         WalVerdict verdict = report(files).verdict();
         assertThat(verdict.kind()).isEqualTo(Kind.CORRUPT);
         assertThat(verdict.endPosition()).isPositive();
         assertThat(verdict.cutPosition()).isEqualTo(-1);
-        assertThat(verdict.cutProblem()).contains("are in no segment");
+        assertThat(verdict.cutProblem()).contains("no group would keep any data");
     }
 
     @Example

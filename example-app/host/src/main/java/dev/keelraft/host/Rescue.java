@@ -2,12 +2,14 @@ package dev.keelraft.host;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.keelraft.host.internal.state.LastCopy;
 import dev.keelraft.host.internal.state.LogEnds;
 import dev.keelraft.host.internal.state.RescuePlan;
 import dev.keelraft.model.NodeId;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalIdentity;
 import dev.keelraft.wal.WalOptions;
+import dev.keelraft.wal.WalRepair;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -34,17 +36,22 @@ import java.util.Set;
  * separate cluster, and serve the clients that reach it (split brain). So stop the lost members permanently, even those
  * whose directories are empty.
  *
+ * <p>A member whose log was {@linkplain WalRepair#cut cut} can be rescued as the last copy of the data. It has no
+ * report, and continues alone: name all other members as lost, or none if it was the only one.
+ *
  * @since 0.3.0
  */
 public final class Rescue {
-    private final Path directory;
-    private final WalIdentity identity;
-    private final RescuePlan plan;
+    private final String description;
+    private final Action action;
 
-    private Rescue(Path directory, WalIdentity identity, RescuePlan plan) {
-        this.directory = directory;
-        this.identity = identity;
-        this.plan = plan;
+    private interface Action {
+        void run() throws IOException;
+    }
+
+    private Rescue(String description, Action action) {
+        this.description = description;
+        this.action = action;
     }
 
     /**
@@ -59,6 +66,11 @@ public final class Rescue {
      * @throws UncheckedIOException if another file of the member cannot be read
      */
     public static String report(Path directory, long cluster, long member) {
+        if (LastCopy.isCut(requireNonNull(directory, "directory"))) {
+            // Throws WalMustRejoin: other members must not plan with a log that has forgotten votes.
+            Wal.open(directory, new WalIdentity(cluster, member), WalOptions.defaults())
+                    .close();
+        }
         try (Wal wal = open(directory, new WalIdentity(cluster, member))) {
             return LogEnds.of(wal).toString();
         } catch (IOException e) {
@@ -85,15 +97,35 @@ public final class Rescue {
                 .map(report -> LogEnds.parse(requireNonNull(report, "a report")))
                 .toList();
         WalIdentity identity = new WalIdentity(cluster, member);
+        boolean isCut = LastCopy.isCut(requireNonNull(directory, "directory"));
         try (Wal wal = open(directory, identity)) {
-            return new Rescue(directory, identity, new RescuePlan(wal, lost, ends, Instant.now()));
+            return isCut
+                    ? of(directory, identity, new LastCopy(wal, lost, ends, Instant.now()))
+                    : of(directory, identity, new RescuePlan(wal, lost, ends, Instant.now()));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
+    private static Rescue of(Path directory, WalIdentity identity, RescuePlan plan) {
+        return new Rescue(plan.toString(), () -> {
+            try (Wal wal = open(directory, identity)) {
+                plan.apply(wal);
+            }
+        });
+    }
+
+    private static Rescue of(Path directory, WalIdentity identity, LastCopy plan) {
+        return new Rescue(plan.toString(), () -> {
+            try (Wal wal = open(directory, identity)) {
+                plan.prepare(wal);
+            }
+            WalRepair.of(directory).rescue(identity);
+        });
+    }
+
     private static Wal open(Path directory, WalIdentity identity) {
-        return Wal.open(requireNonNull(directory, "directory"), identity, WalOptions.defaults());
+        return WalRepair.of(directory).openForRescue(identity);
     }
 
     /**
@@ -103,9 +135,7 @@ public final class Rescue {
      * @throws IllegalStateException if no group needs a rescue, or the log has changed since the plan was made
      */
     public void apply() throws IOException {
-        try (Wal wal = open(directory, identity)) {
-            plan.apply(wal);
-        }
+        action.run();
     }
 
     /**
@@ -114,6 +144,6 @@ public final class Rescue {
      */
     @Override
     public String toString() {
-        return plan.toString();
+        return description;
     }
 }

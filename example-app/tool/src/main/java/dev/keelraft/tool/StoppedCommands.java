@@ -7,9 +7,11 @@ import dev.keelraft.host.Restore;
 import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.host.internal.node.InitialMembers;
 import dev.keelraft.host.internal.state.BackupFile;
+import dev.keelraft.host.internal.state.LastCopy;
 import dev.keelraft.host.internal.state.LogEnds;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalIdentity;
+import dev.keelraft.wal.WalRepair;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -214,7 +216,7 @@ final class StoppedCommands {
     @Command(
             name = "rescue",
             description =
-                    "Forces the remaining members to continue after the loss of a majority. Each member without a report is treated as permanently lost.")
+                    "Forces the remaining members to continue after the loss of a majority. Each member without a report is treated as permanently lost. A member whose log was cut continues alone.")
     static final class RescueMember extends InDirectory {
         @Option(
                 names = "--report",
@@ -233,14 +235,16 @@ final class StoppedCommands {
             for (Path file : files) {
                 reports.add(textOf(file));
             }
-            List<LogEnds> remaining = (reports.isEmpty() ? List.of(report()) : reports)
-                    .stream().map(LogEnds::parse).toList();
+            boolean isCut = terminal().during("checking the log", () -> LastCopy.isCut(directory));
+            List<LogEnds> remaining = reports.isEmpty()
+                    ? List.of(terminal().during("reading the log", () -> endsOf(own)))
+                    : reports.stream().map(LogEnds::parse).toList();
             Set<Long> lost = remaining.stream()
                     .flatMap(ends -> ends.groups().values().stream())
                     .flatMap(end -> end.memberIds().stream())
                     .filter(id -> id != own.memberId() && remaining.stream().noneMatch(ends -> ends.member() == id))
                     .collect(Collectors.toSet());
-            if (lost.isEmpty()) {
+            if (lost.isEmpty() && !isCut) {
                 throw new Failure(
                         Failure.FAILED, "no member is lost, so there is nothing to rescue: start the members");
             }
@@ -260,6 +264,12 @@ final class StoppedCommands {
                     Long.toUnsignedString(own.memberId()),
                     "lost",
                     lost.stream().sorted().map(Long::toUnsignedString).collect(Collectors.joining(","))))));
+        }
+
+        private LogEnds endsOf(WalIdentity own) throws IOException {
+            try (Wal wal = WalRepair.of(directory).openForRescue(own)) {
+                return LogEnds.of(wal);
+            }
         }
 
         /* PowerShell redirects output as UTF-16. */

@@ -193,6 +193,22 @@ public final class LogThread {
         });
     }
 
+    /** Changes the log of a group that has not started yet. */
+    public CompletableFuture<Void> beforeStart(Consumer<Wal> work) {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        submit(() -> {
+            confirm();
+            try {
+                work.accept(wal);
+                done.complete(null);
+            } catch (WalSpaceExhausted e) {
+                done.completeExceptionally(e);
+            }
+            return true;
+        });
+        return done;
+    }
+
     /** Deletes everything of a group that has ended. */
     public void delete(long group, CompletableFuture<Void> done) {
         submit(() -> {

@@ -82,6 +82,36 @@ public final class StoreDirectories {
         }
     }
 
+    /** Renames the stores of groups whose whole log a cut has dropped, so that no start deletes these last copies. */
+    public static void setAsideWithoutLog(Wal wal) throws IOException {
+        for (Path group : list(dataOf(wal).resolve(ALL))) {
+            if (!isNumber(group)) {
+                continue;
+            }
+            long id = new BigInteger(String.valueOf(group.getFileName())).longValue();
+            if (wal.storage(id).lastIndex() == 0) {
+                StoreDirectories directories = new StoreDirectories(wal, id);
+                for (Path store : directories.stores()) {
+                    directories.setAside(store);
+                }
+            }
+        }
+    }
+
+    /** Returns the directories that have a number. */
+    public List<Path> stores() throws IOException {
+        return list(group).stream().filter(StoreDirectories::isNumber).toList();
+    }
+
+    /** Gives the only store the number that the log names. A cut may have dropped the switch to this store. */
+    public void renumberOnlyStore(long number) throws IOException {
+        List<Path> stores = stores();
+        if (stores.size() == 1 && !isTaken(number) && Files.exists(claimOf(stores.get(0)))) {
+            FileNames.rename(stores.get(0), of(number));
+            sync(group);
+        }
+    }
+
     /** Returns whether the group has had a store. */
     public boolean exist() {
         return Files.exists(group);

@@ -3,6 +3,7 @@ package dev.keelraft.host.internal.disk;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.keelraft.wal.files.FileNames;
+import dev.keelraft.wal.files.OwnedFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
@@ -31,12 +32,18 @@ final class TextFile {
         }
     }
 
-    /** Replaces a file atomically and durably. */
+    /** Replaces a file atomically and durably. A rescue may run as root, so the file keeps its owner and mode. */
     static void write(Path directory, String name, String text) throws IOException {
         Path unfinished = directory.resolve(name + ".tmp");
         Files.deleteIfExists(unfinished);
         try (FileChannel out = FileChannel.open(unfinished, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
             Channels.newOutputStream(out).write(text.getBytes(UTF_8));
+            Path old = directory.resolve(name);
+            OwnedFiles.copyAccess(
+                    Files.exists(old)
+                            ? old
+                            : directory.resolve(DataDirectory.LOG).resolve(DataDirectory.IDENTITY),
+                    unfinished);
             out.force(true);
         }
         FileNames.rename(unfinished, directory.resolve(name));

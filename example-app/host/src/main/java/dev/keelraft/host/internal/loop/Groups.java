@@ -26,6 +26,7 @@ import dev.keelraft.host.internal.state.HeapState;
 import dev.keelraft.host.internal.state.Proposal;
 import dev.keelraft.host.internal.state.Self;
 import dev.keelraft.host.internal.state.StateSource;
+import dev.keelraft.host.internal.state.StoreAfterCut;
 import dev.keelraft.host.internal.threads.HostFuture;
 import dev.keelraft.host.internal.threads.HostThreads;
 import dev.keelraft.host.internal.threads.Inbox;
@@ -47,6 +48,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -208,7 +210,8 @@ public final class Groups {
 
     private GroupHandle start(long id, StateSource source, Map<Long, String> members, boolean joins, long incarnation)
             throws IOException {
-        Stored newest = newestSnapshot(id, joins);
+        Stored newest = source.reconcile(
+                newestSnapshot(id, joins), new StoreAfterCut(shared.wal, id, host.files(), this::changeLog));
         WalStorage storage = shared.wal.storage(id);
         boolean bootstraps = storage.isNew() && !joins;
         List<Long> founders = bootstraps ? foundersOf(members) : List.of();
@@ -244,6 +247,15 @@ public final class Groups {
         groups.put(id, group);
         thread.addLater(group);
         return handleOf(group);
+    }
+
+    private void changeLog(Consumer<Wal> work) throws IOException {
+        CompletableFuture<Void> done = host.log().beforeStart(work);
+        waiting.await(done);
+        if (!done.isDone() || done.isCompletedExceptionally()) {
+            throw new IOException("the log could not be written at the first start after a rescue."
+                    + " Check the disk and its free space, and restart the process");
+        }
     }
 
     private AppliedState openState(long id, StateSource source, Stored newest, WalStorage log) throws IOException {

@@ -31,6 +31,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,6 +88,23 @@ public final class DiskStates implements StateSource {
     @Override
     public void bootstraps() {
         bootstraps = true;
+    }
+
+    @Override
+    public Stored reconcile(Stored newest, StoreAfterCut cut) throws IOException {
+        Stored result = newest;
+        for (Path directory : directories.stores()) {
+            if (StoreAfterCut.isMarked(directory) && !Files.exists(FailedSync.markIn(directory))) {
+                DiskState state = reopen(Long.parseLong(String.valueOf(directory.getFileName())), place -> true);
+                try {
+                    result = cut.continueFrom(state, state.place(), result);
+                } finally {
+                    state.store().close();
+                }
+                StoreAfterCut.unmark(directory);
+            }
+        }
+        return result;
     }
 
     /* The newest file is a checkpoint; or a whole snapshot, if the state has been on the heap so far; or none. */
@@ -232,6 +250,11 @@ public final class DiskStates implements StateSource {
     }
 
     private DiskState reopen(long number, Storage log) throws IOException {
+        return reopen(number, place -> StoreAfterCut.fits(place, log));
+    }
+
+    /** Opens a store of this member, and refuses it unless its last entry passes a test. */
+    private DiskState reopen(long number, Predicate<Snapshot> fits) throws IOException {
         Path directory = directories.of(number);
         OpenStore store = openStore(directory, directory);
         try {
@@ -243,7 +266,7 @@ public final class DiskStates implements StateSource {
             } catch (IOException e) {
                 throw refusal(directory, e.getMessage());
             }
-            check(rows, directory, log);
+            check(rows, directory, fits);
             return stateOf(store, rows, number);
         } catch (Throwable thrown) {
             store.close();
@@ -251,13 +274,12 @@ public final class DiskStates implements StateSource {
         }
     }
 
-    private void check(HostRows rows, Path directory, Storage log) throws IOException {
+    private void check(HostRows rows, Path directory, Predicate<Snapshot> fits) throws IOException {
         if (!rows.owner().equals(owner)) {
             throw refusal(directory, "it belongs to " + rows.owner() + ", and this is " + owner);
         }
         Snapshot place = rows.place();
-        if (place.index() > log.lastIndex()
-                || (place.index() >= log.firstIndex() - 1 && log.term(place.index()) != place.term())) {
+        if (!fits.test(place)) {
             throw refusal(
                     directory,
                     "it has executed entry " + place.index() + " of term " + place.term()

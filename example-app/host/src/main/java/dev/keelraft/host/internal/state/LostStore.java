@@ -46,15 +46,7 @@ final class LostStore {
 
     /** Returns whether a group needs a store that is missing, empty or marked. No host uses the log. */
     static boolean isLost(Wal wal, long group) throws IOException {
-        Recovered found = wal.recovered(group);
-        if (found.snapshot().isNone() || wal.storage(group).firstIndex() == 1) {
-            return false;
-        }
-        Optional<Long> number;
-        try (DataInputStream in = new DataInputStream(new BufferedInputStream(Files.newInputStream(
-                wal.snapshotDirectory().resolve(found.snapshotFile().name()))))) {
-            number = SnapshotFormat.directoryIn(in);
-        }
+        Optional<Long> number = wal.storage(group).firstIndex() == 1 ? Optional.empty() : numberIn(wal, group);
         if (number.isEmpty()) {
             return false;
         }
@@ -62,5 +54,17 @@ final class LostStore {
         return StoreDirectories.list(directory).isEmpty()
                 || Files.exists(markIn(directory))
                 || Files.exists(FailedSync.markIn(directory));
+    }
+
+    /** Returns the number of the store that the newest checkpoint of a group names, if there is a checkpoint. */
+    static Optional<Long> numberIn(Wal wal, long group) throws IOException {
+        Recovered found = wal.recovered(group);
+        if (found.snapshot().isNone()) {
+            return Optional.empty();
+        }
+        try (DataInputStream in = new DataInputStream(new BufferedInputStream(Files.newInputStream(
+                wal.snapshotDirectory().resolve(found.snapshotFile().name()))))) {
+            return SnapshotFormat.directoryIn(in);
+        }
     }
 }

@@ -32,6 +32,11 @@ public interface StateSource {
      */
     First open(Stored newest, SnapshotPoint point, SnapshotFiles files, Storage log) throws IOException;
 
+    /** Makes a log that was cut fit the state, and returns its newest snapshot. Comes before {@link #open}. */
+    default Stored reconcile(Stored newest, StoreAfterCut cut) throws IOException {
+        return newest;
+    }
+
     /** Notes that this member is about to bootstrap the group. Comes before {@link #open}. */
     default void bootstraps() {}
 

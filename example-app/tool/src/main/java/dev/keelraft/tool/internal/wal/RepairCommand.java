@@ -14,11 +14,11 @@ import picocli.CommandLine.Option;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "Restores files of which the log keeps two copies, if one copy is good. With --cut-at, also cuts a damaged"
+            "Restores a damaged second copy, and unused parts of files. With --cut-at, also cuts a damaged"
                     + " log where the damage begins.",
             "The part that is cut off is kept in raft/quarantine. If any of it was durable, the member cannot start"
                     + " with this log again: remove the member from its group, and add it with an empty directory under"
-                    + " a new id. A torn log needs no repair.",
+                    + " a new id. If no other member has the data, rescue the cut log. A torn log needs no repair.",
             "Stop the member first. An interrupted repair can be started again."
         })
 final class RepairCommand implements Callable<Integer> {

@@ -198,7 +198,7 @@ final class Texts {
                             + " entries after the damage");
         }
         if (verdict.cutPosition() >= 0) {
-            field(out, "cut", "only to examine what is left, or if no other member has the data:");
+            field(out, "cut", "only if no other member has the data. Copy the directory, cut, and then rescue:");
             field(out, "", log.repairCommand() + " --cut-at " + verdict.cutPosition() + " --accept-loss");
         } else {
             wrapped(out, "cut", "the log cannot be cut: " + verdict.cutProblem() + ".");

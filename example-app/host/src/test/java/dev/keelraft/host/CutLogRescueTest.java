@@ -1,0 +1,124 @@
+package dev.keelraft.host;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.keelraft.host.fixtures.QuietHosts;
+import dev.keelraft.host.fixtures.Scripted;
+import dev.keelraft.host.fixtures.ScriptedStore;
+import dev.keelraft.host.fixtures.TcpMembers;
+import dev.keelraft.wal.WalInspection;
+import dev.keelraft.wal.WalMustRejoin;
+import dev.keelraft.wal.WalRepair;
+import dev.keelraft.wal.WalReport;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Rescues a damaged last copy with two groups: group 1 has its state on the heap, and group 2 on disk. */
+@ExtendWith(QuietHosts.class)
+class CutLogRescueTest {
+    private static final int COMMANDS = 40;
+    private static final long NO_SNAPSHOTS = Long.MAX_VALUE;
+
+    @TempDir
+    Path directory;
+
+    @ParameterizedTest
+    @CsvSource({"1, " + NO_SNAPSHOTS, "2, " + NO_SNAPSHOTS, "2, 300"})
+    void a_store_keeps_what_the_cut_has_dropped_and_a_new_member_gets_it(int size, long snapshotBytes)
+            throws IOException {
+        try (TcpMembers members = new TcpMembers(directory)) {
+            Path data = cut(members, size, snapshotBytes);
+            assertThatThrownBy(() -> Rescue.report(data, members.id, 1)).isInstanceOf(WalMustRejoin.class);
+            if (size > 1) {
+                assertThatThrownBy(() -> Rescue.plan(data, members.id, 1, Set.of(), List.of()))
+                        .hasMessageContaining("can only continue alone");
+            }
+            Rescue.plan(data, members.id, 1, size > 1 ? Set.of(2L) : Set.of(), List.of())
+                    .apply();
+
+            RaftHost host = members.open(1, TcpMembers.options());
+            RaftGroup<Scripted> heap = host.group(1, new Scripted.Script()::machine, members.upTo(size));
+            int kept = TcpMembers.read(heap);
+            assertThat(kept).isBetween(1, snapshotBytes == NO_SNAPSHOTS ? COMMANDS - 1 : COMMANDS);
+            assertThat(TcpMembers.write(heap)).isEqualTo(kept + 1);
+            assertStoreIsShared(members, size);
+        }
+    }
+
+    @Test
+    void a_first_start_that_fails_after_it_has_moved_the_store_can_be_repeated() throws IOException {
+        try (TcpMembers members = new TcpMembers(directory)) {
+            Rescue.plan(cut(members, 1, NO_SNAPSHOTS), members.id, 1, Set.of(), List.of())
+                    .apply();
+            Path snapshots = members.directory(1).resolve("raft/snap");
+            try (RaftHost host = members.open(1, TcpMembers.options())) {
+                ScriptedStore.Script script = new ScriptedStore.Script();
+                script.before.put("commit", () -> Files.delete(snapshots));
+                assertThatThrownBy(() -> host.groupOnDisk(2, script::open, members.upTo(1)))
+                        .isInstanceOf(IOException.class);
+            }
+            members.open(1, TcpMembers.options());
+            assertStoreIsShared(members, 1);
+        }
+    }
+
+    @Test
+    void no_store_is_lost_because_the_log_has_forgotten_it() throws IOException {
+        try (TcpMembers members = new TcpMembers(directory)) {
+            Path data = cut(members, 1, NO_SNAPSHOTS);
+            Files.move(data.resolve("stores/2/0"), data.resolve("stores/2/1"));
+            Files.move(data.resolve("stores/2/0.keel"), data.resolve("stores/2/1.keel"));
+            Files.createDirectories(data.resolve("stores/3/0"));
+            Rescue.plan(data, members.id, 1, Set.of(), List.of()).apply();
+            members.open(1, TcpMembers.options());
+            assertStoreIsShared(members, 1);
+            assertThat(data.resolve("stores/3/0.kept-1")).exists();
+        }
+    }
+
+    private static void assertStoreIsShared(TcpMembers members, int size) throws IOException {
+        RaftGroup<ScriptedStore> group =
+                members.host(1).groupOnDisk(2, new ScriptedStore.Script()::open, members.upTo(size));
+        TcpMembers.done(() -> group.propose(TcpMembers.COMMAND));
+        RaftGroup<ScriptedStore> joiner =
+                members.open(9, TcpMembers.options()).joinOnDisk(2, new ScriptedStore.Script()::open, members.upTo(1));
+        TcpMembers.done(() -> group.add(9, members.address(9)).thenApply(any -> true));
+        assertThat(List.of(group, joiner))
+                .map(each -> TcpMembers.done(() -> each.read(ScriptedStore::count)))
+                .containsOnly(COMMANDS + 1);
+    }
+
+    private static Path cut(TcpMembers members, int size, long snapshotBytes) throws IOException {
+        List<RaftGroup<?>> groups = new ArrayList<>();
+        for (long member = 1; member <= size; member++) {
+            RaftHost host = members.open(member, TcpMembers.options().snapshotLogBytes(snapshotBytes));
+            groups.add(host.group(1, new Scripted.Script()::machine, members.upTo(size)));
+            groups.add(host.groupOnDisk(2, new ScriptedStore.Script()::open, members.upTo(size)));
+        }
+        for (int i = 0; i < 2 * COMMANDS; i++) {
+            RaftGroup<?> group = groups.get(i % 2);
+            TcpMembers.done(() -> group.propose(TcpMembers.COMMAND));
+        }
+        members.close();
+        Path data = members.directory(1);
+        WalReport.SegmentFile segment = WalInspection.of(data).read().segments().get(0);
+        try (RandomAccessFile file = new RandomAccessFile(
+                data.resolve("raft/wal").resolve(segment.name()).toFile(), "rw")) {
+            file.seek((4096 + segment.endPosition()) / 2);
+            file.writeBytes("damage");
+        }
+        WalRepair.of(data).cut(WalInspection.of(data).read().verdict().cutPosition());
+        return data;
+    }
+}

@@ -1,0 +1,197 @@
+package dev.keelraft.wal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import dev.keelraft.Applied;
+import dev.keelraft.RaftConfig;
+import dev.keelraft.RawNode;
+import dev.keelraft.Ready;
+import dev.keelraft.model.ConfState;
+import dev.keelraft.model.HardState;
+import dev.keelraft.model.Snapshot;
+import dev.keelraft.testkit.internal.Damage;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Follows the steps of docs/tools.md from a damaged log to running groups, with only the kernel and the log. */
+class LastCopyTest {
+    private static final Layout LAYOUT = Layout.in(Driver.DATA);
+    private static final WalOptions OPTIONS = Driver.smallOptions(5);
+    private static final long SELF = Driver.IDENTITY.memberId();
+
+    /* Groups 0 and 1 release their logs, and delete old snapshots. Group 2 is removed, and groups 3 and 4 begin late. */
+    private static Driver used(boolean isClosed) {
+        Driver host = new Driver(new MemoryFiles(), Driver.smallOptions(3));
+        host.create();
+        for (int index = 1; index <= 23; index++) {
+            for (long group = 0; group <= (index < 19 ? 2 : 1); group++) {
+                host.group(group);
+                host.append(new HardState(1, 1, index), host.some(1, index, 1, 1000));
+                host.sync();
+                if (index % (5 + group) == 0) {
+                    host.saveSnapshot(index - 1);
+                    host.release(index - 4);
+                }
+            }
+        }
+        host.group(2);
+        host.remove();
+        host.group(3);
+        host.begin(50, 2);
+        host.group(4);
+        host.hardState(7, 1, 0);
+        host.sync();
+        host.deleteUnreferenced();
+        if (isClosed) {
+            host.close();
+        }
+        host.files().kill();
+        host.files().put(LAYOUT.owner(), new byte[0]);
+        return host;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void each_cut_that_is_offered_leads_to_running_groups_with_the_data_that_it_names(boolean isClosed) {
+        Driver host = used(isClosed);
+        Wal original = Driver.open(host.files().copy(), OPTIONS);
+        for (WalReport.SegmentFile segment : report(host.files()).segments()) {
+            for (long at = 5500; at < segment.endPosition() - segment.position(); at += 97) {
+                MemoryFiles files = host.files().copy();
+                files.flip(LAYOUT.segment(segment.number()), 8 * at);
+                WalRepair.Outcome outcome = cut(files);
+                assertThatThrownBy(() -> Driver.open(files, OPTIONS)).isInstanceOf(WalMustRejoin.class);
+                repair(files).rescue(Driver.IDENTITY);
+                assertRescued(files);
+                Wal wal = Driver.open(files, OPTIONS);
+                for (WalReport.GroupLog kept : outcome.left().groups()) {
+                    long id = kept.group();
+                    if (id <= 1 && kept.lastIndex() > 0) {
+                        assertThat(outcome.done())
+                                .anyMatch(text -> text.startsWith(
+                                        "group " + id + " keeps its data up to entry " + kept.lastIndex()));
+                        for (long i = Math.max(
+                                        kept.firstIndex(), original.storage(id).firstIndex());
+                                i <= kept.lastIndex();
+                                i++) {
+                            assertThat(wal.storage(id).entries(i, i + 1, Long.MAX_VALUE))
+                                    .isEqualTo(original.storage(id).entries(i, i + 1, Long.MAX_VALUE));
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    private static MemoryFiles damagedEarly() {
+        MemoryFiles files = used(true).files();
+        files.flip(LAYOUT.segment(report(files).segments().get(0).number()), 8 * 5500);
+        return files;
+    }
+
+    @Test
+    void a_cut_keeps_later_snapshots_and_removals_and_no_lost_group_looks_new() {
+        MemoryFiles files = damagedEarly();
+        assertThat(cut(files).done())
+                .contains(
+                        "group 0 keeps its data up to entry 19, and loses the entries 20 to 23 at least.",
+                        "group 3 keeps its data up to entry 50. No later entry can be read.",
+                        "group 4 is lost completely, and is recorded as removed.");
+        repair(files).rescue(Driver.IDENTITY);
+        Wal wal = Driver.open(files, OPTIONS);
+        assertThat(wal.groups()).containsExactly(0L, 1L, 3L);
+        assertThat(List.of(2L, 4L)).allMatch(wal::isRemoved);
+    }
+
+    @Test
+    void after_a_power_loss_at_any_step_the_log_is_refused_or_rescued_and_the_steps_can_be_repeated() {
+        MemoryFiles damaged = damagedEarly();
+        boolean isDone = false;
+        for (int step = 1; !isDone; step++) {
+            MemoryFiles files = damaged.copy();
+            Random random = new Random(step);
+            files.powerOffAt(files.operations() + step, random);
+            isDone = catchThrowable(() -> followSteps(files)) == null;
+            files.powerOffAt(0, random);
+            files.crash(random, Damage.TORN);
+            followSteps(files);
+            assertRescued(files);
+            assertThat(Driver.open(files, OPTIONS).groups()).containsExactly(0L, 1L, 3L);
+        }
+    }
+
+    private static void followSteps(MemoryFiles files) {
+        if (report(files).verdict().kind() == WalVerdict.Kind.CORRUPT) {
+            cut(files);
+        }
+        if (!report(files).verdict().opens()) {
+            repair(files).rescue(Driver.IDENTITY);
+        }
+    }
+
+    @Test
+    void a_host_that_forces_only_one_group_leaves_the_log_refused() {
+        MemoryFiles files = damagedEarly();
+        cut(files);
+        try (Wal wal = repair(files).openForRescue(Driver.IDENTITY)) {
+            wal.forceConfiguration(RawNode.forceConfiguration(SELF, wal.storage(), applied(wal, 0), List.of(1L)));
+        }
+        assertThatThrownBy(() -> Driver.open(files, OPTIONS)).isInstanceOf(WalMustRejoin.class);
+        repair(files).rescue(Driver.IDENTITY);
+        assertRescued(files);
+    }
+
+    @Test
+    void a_log_that_was_not_cut_keeps_its_members() {
+        Driver host = used(true);
+        assertThatThrownBy(() -> repair(host.files()).rescue(Driver.IDENTITY)).hasMessageContaining("was not cut");
+        host.open();
+    }
+
+    private static void assertRescued(MemoryFiles files) {
+        Wal wal = Driver.open(files.copy(), OPTIONS);
+        for (long group : wal.groups()) {
+            if (!wal.isRemoved(group)) {
+                WalStorage log = wal.storage(group);
+                long commit = log.hardState().commit();
+                ConfState members = RawNode.membersAt(commit, log, applied(wal, group));
+                assertThat(members).isEqualTo(ConfState.of(List.of(SELF)));
+                assertThat(log.hardState().term()).isGreaterThan(1 << 20);
+                RawNode node = RawNode.restart(
+                        RaftConfig.builder(SELF, new Random(1)).build(), log, new Applied(commit, members));
+                node.campaign();
+                while (node.hasReady()) {
+                    Ready ready = node.ready();
+                    wal.append(group, ready);
+                    wal.sync();
+                    node.advance(ready);
+                }
+                assertThat(log.hardState().commit()).isGreaterThan(commit);
+            }
+        }
+    }
+
+    private static Applied applied(Wal wal, long group) {
+        Snapshot snapshot = wal.recovered(group).snapshot();
+        return new Applied(snapshot.index(), snapshot.confState());
+    }
+
+    private static WalRepair.Outcome cut(MemoryFiles files) {
+        WalVerdict verdict = report(files).verdict();
+        assertThat(verdict.cutProblem()).isEmpty();
+        return repair(files).cut(verdict.cutPosition());
+    }
+
+    private static WalReport report(MemoryFiles files) {
+        return WalInspection.of(files, LAYOUT).readLocked();
+    }
+
+    private static WalRepair repair(MemoryFiles files) {
+        return new WalRepair(files, LAYOUT, WalProgress.NONE, OPTIONS);
+    }
+}
