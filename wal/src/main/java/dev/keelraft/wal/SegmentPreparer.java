@@ -29,8 +29,9 @@ final class SegmentPreparer {
     static final int MOST_KEPT = 2;
 
     /**
-     * A segment is reused only if it is released within this time after its start. A slower log seldom stalls for a
-     * new file, and with zeros after its end, an open can tell exactly how much of a write was unfinished.
+     * Unless the disk is full, a segment is reused only if it is released within this time after its start. A slower
+     * log seldom stalls for a new file, and with zeros after its end, an open can tell exactly how much of a write was
+     * unfinished.
      */
     static final long BUSY_MILLIS = 600_000;
 
@@ -52,6 +53,9 @@ final class SegmentPreparer {
 
     /** The files of released segments, for the segments after the next one. The last may be an unfinished file. */
     private final Deque<PreparedSegment> kept = new ArrayDeque<>();
+
+    /** Whether the next segment replaces one whose preparation has failed. */
+    private boolean followsFailure;
 
     /** The next segment. */
     private volatile @Nullable PreparedSegment current;
@@ -81,6 +85,7 @@ final class SegmentPreparer {
         if (!preparesAhead || (before != null && before.failure().isEmpty())) {
             return;
         }
+        followsFailure = before != null;
         kept.removeIf(waiting -> !waiting.failure().isEmpty());
         if (!kept.isEmpty()) {
             current = kept.remove();
@@ -88,7 +93,7 @@ final class SegmentPreparer {
         }
         // After a failure, or on the writer's own thread, the host waits for the job. The job then syncs only once.
         Thread writer = Thread.currentThread();
-        boolean isRetry = before != null;
+        boolean isRetry = followsFailure;
         LongSupplier due =
                 () -> isRetry || writer.equals(Thread.currentThread()) ? PreparedSegment.AT_ONCE : dueBytes();
         PreparedSegment next =
@@ -142,6 +147,11 @@ final class SegmentPreparer {
      * it.
      */
     boolean keep(Segment released) throws IOException {
+        if (mayLackSpace() && isReady()) {
+            // The host waits for the space, and the deletion of an open file would free none.
+            released.file().close();
+            return false;
+        }
         // The reuse of a linked file would overwrite a copy that the user keeps.
         if (!isUseful(released.header()) || files.isLinked(released.path())) {
             return false;
@@ -167,12 +177,11 @@ final class SegmentPreparer {
         return true;
     }
 
+    /* A new file needs a little more space than the deletion of a segment frees. So a full disk needs the old file. */
     private boolean isUseful(SegmentHeader released) {
-        return reuses
-                && kept.size() < MOST_KEPT
-                && released.fileBytes() == segmentBytes
-                && clock.millis() - released.createdMillis() < BUSY_MILLIS
-                && !hasFailed();
+        boolean isBusy = clock.millis() - released.createdMillis() < BUSY_MILLIS;
+        boolean isWanted = isBusy || mayLackSpace();
+        return reuses && isWanted && kept.size() < MOST_KEPT && released.fileBytes() == segmentBytes;
     }
 
     private void add(PreparedSegment reused) {
@@ -181,8 +190,9 @@ final class SegmentPreparer {
             kept.push(reused);
             return;
         }
+        followsFailure = mayLackSpace();
         current = reused;
-        if (next != null && next.filledBytes() > 0) {
+        if (next != null && next.filledBytes() > 0 && !followsFailure) {
             // If each release comes during a preparation, these zeros would otherwise be written for each segment.
             kept.push(next);
         } else if (next != null) {
@@ -240,9 +250,15 @@ final class SegmentPreparer {
         return true;
     }
 
-    private boolean hasFailed() {
-        PreparedSegment now = current;
-        return now != null && !now.failure().isEmpty();
+    /** Returns whether a preparation of the next segment has failed, and no new file was completed since. */
+    private boolean mayLackSpace() {
+        PreparedSegment next = current;
+        return next != null && ((followsFailure && (next.isPending() || next.isReused())) || !next.failure().isEmpty());
+    }
+
+    private boolean isReady() {
+        PreparedSegment next = current;
+        return next != null && next.file() != null;
     }
 
     /** Returns the state of the preparation. May be called on any thread. */
