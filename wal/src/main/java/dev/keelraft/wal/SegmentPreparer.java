@@ -35,6 +35,9 @@ final class SegmentPreparer {
      */
     static final long BUSY_MILLIS = 600_000;
 
+    /** Syncs write a small segment in this many pieces, so that segments of all lengths take the same steps. */
+    private static final int MIN_PIECES = 4;
+
     private final FileLayer files;
     private final Layout layout;
     private final Segments segments;
@@ -66,7 +69,7 @@ final class SegmentPreparer {
             WalOptions options,
             Segments segments,
             boolean overwritesInPlace,
-            int pieceBytes) {
+            int maxPieceBytes) {
         this.segments = segments;
         this.files = files;
         this.layout = layout;
@@ -74,8 +77,8 @@ final class SegmentPreparer {
         this.segmentBytes = options.segmentBytes();
         this.random = options.random();
         this.clock = options.clock();
-        this.pieceBytes = pieceBytes;
-        this.preparesAhead = preparer.isPresent() || segmentBytes > pieceBytes;
+        this.pieceBytes = Math.min(maxPieceBytes, segmentBytes / MIN_PIECES);
+        this.preparesAhead = preparer.isPresent() || segmentBytes > maxPieceBytes;
         this.reuses = overwritesInPlace && preparesAhead;
     }
 
@@ -120,7 +123,7 @@ final class SegmentPreparer {
      */
     void keepPace(long syncedBytes, long remainingBytes) {
         PreparedSegment next = current;
-        if (next == null || !next.isPending() || segmentBytes <= pieceBytes) {
+        if (next == null || !next.isPending()) {
             return;
         }
         long filled = next.filledBytes();
@@ -253,7 +256,9 @@ final class SegmentPreparer {
     /** Returns whether a preparation of the next segment has failed, and no new file was completed since. */
     private boolean mayLackSpace() {
         PreparedSegment next = current;
-        return next != null && ((followsFailure && (next.isPending() || next.isReused())) || !next.failure().isEmpty());
+        return next != null
+                && ((followsFailure && (next.isPending() || next.isReused()))
+                        || !next.failure().isEmpty());
     }
 
     private boolean isReady() {
