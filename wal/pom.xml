@@ -45,7 +45,7 @@
           <execution>
             <phase>test-compile</phase>
             <goals>
-              <!-- The file system in memory, which forgets what was not synced: simulations run the log on it. -->
+              <!-- The fixtures for the tests of other modules, such as MemoryLogDisk and StrictDisk. -->
               <goal>test-jar</goal>
             </goals>
           </execution>
@@ -219,8 +219,6 @@
                 <param>dev.keelraft.wal.MovesTest</param>
                 <param>dev.keelraft.wal.SpliceTest</param>
                 <param>dev.keelraft.wal.WalLogContractTest</param>
-                <!-- It takes long too. -->
-                <param>dev.keelraft.wal.SimulationTest</param>
               </excludedTestClasses>
               <excludedGroups>
                 <param>faults</param>

@@ -28,6 +28,12 @@
       <artifactId>keel-kernel</artifactId>
       <classifier>testkit</classifier>
     </dependency>
+    <dependency>
+      <groupId>dev.keelraft</groupId>
+      <artifactId>keel-wal</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -26,13 +26,8 @@ final class WalLog implements HostLog {
 
     /** Opens the log in a file system, or creates it if there is none. */
     WalLog(MemoryFiles files, WalOptions options) throws IOException {
-        this(files, Driver.IDENTITY, options);
-    }
-
-    /** Opens or creates the log of any member. */
-    WalLog(MemoryFiles files, WalIdentity identity, WalOptions options) throws IOException {
         this.files = files;
-        LogOpener startup = new LogOpener(files, Driver.DATA, identity, options);
+        LogOpener startup = new LogOpener(files, Driver.DATA, Driver.IDENTITY, options);
         this.wal = files.exists(Driver.RAFT) ? startup.open() : startup.create();
         load();
         deleteUnreferenced();

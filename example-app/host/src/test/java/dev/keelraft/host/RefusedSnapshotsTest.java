@@ -3,10 +3,12 @@ package dev.keelraft.host;
 import static dev.keelraft.host.fixtures.VirtualHosts.ELECTION_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.host.fixtures.LogDisks;
 import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.fixtures.VirtualMembers;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -16,11 +18,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A member that drops a snapshot tells the leader, which would otherwise wait half a minute for it. */
 @ExtendWith(QuietHosts.class)
 class RefusedSnapshotsTest {
-    private final VirtualMembers members = new VirtualMembers(options -> options.snapshotLogBytes(300));
+    private Executor preparer = Runnable::run;
+    private final VirtualMembers members = new VirtualMembers(
+            options -> options.snapshotLogBytes(300), LogDisks.withPreparer(job -> preparer.execute(job)));
 
-    /*
-     * The member looks for space once in an election timeout. Until then, the file fits on a disk that counts as full.
-     */
+    /* Until the next segment is prepared, the file fits on a disk that counts as full. */
     @ParameterizedTest(name = "after {0} ms")
     @ValueSource(ints = {0, 250, 500, 750})
     void a_member_catches_up_soon_after_its_disk_has_space_again(int millis) {
@@ -35,8 +37,14 @@ class RefusedSnapshotsTest {
         IntStream.range(0, 30).forEach(any -> members.write(leader, "x".repeat(100)));
         long last = members.write(leader, "last");
 
+        List<Runnable> lateJobs = new ArrayList<>();
+        preparer = lateJobs::add;
         members.disk(follower).fill(false);
         members.network.heal();
+        members.network.run(2 * ELECTION_MILLIS);
+        assertThat(members.group(follower).status().isDiskFull()).isTrue();
+        preparer = Runnable::run;
+        lateJobs.forEach(Runnable::run);
         members.network.run(4 * ELECTION_MILLIS);
 
         assertThat(members.group(follower).installedSnapshots()).isOne();

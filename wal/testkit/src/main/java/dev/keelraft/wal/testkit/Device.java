@@ -6,7 +6,10 @@ import dev.keelraft.testkit.internal.Node;
 import dev.keelraft.testkit.internal.PowerLoss;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.FileStore;
+import java.util.ArrayList;
 import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.Random;
 
 /** The files of a disk, and the faults that are planned for its next operations. */
@@ -30,6 +33,10 @@ final class Device {
     }
 
     private final Directory root = new Directory();
+    private final FileStore store;
+
+    /** The background threads of the running process. */
+    private final List<BackgroundJobs> threads = new ArrayList<>();
 
     /**
      * The log remembers the keys of locked files for the whole JVM, and a killed process unlocks nothing. So each process
@@ -46,6 +53,19 @@ final class Device {
     private long powerLossIn;
     private long changeFailsIn;
     private long readFailsIn;
+
+    Device(FileStore store) {
+        this.store = store;
+    }
+
+    FileStore store() {
+        return store;
+    }
+
+    /** Lets jobs run before each operation that changes the disk, until the process ends. */
+    void start(BackgroundJobs thread) {
+        threads.add(thread);
+    }
 
     Directory root() {
         return root;
@@ -67,6 +87,7 @@ final class Device {
     void kill() {
         process++;
         keys.clear();
+        threads.clear();
     }
 
     void losePower(PowerLoss loss) {
@@ -101,7 +122,7 @@ final class Device {
     }
 
     Device copy() {
-        Device copy = new Device();
+        Device copy = new Device(store);
         root.copyInto(copy.root, new IdentityHashMap<>());
         return copy;
     }
@@ -115,6 +136,7 @@ final class Device {
     }
 
     void write(Inode file, ByteBuffer from, long position) throws IOException {
+        maybeRunJobs();
         long growth = position + from.remaining() - file.bytes();
         if (growth > 0 && capacity != Long.MAX_VALUE && growth > capacity - root.bytes()) {
             checkPower();
@@ -127,6 +149,7 @@ final class Device {
 
     void sync(Node node) throws IOException {
         if (node instanceof Inode file) {
+            maybeRunJobs();
             change(file::persist, () -> file.persistSomeAndForgetTheRest(faults));
         } else {
             change(((Directory) node)::sync);
@@ -135,7 +158,12 @@ final class Device {
 
     /** Makes a change that happens completely or not at all, even if it fails. */
     void change(Runnable whole) throws IOException {
+        maybeRunJobs();
         change(whole, () -> perhaps(whole));
+    }
+
+    private void maybeRunJobs() {
+        threads.forEach(BackgroundJobs::maybeRun);
     }
 
     private void change(Runnable whole, Runnable inPart) throws IOException {

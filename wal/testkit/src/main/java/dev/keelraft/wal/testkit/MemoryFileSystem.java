@@ -14,9 +14,11 @@ import java.util.Set;
 /** Gives {@code java.nio.file} access to a {@link Device}, so that a host's own files lose power together with its log. */
 final class MemoryFileSystem extends FileSystem {
     private final MemoryProvider provider;
+    private final FileStore store;
 
     MemoryFileSystem(Device device) {
         provider = new MemoryProvider(device);
+        store = device.store();
     }
 
     @Override
@@ -56,7 +58,7 @@ final class MemoryFileSystem extends FileSystem {
 
     @Override
     public Iterable<FileStore> getFileStores() {
-        return List.of();
+        return List.of(store);
     }
 
     @Override

@@ -198,7 +198,8 @@ final class MemoryProvider extends FileSystemProvider {
 
     @Override
     public FileStore getFileStore(Path path) throws IOException {
-        throw new IOException("the simulated disk has no file store");
+        find(path);
+        return device.store();
     }
 
     @Override

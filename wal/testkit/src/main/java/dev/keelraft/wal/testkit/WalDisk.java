@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Random;
+import java.util.concurrent.Executor;
 
 /**
  * A disk in memory with the {@link Wal} of one member, for the simulator or for a test of your own.
@@ -28,12 +29,26 @@ import java.util.Random;
  * {@link java.nio.channels.FileChannel}. The disk has no links, permissions, mapped files, {@code java.io.File},
  * {@code Files.copy} from one of its files to another, or moves between directories. Only one thread at a time may use it.
  *
+ * <p>Three of four disks report the type ext4. There the log gathers frames in the process, so that {@link #kill} loses
+ * them, and reuses the files of released segments. On the other disks, the log writes each frame at once. If the options
+ * have no preparer, three of four opens add one, which {@link Wal#spareStatus} shows. It runs at random moments; if it
+ * is late, the syncs write the next segment in pieces. A planned fault may hit the preparation, which the log survives.
+ * A full disk still allows overwrites of existing bytes.
+ *
  * <p>A disk supports either {@link #fill}, or {@link #failAt} for writes, whichever is called first. The log does not
  * promise to survive a failed sync that is followed by a start on a full disk, and then by a power loss.
  *
  * @since 0.6.0
  */
 public final class WalDisk implements SimulatedDisk {
+    private static final int IN_PLACE_PERMILLE = 750;
+
+    /**
+     * How often the disk's preparer runs, for a thousand operations: mostly in time, mostly late, or never. If it never
+     * runs, a small segment takes the steps that a large segment takes without a preparer.
+     */
+    private static final int[] PREPARER_PERMILLE = {250, 10, 0};
+
     private final WalIdentity identity;
     private final Dice dice;
     private final WalOptions options;
@@ -45,12 +60,12 @@ public final class WalDisk implements SimulatedDisk {
      * Creates an empty disk.
      *
      * @param member the id of the member; the id of its cluster is 1
-     * @param dice the random numbers of the log
+     * @param dice the random numbers of the log, which also choose the file system and the moments of the preparer
      * @param options the host's options, without a preparer that uses another thread. The disk replaces their clock and
      *     random numbers, so that runs can be repeated. It also makes segments and cache small, so that short runs fill them
      */
     public WalDisk(long member, Dice dice, WalOptions options) {
-        this(new WalIdentity(1, member), dice, options, new Device());
+        this(new WalIdentity(1, member), dice, options, new Device(new MemoryStore(dice.chance(IN_PLACE_PERMILLE))));
     }
 
     private WalDisk(WalIdentity identity, Dice dice, WalOptions options, Device device) {
@@ -80,8 +95,19 @@ public final class WalDisk implements SimulatedDisk {
                 .withCacheBytes(dice.nextBoolean() ? 0 : 2000)
                 .withRandom(new Dice(dice.nextLong()))
                 .withClock(InstantSource.fixed(Instant.EPOCH));
+        // Without a preparer, the log gives no early warning of a full disk. A host must handle that too.
+        if (options.preparer().isEmpty() && dice.nextInt(4) > 0) {
+            small = small.withPreparer(startPreparer());
+        }
         Path data = new MemoryFileSystem(device).getPath("/data");
         return new WalLog(Wal.exists(data) ? Wal.open(data, identity, small) : Wal.create(data, identity, small));
+    }
+
+    private Executor startPreparer() {
+        int permille = PREPARER_PERMILLE[dice.nextInt(PREPARER_PERMILLE.length)];
+        BackgroundJobs preparer = new BackgroundJobs(new Dice(dice.nextLong()), permille);
+        device.start(preparer);
+        return preparer;
     }
 
     @Override
