@@ -19,15 +19,15 @@ public final class ChangeHistory {
     /** Represents the joint part of a configuration among member ids. */
     private static final long JOINT = NodeId.NONE;
 
-    private static final long[] NO_PAIRS = {};
+    private static final Named[] NONE = {};
 
-    /** An index and an id for each member that a change names, in the order of the log. */
-    private long[] pairs = NO_PAIRS;
+    /** A member that the entry at an index names, and whether that entry has the form of a bootstrap entry. */
+    private record Named(long index, long id, boolean mayBeFounder) {}
+
+    /** In the order of the log. */
+    private Named[] named = NONE;
 
     private int length;
-
-    /** The number of pairs at the start that are the entries of a bootstrap. */
-    private int founders;
 
     /** Creates the history of a log without changes. */
     public ChangeHistory() {}
@@ -44,56 +44,67 @@ public final class ChangeHistory {
                 .orElse(NodeId.NONE);
     }
 
-    /** Notes an entry that follows all entries noted so far. */
+    /** Notes an entry. Entries may come in any order; an index that is already noted is ignored. */
     public void add(Entry entry) {
         if (!entry.type().isConfChange()) {
             return;
         }
-        if (entry.index() == founders + 1L && founderIn(entry) != NodeId.NONE) {
-            founders++;
+        int before = countThrough(entry.index());
+        if (before > 0 && named[before - 1].index() == entry.index()) {
+            return;
         }
+        boolean mayBeFounder = founderIn(entry) != NodeId.NONE;
         ConfChange.decode(entry).ifPresent(change -> {
-            change.changes().forEach(each -> add(entry.index(), each.nodeId()));
+            change.changes().forEach(each -> add(new Named(entry.index(), each.nodeId(), mayBeFounder)));
             if (change.entersJoint() || change.isLeave()) {
-                add(entry.index(), JOINT);
+                add(new Named(entry.index(), JOINT, false));
             }
         });
     }
 
-    private void add(long index, long id) {
-        if (length == pairs.length) {
-            pairs = Arrays.copyOf(pairs, 2 * length + 2);
+    private void add(Named member) {
+        if (length == named.length) {
+            named = Arrays.copyOf(named, 2 * length + 1);
         }
-        pairs[length++] = index;
-        pairs[length++] = id;
+        int at = countThrough(member.index());
+        System.arraycopy(named, at, named, at + 1, length - at);
+        named[at] = member;
+        length++;
+    }
+
+    private int countThrough(long index) {
+        int count = length;
+        while (count > 0 && named[count - 1].index() > index) {
+            count--;
+        }
+        return count;
     }
 
     /** Forgets the entries outside of {@code (after, through]}. */
     public void retain(long after, long through) {
-        while (length > 0 && pairs[length - 2] > through) {
-            length -= 2;
-        }
-        int start = 0;
-        while (start < length && pairs[start] <= after) {
-            start += 2;
-        }
-        if (start > 0) {
-            pairs = start == length ? NO_PAIRS : Arrays.copyOfRange(pairs, start, length);
+        length = countThrough(through);
+        if (length > 0 && named[0].index() <= after) {
+            int start = countThrough(after);
+            named = start == length ? NONE : Arrays.copyOfRange(named, start, length);
             length -= start;
         }
-        founders = after > 0 ? 0 : (int) Math.min(founders, through);
     }
 
     /** Returns the last index of the bootstrap; 0 if the log does not begin with one. */
     public long bootstrapIndex() {
+        int founders = 0;
+        while (founders < length && named[founders].index() == founders + 1L && named[founders].mayBeFounder()) {
+            founders++;
+        }
         return founders;
     }
 
     /** Returns the members at {@link #bootstrapIndex}. */
     public ConfState firstVoters() {
         Set<Long> voters = new TreeSet<>();
+        long founders = bootstrapIndex();
         for (int i = 0; i < founders; i++) {
-            voters.add(pairs[2 * i + 1]);
+            voters.add(named[i].id());
         }
         return ConfState.of(List.copyOf(voters));
     }
@@ -111,9 +122,9 @@ public final class ChangeHistory {
         long after = Math.min(oneIndex, otherIndex);
         long through = Math.max(horizon(oneIndex, one), horizon(otherIndex, other));
         Set<Long> unexplained = differences(one, other);
-        for (int i = 0; i < length && pairs[i] <= through; i += 2) {
-            if (pairs[i] > after) {
-                unexplained.remove(pairs[i + 1]);
+        for (int i = 0; i < length && named[i].index() <= through; i++) {
+            if (named[i].index() > after) {
+                unexplained.remove(named[i].id());
             }
         }
         return unexplained.isEmpty();
