@@ -24,7 +24,7 @@ public record SnapshotFile(String name, long bytes, int crc32c) {
     public static final SnapshotFile NONE = new SnapshotFile("", 0, 0);
 
     private static final int MAX_NAME_BYTES = 255;
-    private static final int CHUNK_BYTES = 256 << 10;
+    private static final int CHUNK_BYTES = 64 << 10;
 
     /**
      * Checks the name and the length.
@@ -63,7 +63,7 @@ public record SnapshotFile(String name, long bytes, int crc32c) {
 
     private static int checksum(OpenFile file) throws IOException {
         long size = file.size();
-        ByteBuffer chunk = ByteBuffer.allocateDirect((int) Math.min(size, CHUNK_BYTES));
+        ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(size, CHUNK_BYTES));
         CRC32C crc = new CRC32C();
         for (long position = 0; position < size; position += chunk.limit()) {
             chunk.clear().limit((int) Math.min(size - position, chunk.capacity()));
