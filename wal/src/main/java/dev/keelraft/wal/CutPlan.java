@@ -155,7 +155,7 @@ final class CutPlan {
         for (Step step : steps) {
             buffer.grow(Frame.HEADER_BYTES + step.bytes());
             step.records().accept(buffer.begin());
-            int chain = buffer.finish(end.lastBatch() + 1, header.startLsn(), header.salt(), end.chain());
+            int chain = buffer.finish(end.lastBatch() + 1, header.startLsn(), header.salt(), end.chain(), 0);
             long offset = end.lsn() - header.startLsn();
             end = new LogEnd(end.lsn() + buffer.bytes(), end.lastBatch() + 1, chain);
             buffer.writeTo(file, offset);

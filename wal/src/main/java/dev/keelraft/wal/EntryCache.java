@@ -1,19 +1,18 @@
 package dev.keelraft.wal;
 
 import dev.keelraft.model.Entry;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries of a group on the heap, within its share of a {@link CacheBudget}. One half is for the last entries of
- * the log, which are read most often: to apply them, and to send them to followers that are nearly up to date. The
- * other half is for frames that were read for a follower that lags. An entry counts with its payload and
- * {@link #ENTRY_BYTES}.
+ * The last entries of a group, which are read most often: to apply them, and to send them to followers that are nearly
+ * up to date. An entry counts in the {@link CacheBudget} with its payload and {@link #ENTRY_BYTES}.
  *
  * <p>Entries whose frames are not written yet cannot be read from a file, so they stay in the cache even above the
- * limit. The writer keeps no more than about 1 MiB of such entries.
+ * limit. The writer keeps no more than about 1 MiB of such frames.
+ *
+ * <p>The caller needs the monitor of the group's {@link FrameIndex}, except for the methods that the budget calls.
  */
 final class EntryCache {
     /** The approximate size of an entry on the heap, without its payload. */
@@ -23,6 +22,7 @@ final class EntryCache {
     private static final @Nullable Entry[] NO_RING = {};
 
     private final CacheBudget budget;
+    private final FrameIndex frames;
 
     /** A ring of consecutive entries that ends with the last entry of the log. Its length is a power of two. */
     private @Nullable Entry[] ring = NO_RING;
@@ -30,58 +30,28 @@ final class EntryCache {
     private int head;
     private int size;
     private long firstIndex;
-    private long ringBytes;
+    private long bytes;
 
-    /** Null as long as there has been none. */
-    private @Nullable LinkedHashMap<Long, Block> blocks;
+    /** Whether the budget knows this cache. */
+    private volatile boolean hasJoined;
 
-    private long blockBytes;
-
-    /** Consecutive entries of one frame. */
-    record Block(long firstIndex, Entry[] entries, long bytes) {
-        static final Block NONE = new Block(0, new Entry[0], 0);
-
-        boolean holds(long index) {
-            return index >= firstIndex && index < endIndex();
-        }
-
-        /** Returns the index after the last entry. */
-        long endIndex() {
-            return firstIndex + entries.length;
-        }
-
-        Entry get(long index) {
-            return entries[(int) (index - firstIndex)];
-        }
-    }
-
-    EntryCache(CacheBudget budget, long nextIndex) {
+    EntryCache(CacheBudget budget, FrameIndex frames) {
         this.budget = budget;
-        firstIndex = nextIndex;
+        this.frames = frames;
     }
 
     static long bytesOf(Entry entry) {
         return entry.data().length + (long) ENTRY_BYTES;
     }
 
-    /** Returns how many bytes of entries from files fit into the cache. */
-    long maxBlockBytes() {
-        return budget.share() / 2;
+    /** Returns the index of the oldest entry; {@link Long#MAX_VALUE} if there is none. */
+    long firstIndex() {
+        return size == 0 ? Long.MAX_VALUE : firstIndex;
     }
 
-    /** Returns the current size in bytes. */
-    long bytes() {
-        return ringBytes + blockBytes;
-    }
-
-    /** Returns the size of the last entries in bytes. */
-    long recentBytes() {
-        return ringBytes;
-    }
-
-    /** Returns the entry at an index, if it is one of the last entries; otherwise null. */
+    /** Returns the entry at an index, or null. */
     @Nullable
-    Entry recent(long index) {
+    Entry get(long index) {
         return index < firstIndex || index - firstIndex >= size ? null : ring[slot(index)];
     }
 
@@ -89,134 +59,86 @@ final class EntryCache {
         return (head + (int) (index - firstIndex)) & (ring.length - 1);
     }
 
-    /** Adds an entry, and removes all entries at its index and after it. */
-    void add(Entry entry) {
-        truncateFrom(entry.index());
-        if (size == 0) {
-            firstIndex = entry.index();
-        }
-        if (ring.length == 0) {
-            ring = new Entry[SMALLEST];
-            budget.join();
-        } else if (size == ring.length) {
-            grow();
-        }
-        ring[slot(entry.index())] = entry;
-        size++;
-        ringBytes += bytesOf(entry);
-    }
-
-    private void truncateFrom(long index) {
+    /** Adds consecutive entries, which replace all entries from their first index on. */
+    void add(List<Entry> entries) {
+        long before = bytes;
+        long index = entries.get(0).index();
         while (size > 0 && firstIndex + size > index) {
-            int last = slot(firstIndex + size - 1);
-            forget(last);
+            forget(slot(firstIndex + size - 1));
         }
+        if (size == 0) {
+            firstIndex = index;
+        }
+        fit(size + entries.size());
+        for (int i = 0; i < entries.size(); i++) {
+            Entry entry = entries.get(i);
+            ring[slot(index + i)] = entry;
+            bytes += bytesOf(entry);
+        }
+        size += entries.size();
+        budget.add(bytes - before);
     }
 
     private void forget(int slot) {
-        ringBytes -= bytesOf(Objects.requireNonNull(ring[slot]));
+        bytes -= bytesOf(Objects.requireNonNull(ring[slot]));
         ring[slot] = null;
         size--;
     }
 
-    private void grow() {
-        @Nullable Entry[] larger = new Entry[2 * ring.length];
+    /* Gives the ring a length for so many entries, unless its length is about right. */
+    private void fit(int count) {
+        if (count <= ring.length && ring.length / 8 <= Math.max(1, count)) {
+            return;
+        }
+        @Nullable Entry[] resized = new Entry[Math.max(SMALLEST, 2 * Integer.highestOneBit(count))];
         for (int i = 0; i < size; i++) {
-            larger[i] = ring[(head + i) & (ring.length - 1)];
+            resized[i] = ring[(head + i) & (ring.length - 1)];
         }
-        ring = larger;
+        ring = resized;
         head = 0;
-    }
-
-    /**
-     * Returns whether the oldest of the last entries should be removed. It is read from its file when it is needed
-     * again.
-     */
-    boolean isOverFull() {
-        return ringBytes > budget.share() / 2;
-    }
-
-    /**
-     * Removes the oldest of the last entries until an eighth of their space is free, but only entries before an index.
-     * The processor loads several old entries much faster together than one at each append.
-     */
-    void evictBefore(long index) {
-        long maxBytes = budget.share() / 2;
-        maxBytes -= maxBytes / 8;
-        while (ringBytes > maxBytes && firstIndex < index) {
-            removeThrough(firstIndex);
-        }
-    }
-
-    /** Returns whether any of the last entries is here. */
-    boolean hasRecent() {
-        return size > 0;
-    }
-
-    /** Returns the index of the oldest of the last entries. */
-    long oldestRecent() {
-        return firstIndex;
     }
 
     /** Removes entries up to an index. */
     void removeThrough(long index) {
-        while (size > 0 && firstIndex <= index) {
+        removeOldest(0, index);
+    }
+
+    /** Removes the oldest entries until so many bytes remain, but only written ones up to an index. */
+    void shrink(long maxBytes, long throughIndex) {
+        synchronized (frames) {
+            if (bytes > maxBytes) {
+                removeOldest(maxBytes, Math.min(throughIndex, frames.endIndexBefore(budget.writtenLsn()) - 1));
+            }
+        }
+    }
+
+    private void removeOldest(long maxBytes, long throughIndex) {
+        long before = bytes;
+        while (bytes > maxBytes && firstIndex <= throughIndex) {
             forget(head);
             head = (head + 1) & (ring.length - 1);
             firstIndex++;
         }
-        if (size == 0 && ring.length > SMALLEST) {
-            release();
+        fit(size);
+        budget.add(bytes - before);
+    }
+
+    /** Returns whether the budget must add this cache to its users. Only the thread of the view calls this. */
+    boolean join() {
+        if (hasJoined) {
+            return false;
         }
+        hasJoined = true;
+        return true;
     }
 
-    /** Returns the entries that were read from a frame, if they are still in the cache. */
-    @Nullable
-    Block block(long frameLsn) {
-        return blocks == null ? null : blocks.get(frameLsn);
-    }
-
-    /**
-     * Adds the entries that were read from a frame, unless they exceed the limit. Removes the blocks that were not used
-     * for the longest time.
-     */
-    void keep(long frameLsn, Block block) {
-        LinkedHashMap<Long, Block> kept = blocks == null ? new LinkedHashMap<>(16, 0.75f, true) : blocks;
-        blocks = kept;
-        Block before = kept.remove(frameLsn);
-        blockBytes -= before == null ? 0 : before.bytes();
-        long most = maxBlockBytes();
-        if (block.bytes() > most) {
-            return;
-        }
-        kept.put(frameLsn, block);
-        blockBytes += block.bytes();
-        for (Iterator<Block> oldest = kept.values().iterator(); blockBytes > most; ) {
-            blockBytes -= oldest.next().bytes();
-            oldest.remove();
-        }
-    }
-
-    private void release() {
-        if (ring.length > 0) {
-            ring = NO_RING;
-            head = 0;
-            budget.leave();
-        }
-    }
-
-    /** Removes everything. */
-    void clear() {
-        removeThrough(firstIndex + size - 1);
-        trim();
-    }
-
-    /** Removes what was read from files. If there are no last entries either, gives back all memory. */
-    void trim() {
-        blocks = null;
-        blockBytes = 0;
-        if (size == 0) {
-            release();
+    /** Returns whether the budget must remove this cache from its users. */
+    boolean leaveIfEmpty() {
+        synchronized (frames) {
+            if (size == 0) {
+                hasJoined = false;
+            }
+            return size == 0;
         }
     }
 }

@@ -1,46 +1,34 @@
 package dev.keelraft.wal;
 
+import dev.keelraft.model.Entry;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the entries of a group that are not among its last ones, from the cache or from the files. The kernel's thread
- * reads the files, or an executor, if the host has provided one.
+ * Reads the entries of a group from the caches or from the files. The kernel's thread reads the files, or an executor,
+ * if the host has provided one.
  */
 final class EntryReader {
-    /** A larger buffer is not kept for the next read. */
-    private static final int KEPT_BUFFER_BYTES = 1 << 20;
-
-    /** The size of a read in the background, if that is more than one frame. */
-    private static final long FETCH_BYTES = 1 << 20;
-
-    /** How many reads of several frames must fit into the cache at the same time. */
-    private static final int FETCHES_IN_CACHE = 4;
-
-    private static final ByteBuffer NO_BUFFER = allocate(0);
-
     private final Segments segments;
     private final FrameIndex frames;
-    private final EntryCache cache;
-    private @Nullable Checksum checksum;
-    private ByteBuffer buffer = NO_BUFFER;
+    private final EntryCache recent;
+    private final BlockCache blocks;
+
+    /** Whether {@link #blocks} may have entries of this group. */
+    private boolean hasBlocks;
 
     /** Null while the kernel's thread reads the files. */
     private @Nullable Fetches fetches;
 
-    EntryReader(Segments segments, FrameIndex frames, EntryCache cache) {
+    EntryReader(Segments segments, FrameIndex frames, EntryCache recent, BlockCache blocks) {
         this.segments = segments;
         this.frames = frames;
-        this.cache = cache;
-    }
-
-    private static ByteBuffer allocate(int bytes) {
-        return ByteBuffer.allocateDirect(bytes).order(ByteOrder.LITTLE_ENDIAN);
+        this.recent = recent;
+        this.blocks = blocks;
     }
 
     /** Reads in the background from now on: see {@link WalStorage#readInBackground}. */
@@ -49,11 +37,17 @@ final class EntryReader {
         fetches = new Fetches(executor, whenFetched);
     }
 
-    /** Gives the buffer back. */
+    /** Removes what was read from the files. */
     void trim() {
-        buffer = NO_BUFFER;
-        checksum = null;
         forgetUnused();
+        if (hasBlocks) {
+            hasBlocks = false;
+            long[] positions;
+            synchronized (frames) {
+                positions = frames.positions();
+            }
+            Arrays.stream(positions).forEach(blocks::remove);
+        }
     }
 
     /** Stops the reports of reads in the background. */
@@ -63,123 +57,183 @@ final class EntryReader {
         }
     }
 
-    /** Removes entries that were read ahead, and may no longer be needed. If they are needed, they are read again. */
+    /** Removes the results of reads that may no longer be needed. If they are needed, they are read again. */
     void forgetUnused() {
         if (fetches != null) {
             fetches.forgetDone();
         }
     }
 
-    /**
-     * Returns entries of the frame that has an index, including the entry at this index. Returns null if the executor
-     * must read them first.
-     *
-     * @param index an index that is not among the last entries, which are in memory
-     * @param high entries before this index will be requested too
-     * @param wantedBytes how many bytes are requested now
-     */
-    EntryCache.@Nullable Block read(long index, long high, long wantedBytes) {
-        int row = frames.rowOf(index);
-        long lsn = frames.lsn(row);
-        EntryCache.Block block = cache.block(lsn);
-        if (block != null && block.holds(index)) {
-            return block;
+    /** The answer to one request, while it is collected. */
+    private static final class Request {
+        final List<Entry> found = new ArrayList<>();
+        long next;
+        long high;
+        long leftBytes;
+
+        Request(long low, long high, long maxBytes) {
+            this.next = low;
+            this.high = high;
+            this.leftBytes = Math.max(0, maxBytes);
         }
-        long atMostBytes = Math.max(wantedBytes, cache.maxBlockBytes());
+
+        boolean isOpen() {
+            return next < high;
+        }
+
+        void offer(Entry entry) {
+            leftBytes -= entry.wireBytes();
+            if (leftBytes < 0 && !found.isEmpty()) {
+                high = next;
+            } else {
+                found.add(entry);
+                next++;
+            }
+        }
+    }
+
+    /** Returns entries as {@link WalStorage#entries} does. The range must be within the log. */
+    List<Entry> read(long low, long high, long maxBytes) {
+        Request request = new Request(low, high, maxBytes);
+        for (FramePlace place = addRecent(request); place != null; place = addRecent(request)) {
+            try {
+                if (!addFrom(place, request)) {
+                    break;
+                }
+            } catch (WalException e) {
+                // The writer may have moved the entry meanwhile, and deleted its segment.
+                if (placeOf(request.next).lsn() == place.lsn()) {
+                    throw e;
+                }
+            }
+        }
+        return List.copyOf(request.found);
+    }
+
+    /* Returns the frame that the request needs next; null if the request is complete. */
+    private @Nullable FramePlace addRecent(Request request) {
+        synchronized (frames) {
+            while (request.isOpen()) {
+                Entry entry = recent.get(request.next);
+                if (entry == null) {
+                    return placeOf(request.next);
+                }
+                request.offer(entry);
+            }
+            return null;
+        }
+    }
+
+    /* Returns false if the executor must read the frame first. */
+    private boolean addFrom(FramePlace place, Request request) {
+        hasBlocks = true;
+        long atMostBytes = Math.max(request.leftBytes, blocks.maxBytes() - BlockCache.BLOCK_BYTES);
+        Block block = fetches == null
+                ? readNow(place, request.next, atMostBytes)
+                : fetched(fetches, place, request.next, request.high, atMostBytes);
+        if (block == null) {
+            return false;
+        }
+        // Entries of the block after the end of its row were overwritten since the block was read.
+        long end = Math.min(block.endIndex(), place.endIndex());
+        long low = request.next;
+        while (request.isOpen() && request.next < end) {
+            request.offer(block.get(request.next));
+        }
         if (fetches != null) {
-            return fetched(fetches, index, Math.min(high, cache.oldestRecent()), atMostBytes);
+            fetches.forgetDone(low, request.next);
         }
-        block = readNow(place(row), index, atMostBytes);
-        cache.keep(lsn, block);
+        return true;
+    }
+
+    private Block readNow(FramePlace place, long index, long atMostBytes) {
+        Block block = blocks.get(place.lsn(), index);
+        if (block == null) {
+            try {
+                block = place.decode(
+                        place.read(place.bytes()), new Checksum(), decodedFrom(place, index), index, atMostBytes);
+            } catch (IOException | MalformedRecordException e) {
+                throw place.unreadable(index, e);
+            }
+            blocks.keep(place.lsn(), block);
+            blocks.shrink();
+        }
         return block;
     }
 
-    private EntryCache.Block readNow(FramePlace place, long index, long atMostBytes) {
-        ByteBuffer frame = place.bytes() <= KEPT_BUFFER_BYTES ? kept(place.bytes()) : allocate(place.bytes());
-        Checksum used = checksum == null ? new Checksum() : checksum;
-        checksum = used;
-        try {
-            place.segment().file().read(frame.clear().limit(place.bytes()), place.offset());
-            return place.decode(frame, used, decodedFrom(place, index), index, atMostBytes);
-        } catch (IOException | MalformedRecordException e) {
-            throw place.unreadable(index, e);
-        }
-    }
-
-    private ByteBuffer kept(int bytes) {
-        if (buffer.capacity() < bytes) {
-            buffer = allocate(Math.max(bytes, Math.min(2 * buffer.capacity(), KEPT_BUFFER_BYTES)));
-        }
-        return buffer;
-    }
-
-    private EntryCache.@Nullable Block fetched(Fetches reads, long index, long high, long atMostBytes) {
-        long lsn = frames.lsn(frames.rowOf(index));
-        while (true) {
-            Fetch fetch = reads.reading(lsn, index);
-            if (fetch == null) {
-                fetch = start(reads, index, high, atMostBytes);
+    private @Nullable Block fetched(Fetches reads, FramePlace place, long index, long high, long atMostBytes) {
+        Fetch fetch = reads.startedFor(place.lsn(), index);
+        if (fetch == null) {
+            Block cached = blocks.get(place.lsn(), index);
+            if (cached != null || reads.mayBring(index) || !reads.makeRoom()) {
+                return cached;
             }
-            if (fetch == null || !fetch.isDone()) {
-                return null;
-            }
-            reads.remove(fetch);
-            EntryCache.Block block = fetch.moveTo(cache, lsn, index);
-            if (block != null) {
-                readAhead(reads, fetch.endIndex(), high, atMostBytes);
-                return block;
-            }
+            fetch = start(reads, place, index, high, atMostBytes);
         }
+        if (!fetch.isDone()) {
+            return null;
+        }
+        reads.remove(fetch);
+        Block requested = fetch.requested();
+        Block whole = blocks.get(place.lsn(), index);
+        if (whole == null) {
+            return requested;
+        }
+        blocks.shrink();
+        readAhead(reads, fetch.endIndex(), high, atMostBytes);
+        return whole;
     }
 
     /* A reader that has requested these entries will request the next ones. */
     private void readAhead(Fetches reads, long index, long high, long atMostBytes) {
-        if (index < high && reads.hasRoomAhead()) {
-            long lsn = frames.lsn(frames.rowOf(index));
-            if (cache.block(lsn) == null && reads.reading(lsn, index) == null) {
-                var unused = start(reads, index, high, atMostBytes);
+        if (index < endOfOld(high) && reads.hasRoomAhead() && !reads.mayBring(index)) {
+            FramePlace place = placeOf(index);
+            if (blocks.get(place.lsn(), index) == null && reads.startedFor(place.lsn(), index) == null) {
+                var unused = start(reads, place, index, high, atMostBytes);
             }
         }
     }
 
-    private @Nullable Fetch start(Fetches reads, long index, long high, long atMostBytes) {
-        List<FramePlace> places = places(index, high);
-        long from = decodedFrom(places.get(0), index);
-        return reads.start(new Fetch(places, from, index, atMostBytes, reads::fetched));
-    }
-
-    /**
-     * Returns the frame that has an index, and the frames after it that the same read may bring: in the same segment,
-     * and with entries before {@code high}.
-     */
-    private List<FramePlace> places(long index, long high) {
-        int row = frames.rowOf(index);
-        FramePlace first = place(row);
-        List<FramePlace> places = new ArrayList<>();
-        places.add(first);
-        long mostBytes = Math.min(FETCH_BYTES, cache.maxBlockBytes() / FETCHES_IN_CACHE);
-        long endLsn = Math.min(segments.endLsn(first.segment()), first.lsn() + mostBytes);
-        while (frames.endIndex(row) < high && frames.lsn(row + 1) + frames.bytes(row + 1) <= endLsn) {
-            row++;
-            places.add(place(first.segment(), row));
+    /* Returns where the requested entries end that are not among the last ones. */
+    private long endOfOld(long high) {
+        synchronized (frames) {
+            return Math.min(high, recent.firstIndex());
         }
-        return places;
     }
 
-    private FramePlace place(int row) {
-        return place(segments.holding(frames.lsn(row)), row);
+    /* The same read also brings the frames that follow closely in the same segment. */
+    private Fetch start(Fetches reads, FramePlace first, long index, long high, long atMostBytes) {
+        List<FramePlace> places = new ArrayList<>(List.of(first));
+        long endLsn = first.lsn() + blocks.fetchBytes();
+        long end = endOfOld(high);
+        for (FramePlace last = first; last.endIndex() < end; ) {
+            FramePlace next = placeOf(last.endIndex());
+            if (next.segment().sequence() != first.segment().sequence()
+                    || next.lsn() <= last.lsn()
+                    || next.lsn() + next.bytes() > endLsn) {
+                break;
+            }
+            places.add(next);
+            last = next;
+        }
+        return reads.start(new Fetch(places, decodedFrom(first, index), index, atMostBytes, blocks, reads::fetched));
     }
 
-    private FramePlace place(Segment segment, int row) {
-        return new FramePlace(
-                segment, frames.lsn(row), frames.bytes(row), frames.firstIndex(row), frames.endIndex(row));
+    /** Returns the frame of an entry. Any thread may call this. */
+    FramePlace placeOf(long index) {
+        synchronized (frames) {
+            int row = frames.rowOf(index);
+            long lsn = frames.lsn(row);
+            return new FramePlace(
+                    segments.holding(lsn), lsn, frames.bytes(row), frames.firstIndex(row), frames.endIndex(row));
+        }
     }
 
     /*
-     * A frame that fits into the cache is decoded completely. A larger frame is decoded only from the index on, and
-     * only as much as was requested or fits: its reader will request the rest.
+     * A frame that fits into the cache is decoded completely. A larger frame is decoded only from the index on, and only
+     * as much as was requested or fits: its reader will request the rest.
      */
     private long decodedFrom(FramePlace place, long index) {
-        return place.bytes() <= cache.maxBlockBytes() ? place.firstIndex() : index;
+        return place.bytes() <= blocks.maxBytes() ? place.firstIndex() : index;
     }
 }

@@ -41,15 +41,25 @@ final class Fetches {
         }
     }
 
-    /** Returns the read that has an entry of the frame at a position, or null if there is none. */
+    /** Returns the read that was started for an entry of the frame at a position, or null if there is none. */
     @Nullable
-    Fetch reading(long lsn, long index) {
+    Fetch startedFor(long lsn, long index) {
         for (int i = 0; i < fetches.size(); i++) {
-            if (fetches.get(i).reads(lsn, index)) {
+            if (fetches.get(i).isFor(lsn, index)) {
                 return fetches.get(i);
             }
         }
         return null;
+    }
+
+    /** Returns whether an unfinished read may bring an entry. */
+    boolean mayBring(long index) {
+        return fetches.stream().anyMatch(fetch -> fetch.mayBring(index));
+    }
+
+    /** Makes room for another read. Returns false if too many are unfinished. */
+    boolean makeRoom() {
+        return fetches.size() < MAX || forgetOldestDone();
     }
 
     /** Returns whether there is room for reading ahead. */
@@ -60,14 +70,8 @@ final class Fetches {
     /**
      * Passes a read to the executor. If the executor refuses the read, the calling thread runs it: otherwise a follower
      * could wait permanently.
-     *
-     * @return the read; null if there are already too many
      */
-    @Nullable
     Fetch start(Fetch fetch) {
-        if (fetches.size() >= MAX && !forgetOldestDone()) {
-            return null;
-        }
         fetches.add(fetch);
         try {
             executor.execute(fetch);
@@ -95,6 +99,11 @@ final class Fetches {
     /** Removes results that were not requested, because they may no longer be needed. */
     void forgetDone() {
         fetches.removeIf(Fetch::isDone);
+    }
+
+    /** Removes the results for entries in {@code [low, high)}, which a request has got in another way. */
+    void forgetDone(long low, long high) {
+        fetches.removeIf(fetch -> fetch.isDone() && fetch.index() >= low && fetch.index() < high);
     }
 
     /** Stops the reports of finished reads. */

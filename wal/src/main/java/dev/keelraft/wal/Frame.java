@@ -15,6 +15,12 @@ final class Frame {
     static final int RESERVED = 44;
     static final int HEADER_BYTES = 48;
 
+    /** The flag of a frame whose entries are copies of earlier ones, and replace nothing. */
+    static final int COPIES = 1;
+
+    /** The flag of a frame that removes a group although its segment has no sparse states. The next segment has them. */
+    static final int EARLY_REMOVAL = 2;
+
     /**
      * The longest payload, 1 GiB. The largest batch of the kernel has 32 MiB of entries, as the kernel counts them, and
      * one more entry of 8 MiB. If all these entries are empty, they take about 180 MiB here.

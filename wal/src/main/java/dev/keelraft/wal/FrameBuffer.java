@@ -71,7 +71,7 @@ final class FrameBuffer {
      * @param previousChain the chain value of the frame before, or of the header of the segment
      * @return the chain value of this frame
      */
-    int finish(long batchSequence, long durableLsn, long salt, int previousChain) {
+    int finish(long batchSequence, long durableLsn, long salt, int previousChain, int flags) {
         int payload = start + Frame.HEADER_BYTES;
         int payloadBytes = buffer.position() - payload;
         buffer.putInt(start, Frame.MAGIC);
@@ -79,7 +79,7 @@ final class FrameBuffer {
         buffer.putLong(start + Frame.BATCH_SEQUENCE, batchSequence);
         buffer.putLong(start + Frame.DURABLE_LSN, durableLsn);
         buffer.putInt(start + Frame.RECORD_COUNT, records.count());
-        buffer.putInt(start + Frame.FLAGS, 0);
+        buffer.putInt(start + Frame.FLAGS, flags);
         buffer.putInt(start + Frame.PAYLOAD_CRC, checksum.of(buffer, payload, payloadBytes));
         int headerCrc = checksum.salted(salt, buffer, start, Frame.HEADER_CRC);
         buffer.putInt(start + Frame.HEADER_CRC, headerCrc);

@@ -1,14 +1,23 @@
 package dev.keelraft.wal;
 
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Maps the entries of a group to their frames. There is one row for each frame, in order of the index. The entries of a
  * frame are consecutive, so a row has only the first index, and the next row shows where the entries end. Rows are
- * removed when all their entries were overwritten or released. The index takes 20 bytes for each frame; a search takes
- * logarithmic time.
+ * removed when all their entries were overwritten or released. The index takes 20 bytes for each frame; a search takes logarithmic time.
+ *
+ * <p>In an open log, each use needs the monitor of this object: the view changes the index, the writer moves its
+ * entries, and any group's thread may shrink the {@link EntryCache}, which has the same monitor. No thread reads a file
+ * or takes another lock while it has the monitor.
  */
 final class FrameIndex {
     private static final int SMALLEST = 4;
     private static final int[] NO_ROWS = {};
+
+    /** The position of entries that a replay has not seen, because their segment was deleted. */
+    private static final long MISSING = -1;
 
     /* The fields of a row. They are side by side, because with many groups each array would cost a cache miss. */
     private static final int FIRST = 0;
@@ -26,25 +35,81 @@ final class FrameIndex {
     /** The index after the last entry. */
     private long end;
 
+    /** From this index on no entry was moved or is missing, so the positions of the rows ascend. */
+    private long orderedFrom;
+
+    /** The segments that count the bytes of the rows; null during a replay, and after the removal of the group. */
+    private @Nullable Segments segments;
+
     FrameIndex(long nextIndex) {
         end = nextIndex;
     }
 
-    /** Returns the first index that has a frame; if there is none, the index of the next entry. */
+    /** Begins with entries in {@code [firstIndex, nextIndex)}, whose frames a replay has not seen. */
+    void resetToMissing(long firstIndex, long nextIndex) {
+        reset(firstIndex);
+        if (firstIndex < nextIndex) {
+            add(firstIndex, nextIndex - firstIndex, MISSING, 0);
+            orderedFrom = nextIndex;
+        }
+    }
+
+    /** Counts the rows in these segments from now on, or in none. */
+    void countIn(@Nullable Segments next) {
+        count(head, tail, -1);
+        segments = next;
+        count(head, tail, 1);
+    }
+
+    private void count(int from, int to, int sign) {
+        for (int row = from; row < to && segments != null; ) {
+            Segment segment = segments.holding(lsn(row));
+            long bytes = bytes(row++);
+            long endLsn = row < to ? segments.endLsn(segment) : 0;
+            while (row < to && lsn(row) >= segment.startLsn() && lsn(row) < endLsn) {
+                bytes += bytes(row++);
+            }
+            segment.groups().addLiveBytes(sign * bytes);
+        }
+    }
+
+    /** Returns the index from which on all entries have a frame. */
     long firstIndex() {
-        return head == tail ? end : firstIndex(head);
+        int first = head;
+        for (int row = head; row < tail && firstIndex(row) < orderedFrom; row++) {
+            first = lsn(row) == MISSING ? row + 1 : first;
+        }
+        return first == tail ? end : firstIndex(first);
+    }
+
+    /** Returns the first index, from the given one on, whose frame starts before a position; otherwise {@link Long#MAX_VALUE}. */
+    long firstIndexBefore(long position, long from) {
+        for (int row = Math.max(head, firstAbove(FIRST, from, head, tail) - 1); row < tail && from < end; row++) {
+            if (lsn(row) < position) {
+                return Math.max(from, firstIndex(row));
+            }
+            if (firstIndex(row) >= orderedFrom) {
+                break;
+            }
+        }
+        return Long.MAX_VALUE;
+    }
+
+    /** Returns the positions of all frames. */
+    long[] positions() {
+        return IntStream.range(head, tail).mapToLong(this::lsn).toArray();
     }
 
     /** Returns the row of an index, which must have a frame. The row is valid until the next change. */
     int rowOf(long index) {
-        assert index >= firstIndex() && index < end;
+        assert head < tail && index >= firstIndex(head) && index < end;
         if (index >= firstIndex(tail - 1)) {
             return tail - 1;
         }
         return firstAbove(FIRST, index, head, tail) - 1;
     }
 
-    /** Returns the index after the entries whose frames start before a position. Fastest near the end of the log. */
+    /** Returns the index after the entries whose frames start before a position, which must be after all moved entries. */
     long endIndexBefore(long position) {
         int from = tail;
         for (int step = 1; from > head && lsn(from - 1) >= position; step *= 2) {
@@ -101,35 +166,64 @@ final class FrameIndex {
     }
 
     /** Adds a frame. Its entries replace all entries from their first index on. */
-    void add(long firstIndex, int entryCount, long frameLsn, int frameBytes) {
+    void add(long firstIndex, long entryCount, long frameLsn, int frameBytes) {
         if (firstIndex < end) {
             truncateFrom(firstIndex);
         }
-        if (tail == capacity()) {
-            makeRoom();
-        }
-        set(tail, FIRST, firstIndex);
-        set(tail, LSN, frameLsn);
-        cells[tail * ROW_INTS + BYTES] = frameBytes;
-        tail++;
+        makeRoom();
+        setRow(tail++, firstIndex, frameLsn, frameBytes);
         end = firstIndex + entryCount;
     }
 
+    private void setRow(int row, long firstIndex, long frameLsn, int frameBytes) {
+        set(row, FIRST, firstIndex);
+        set(row, LSN, frameLsn);
+        cells[row * ROW_INTS + BYTES] = frameBytes;
+        count(row, row + 1, 1);
+    }
+
     private void truncateFrom(long index) {
-        while (tail > head && firstIndex(tail - 1) >= index) {
-            tail--;
+        int kept = firstAbove(FIRST, index - 1, head, tail);
+        count(kept, tail, -1);
+        tail = kept;
+        trim();
+    }
+
+    /** Notes that some of the entries are in another frame from now on. All other entries stay. */
+    void move(long firstIndex, int entryCount, long frameLsn, int frameBytes) {
+        splitAt(firstIndex);
+        splitAt(firstIndex + entryCount);
+        int first = rowOf(firstIndex);
+        int last = rowOf(firstIndex + entryCount - 1);
+        count(first, last + 1, -1);
+        // The oldest entries move first, so few rows are before them.
+        System.arraycopy(cells, head * ROW_INTS, cells, (head + last - first) * ROW_INTS, (first - head) * ROW_INTS);
+        head += last - first;
+        setRow(last, firstIndex, frameLsn, frameBytes);
+        orderedFrom = Math.max(orderedFrom, firstIndex + entryCount);
+        trim();
+    }
+
+    /* Lets a row begin at an index. */
+    private void splitAt(long index) {
+        if (index < end && firstIndex(rowOf(index)) < index) {
+            makeRoom();
+            int row = rowOf(index);
+            System.arraycopy(cells, row * ROW_INTS, cells, (row + 1) * ROW_INTS, (tail - row) * ROW_INTS);
+            tail++;
+            setRow(row + 1, index, lsn(row), bytes(row));
         }
     }
 
     private void makeRoom() {
-        int rows = tail - head;
-        int length = rows > capacity() / 2 ? 2 * capacity() : Math.max(capacity(), SMALLEST);
-        move(length);
+        if (tail == capacity()) {
+            resize();
+        }
     }
 
-    private void move(int length) {
+    private void resize() {
         int rows = tail - head;
-        int[] moved = new int[Math.multiplyExact(length, ROW_INTS)];
+        int[] moved = new int[Math.multiplyExact(Math.max(SMALLEST, 2 * rows), ROW_INTS)];
         System.arraycopy(cells, head * ROW_INTS, moved, 0, rows * ROW_INTS);
         cells = moved;
         head = 0;
@@ -146,27 +240,26 @@ final class FrameIndex {
             reset(Math.max(end, index + 1));
             return;
         }
-        if (index < firstIndex()) {
-            return; // In a replay, the frames of these entries may be in deleted segments.
-        }
-        while (endIndex(head) <= index + 1) {
-            head++;
-        }
+        int kept = Math.max(head, firstAbove(FIRST, index + 1, head, tail) - 1);
+        count(head, kept, -1);
+        head = kept;
         set(head, FIRST, Math.max(firstIndex(head), index + 1));
+        trim();
     }
 
-    /** Gives memory back that many frames have needed. */
-    void trim() {
-        int rows = tail - head;
-        if (capacity() > 2 * Math.max(rows, SMALLEST)) {
-            move(rows);
+    /* Gives memory back that many frames have needed. */
+    private void trim() {
+        if (capacity() > 4 * Math.max(tail - head, SMALLEST)) {
+            resize();
         }
     }
 
     /** Removes everything, and sets the index of the next entry. */
     void reset(long nextIndex) {
+        count(head, tail, -1);
         head = 0;
         tail = 0;
         end = nextIndex;
+        trim();
     }
 }

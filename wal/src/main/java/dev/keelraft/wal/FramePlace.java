@@ -3,6 +3,7 @@ package dev.keelraft.wal;
 import dev.keelraft.model.Entry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -17,6 +18,18 @@ import java.util.List;
  * @param endIndex the index after the last valid entry
  */
 record FramePlace(Segment segment, long lsn, int bytes, long firstIndex, long endIndex) {
+    /** The limit of a single read. The JDK keeps a direct buffer for each thread, as large as its largest read. */
+    private static final int PIECE_BYTES = 256 << 10;
+
+    /** Reads so many bytes from the start of the frame on. */
+    ByteBuffer read(int length) throws IOException {
+        ByteBuffer read = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
+        for (int at = 0; at < length; at = read.position()) {
+            segment.file().read(read.limit(Math.min(length, at + PIECE_BYTES)), offset() + at);
+        }
+        return read;
+    }
+
     long offset() {
         return lsn - segment.startLsn();
     }
@@ -29,7 +42,7 @@ record FramePlace(Segment segment, long lsn, int bytes, long firstIndex, long en
      * @param index the entry that the reader needs; it is decoded even if it is larger than {@code atMostBytes}
      * @param atMostBytes the limit for entries after that entry
      */
-    EntryCache.Block decode(ByteBuffer frame, Checksum checksum, long from, long index, long atMostBytes)
+    Block decode(ByteBuffer frame, Checksum checksum, long from, long index, long atMostBytes)
             throws MalformedRecordException {
         RecordReader records = new RecordReader(payload(frame, checksum));
         List<Entry> entries = new ArrayList<>();
@@ -48,7 +61,7 @@ record FramePlace(Segment segment, long lsn, int bytes, long firstIndex, long en
         if (from + entries.size() <= index) {
             throw new MalformedRecordException("its frame no longer has entry " + index);
         }
-        return new EntryCache.Block(from, entries.toArray(new Entry[0]), size);
+        return new Block(from, List.copyOf(entries), size);
     }
 
     private ByteBuffer payload(ByteBuffer frame, Checksum checksum) throws MalformedRecordException {

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *   5. An installed snapshot is after the commit index: otherwise it would remove acknowledged entries.
  *
  * If a replay starts at a later segment, the terms of entries in earlier segments are unknown, and checks that need
- * them are skipped. At the end of the replay, all those entries must be released; otherwise the log is refused.
+ * them are skipped. At the end of the replay, all those entries must be released or copied; otherwise the log is refused.
  */
 final class GroupState {
     /** The newest snapshot and the one before it, which is used if the file of the newest one is damaged. */
@@ -47,7 +47,7 @@ final class GroupState {
     private long lastIndex;
     private long lastTerm;
 
-    /** Covers all of (startIndex, lastIndex]; during a replay, only the last part of this range. */
+    /** Covers all of (startIndex, lastIndex]; during a replay, only parts of this range. */
     private final TermRuns terms;
 
     private final ChangeHistory confChanges = new ChangeHistory();
@@ -283,6 +283,31 @@ final class GroupState {
             compact(batch.compactIndex(), batch.compactTerm());
             confChanges.retain(startIndex, lastIndex);
         }
+    }
+
+    /** Returns which rule a batch of copied entries breaks, or null. */
+    @Nullable
+    String copyViolation(Batch copies) {
+        boolean hasOnlyEntries =
+                copies.hardState().isEmpty() && copies.snapshot().isNone() && copies.compactIndex() == 0;
+        if (!hasOnlyEntries || copies.firstIndex() <= startIndex || copies.lastIndex() > lastIndex) {
+            return "a frame of copies may have only entries in (" + startIndex + ", " + lastIndex + "]";
+        }
+        String found = null;
+        for (int run = 0; run < copies.runCount(); run++) {
+            for (int i = 0; i < copies.runLength(run) && found == null; i++) {
+                found = termViolation(copies.runIndex(run) + i, copies.runTerm(run));
+            }
+        }
+        return found;
+    }
+
+    /** Learns the terms and the changes of members in copied entries, whose originals may be in deleted segments. */
+    void learn(Batch copies) {
+        for (int run = 0; run < copies.runCount(); run++) {
+            terms.set(copies.runIndex(run), copies.runIndex(run) + copies.runLength(run), copies.runTerm(run));
+        }
+        copies.addConfChangesTo(confChanges);
     }
 
     private void install(SavedSnapshot installed) {

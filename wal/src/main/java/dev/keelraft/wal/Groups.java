@@ -26,6 +26,12 @@ final class Groups {
         return known != null ? known : groups.computeIfAbsent(id, absent -> create(absent, 0));
     }
 
+    /** Returns the group with an id, only to read it. An unknown id gets an empty group that takes no memory afterwards. */
+    Group peek(long id) {
+        Group known = groups.get(id);
+        return known != null ? known : new Group(id, 0);
+    }
+
     private Group create(long id, long removals) {
         Group created = new Group(id, removals);
         whenCreated.accept(created);
@@ -43,8 +49,8 @@ final class Groups {
     }
 
     /** Ends the replay, for these groups and those that are created later. */
-    void open(Group.Views views) {
-        whenCreated = group -> group.open(views);
+    void open(Segments segments, Group.Views views) {
+        whenCreated = group -> group.open(segments, views);
         groups.values().forEach(whenCreated);
     }
 

@@ -92,6 +92,11 @@ record Layout(Path data, Path raft) {
         return segments().resolve(SPARE + String.format("%016x", nonce) + TEMPORARY);
     }
 
+    /** Returns the path of the file that keeps space for a full disk. Its content has no meaning. */
+    Path reserve() {
+        return segments().resolve("RESERVE");
+    }
+
     /** Returns whether a file in {@link #segments} is temporary, so that an open ignores it. */
     boolean isTemporary(String name) {
         return segments().resolve(name).equals(nextSegment()) || name.matches(SPARE + NONCE + Pattern.quote(TEMPORARY));

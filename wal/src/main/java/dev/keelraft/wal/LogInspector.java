@@ -350,7 +350,7 @@ final class LogInspector {
                 present.put(sequence, path);
             } else if (sequence > 0) {
                 other(path, WalReport.Meaning.RELEASED_SEGMENT);
-            } else {
+            } else if (!path.equals(layout.reserve())) {
                 other(path, layout.isTemporary(name) ? WalReport.Meaning.IN_PREPARATION : WalReport.Meaning.UNKNOWN);
             }
         }
@@ -399,8 +399,6 @@ final class LogInspector {
 
     private static WalReport.Identity identity(Recovery recovery) {
         IdentityFile.Read read = recovery.identity();
-        boolean isSparse = recovery.segments().stream()
-                .anyMatch(segment -> segment.header().sparse());
         IdentityFile content = read.content();
         return new WalReport.Identity(
                 content.identity(),
@@ -408,7 +406,7 @@ final class LogInspector {
                 content.walId().toUuid(),
                 Instant.ofEpochMilli(content.createdMillis()),
                 Version.MAJOR,
-                isSparse ? Version.SPARSE_MINOR : Version.MINOR,
+                recovery.minorVersion(),
                 content.mustRejoin(),
                 read.damagedCopy() + 1);
     }

@@ -2,7 +2,7 @@ package dev.keelraft.wal;
 
 /** The types of the records in a frame. The numbers are on disk, and never change. */
 final class RecordType {
-    /** An entry of the log. It replaces all entries of its group at its index and after it. */
+    /** An entry of the log. It replaces all entries of its group at its index and after it, unless it is a copy. */
     static final int ENTRY = 1;
 
     /** The hard state of the group from this record on. */

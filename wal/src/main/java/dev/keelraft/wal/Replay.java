@@ -26,6 +26,12 @@ final class Replay {
     private boolean complete;
 
     private long bootCount;
+    private int minorVersion = Version.MINOR;
+
+    /** Returns the oldest minor version of the format that has everything read so far. */
+    int minorVersion() {
+        return minorVersion;
+    }
 
     Groups groups() {
         return groups;
@@ -38,10 +44,11 @@ final class Replay {
 
     /** Begins with a segment, and notes its groups. */
     void begin(SegmentHeader header, SegmentGroups found) {
-        here.end();
+
         here = found;
         segment = header.sequence();
         isSparse = header.sparse();
+        minorVersion = Math.max(minorVersion, isSparse ? Version.SPARSE_MINOR : Version.MINOR);
     }
 
     /**
@@ -166,11 +173,11 @@ final class Replay {
                 stated(records);
                 continue;
             }
-            if (records.type() == RecordType.REMOVED && !begun) {
+            if (records.type() == RecordType.REMOVED && batch.isEmpty()) {
                 removed(records);
                 continue;
             }
-            if (!begun) {
+            if (!begun || group.isRemoved()) {
                 begun = true;
                 group = groupOf(records.group());
                 if (isSparse && group.home() != segment) {
@@ -184,11 +191,21 @@ final class Replay {
             take(records);
         }
         checkCount(records, reader);
-        String violation = group.state().violation(batch);
+        boolean hasCopies = (reader.frameFlags() & Frame.COPIES) != 0;
+        String violation =
+                hasCopies ? group.state().copyViolation(batch) : group.state().violation(batch);
         if (violation != null) {
             throw new MalformedRecordException(violation);
         }
-        apply(group, reader, lsn);
+        if (reader.frameFlags() != 0) {
+            minorVersion = Version.FLAGS_MINOR;
+        }
+        if (hasCopies) {
+            group.state().learn(batch);
+            group.frames().move(batch.firstIndex(), batch.entryCount(), lsn, reader.frameBytes());
+        } else {
+            apply(group, reader, lsn);
+        }
     }
 
     private Group groupOf(long id) {
@@ -241,6 +258,7 @@ final class Replay {
                 }
                 bootCount = Math.max(bootCount, record.bootCount());
             }
+            case RecordType.REMOVED -> throw new MalformedRecordException("it removes a group that it changes");
             default -> throw new IllegalStateException("no case for record type " + record.type());
         }
     }

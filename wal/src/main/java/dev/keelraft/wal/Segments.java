@@ -1,10 +1,10 @@
 package dev.keelraft.wal;
 
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * The segments of an open log, from old to new, without gaps. The writer changes the list. Readers on other threads may
@@ -39,11 +39,26 @@ final class Segments {
     /** Returns the segment that has a position. */
     Segment holding(long lsn) {
         Segment[] now = segments;
-        int at = now.length - 1;
-        while (at > 0 && now[at].startLsn() > lsn) {
-            at--;
+        int high = now.length - 1;
+        int low = now[high].startLsn() <= lsn ? high : 0;
+        while (low < high) {
+            int middle = (low + high + 1) >>> 1;
+            if (now[middle].startLsn() <= lsn) {
+                low = middle;
+            } else {
+                high = middle - 1;
+            }
         }
-        return now[at];
+        return now[low];
+    }
+
+    int count() {
+        return segments.length;
+    }
+
+    /** Returns a segment; 0 is the oldest. Only the writer calls this. */
+    Segment get(int at) {
+        return segments[at];
     }
 
     /** Returns the position where the next segment starts; for the last segment, the highest number. */
@@ -69,27 +84,8 @@ final class Segments {
         return released;
     }
 
-    /**
-     * Returns groups whose states alone keep the oldest segments: so many that their states have about the given length.
-     * Allocates nothing if there are none.
-     */
-    List<Group> toMove(long mostBytes) {
-        Segment[] now = segments;
-        List<Group> found = List.of();
-        long bytes = 0;
-        for (int i = 0;
-                i + 1 < now.length && bytes < mostBytes && now[i].groups().areReleased();
-                i++) {
-            if (!now[i].groups().areMoved(now[i].sequence())) {
-                found = found.isEmpty() ? new ArrayList<>() : found;
-                bytes += now[i].groups().addToMove(now[i].sequence(), mostBytes - bytes, found);
-            }
-        }
-        return found;
-    }
-
-    private static boolean isFree(Segment segment) {
-        return segment.groups().areReleased() && segment.groups().areMoved(segment.sequence());
+    private boolean isFree(Segment segment) {
+        return segment.groups().areReleased(endLsn(segment)) && segment.groups().areMoved(segment.sequence());
     }
 
     /**
@@ -98,11 +94,13 @@ final class Segments {
      */
     List<Long> holdersBeforeLast(int count) {
         Segment[] now = segments;
-        List<Long> holders = new ArrayList<>();
-        for (int i = 0; i < now.length - count; i++) {
-            now[i].groups().addHoldersTo(holders);
-        }
-        return holders.stream().distinct().sorted(Long::compareUnsigned).toList();
+        return IntStream.range(0, now.length - count)
+                .boxed()
+                .flatMap(i -> now[i].groups().holders(now[i + 1].startLsn()))
+                .map(Group::id)
+                .distinct()
+                .sorted(Long::compareUnsigned)
+                .toList();
     }
 
     /** Removes the given number of oldest segments. Returns them in order. */

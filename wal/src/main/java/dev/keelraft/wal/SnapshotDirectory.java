@@ -33,6 +33,9 @@ final class SnapshotDirectory {
     private final long bootCount;
     private final AtomicLong lastName = new AtomicLong();
 
+    /** Needs the monitor. */
+    private boolean isClosed;
+
     /** The number of uses of each file, by its name. */
     private final Map<String, Integer> inUse = new ConcurrentHashMap<>();
 
@@ -162,6 +165,15 @@ final class SnapshotDirectory {
         return Optional.of(use);
     }
 
+    /**
+     * Marks a file that the log is about to refer to as in use, even if the host has not.
+     *
+     * @throws WalAppendRefused if the file is being deleted
+     */
+    SnapshotInUse useToStore(SnapshotFile file) {
+        return use(file, () -> true).orElseThrow(() -> missing(path(file)));
+    }
+
     void endUse(String name) {
         inUse.computeIfPresent(name, (same, uses) -> uses == 1 ? null : uses - 1);
     }
@@ -189,7 +201,7 @@ final class SnapshotDirectory {
         for (String name : unused) {
             try {
                 if (!now.contains(name)) {
-                    files.delete(path.resolve(name));
+                    deleteUnlessClosed(name);
                 }
             } catch (IOException e) {
                 first = first == null ? e : first;
@@ -200,5 +212,16 @@ final class SnapshotDirectory {
         if (first != null) {
             throw first;
         }
+    }
+
+    private synchronized void deleteUnlessClosed(String name) throws IOException {
+        if (!isClosed) {
+            files.delete(path.resolve(name));
+        }
+    }
+
+    /** Waits for a running deletion, and prevents later ones: the files may then belong to the next open. */
+    synchronized void close() {
+        isClosed = true;
     }
 }

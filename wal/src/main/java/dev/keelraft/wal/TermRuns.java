@@ -70,16 +70,38 @@ final class TermRuns {
 
     private void add(long entryTerm, int count) {
         if (entryTerm != lastTerm && (size == 0 || term[size - 1] != entryTerm)) {
-            if (size == first.length) {
-                first = Arrays.copyOf(first, Math.max(1, 2 * size));
-                term = Arrays.copyOf(term, Math.max(1, 2 * size));
-            }
-            first[size] = end;
-            term[size] = entryTerm;
-            size++;
+            beginRun(entryTerm);
         }
         lastTerm = entryTerm;
         end += count;
+    }
+
+    private void beginRun(long entryTerm) {
+        if (size == first.length) {
+            first = Arrays.copyOf(first, Math.max(1, 2 * size));
+            term = Arrays.copyOf(term, Math.max(1, 2 * size));
+        }
+        first[size] = end;
+        term[size] = entryTerm;
+        size++;
+    }
+
+    /** Sets the term of the entries in {@code [from, to)}. Entries between them and the covered ones stay unknown. */
+    void set(long from, long to, long entryTerm) {
+        TermRuns before = copy();
+        truncateFrom(from);
+        add(entryTerm, Math.toIntExact(to - from));
+        if (to < before.end && before.term(to) != entryTerm) {
+            beginRun(before.term(to));
+        }
+        for (int run = 0; run < before.size; run++) {
+            if (before.first[run] > to) {
+                end = before.first[run];
+                beginRun(before.term[run]);
+            }
+        }
+        end = before.end;
+        lastTerm = UNKNOWN;
     }
 
     /** Removes everything from an index on. The next entry gets this index, even if the index was not covered. */

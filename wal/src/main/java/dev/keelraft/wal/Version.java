@@ -11,6 +11,9 @@ final class Version {
     /** The minor version of a segment with {@link #SPARSE_STATES}. */
     static final int SPARSE_MINOR = 1;
 
+    /** The minor version of a log that has a frame with flags. */
+    static final int FLAGS_MINOR = 2;
+
     /** The feature of a segment that has the state of a group only if the group writes in the segment. */
     static final int SPARSE_STATES = 1;
 

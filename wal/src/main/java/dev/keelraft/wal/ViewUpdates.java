@@ -2,6 +2,7 @@ package dev.keelraft.wal;
 
 import dev.keelraft.model.Entry;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,8 +19,10 @@ import org.jspecify.annotations.Nullable;
  * writer with `next` of a link, the view with `passed`.
  */
 final class ViewUpdates {
-    /** The limit of links to keep. If a slow view has left more free links, one is dropped each time one is reused. */
-    private static final int MAX_KEPT = 256;
+    /** How many links the groups of a log keep for reuse together, and how many one group may always keep. */
+    private static final int SHARED_LINKS = 256;
+
+    private static final int OWN_LINKS = 4;
 
     /** A batch that was written, and the place of its frame. */
     static final class ViewUpdate {
@@ -71,27 +74,48 @@ final class ViewUpdates {
     ViewUpdate next() {
         if (next == null) {
             ViewUpdate free = free();
-            if (links > MAX_KEPT && free != null) {
-                free = free();
-            }
+
             next = free == null ? new ViewUpdate() : free;
         }
         return next;
     }
 
-    /** Adds the next update. Called on the writer's thread. */
-    void add() {
+    /**
+     * Adds the next update. Called on the writer's thread.
+     *
+     * @param groups the number of groups in the log
+     */
+    void add(long groups) {
         ViewUpdate added = next();
         next = null;
         last.next = added;
         last = added;
         links++;
+        // The writer forgets the other links, so they are garbage when the view has passed them.
+        while (links > OWN_LINKS && links * groups > SHARED_LINKS) {
+            oldest = Objects.requireNonNull(oldest.next);
+            links--;
+        }
+    }
+
+    /**
+     * Returns the lowest index that a waiting update has in a frame before a position; otherwise {@link Long#MAX_VALUE}.
+     * The view must not apply updates meanwhile.
+     */
+    long firstIndexBefore(long position) {
+        long first = Long.MAX_VALUE;
+        for (ViewUpdate update = first(); update != null && update.frameLsn < position; update = update.next) {
+            if (update.batch.entryCount() > 0) {
+                first = Math.min(first, update.batch.firstIndex());
+            }
+        }
+        return first;
     }
 
     private @Nullable ViewUpdate free() {
         ViewUpdate free = oldest;
         ViewUpdate second = free.next;
-        if (free.equals(passed) || second == null) {
+        if (free.frameLsn >= passed.frameLsn || second == null) {
             return null;
         }
         oldest = second;

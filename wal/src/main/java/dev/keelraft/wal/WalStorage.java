@@ -5,9 +5,9 @@ import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.wal.ViewUpdates.ViewUpdate;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The view of a {@link Wal}, or of one of its groups, that the kernel reads. Everything except payloads is in memory:
@@ -35,7 +35,7 @@ import java.util.concurrent.Executor;
 public final class WalStorage implements Storage {
     private static final long KEPT_BYTES = 256 << 10;
 
-    private final Segments segments;
+    private final CacheBudget budget;
     private final FrameIndex frames;
     private final TermRuns terms;
     private final EntryCache cache;
@@ -55,27 +55,23 @@ public final class WalStorage implements Storage {
     private long startIndex;
     private long startTerm;
     private long lastIndex;
-    private boolean closed;
+    private volatile boolean closed;
 
     /** The changes by the writer's thread that the view does not have yet. */
     private final ViewUpdates updates = new ViewUpdates();
 
-    /** Entries up to this index are not read any more. */
-    private volatile long releasedIndex;
-
-    /** Creates the view of a recovered log. It takes over the index, and copies the rest. */
-    WalStorage(Segments segments, GroupState state, FrameIndex frames, CacheBudget budget) {
-        this.segments = segments;
+    /** Creates the view of a recovered log. It shares the index with the writer, and copies the rest. */
+    WalStorage(Segments segments, GroupState state, FrameIndex frames, CacheBudget budget, BlockCache blocks) {
+        this.budget = budget;
         this.frames = frames;
         this.terms = state.terms().copy();
-        this.cache = new EntryCache(budget, state.lastIndex() + 1);
-        this.reader = new EntryReader(segments, frames, cache);
+        this.cache = new EntryCache(budget, frames);
+        this.reader = new EntryReader(segments, frames, cache, blocks);
         hardState(state.hardState());
         this.snapshot = state.newestSnapshot().snapshot();
         this.startIndex = state.startIndex();
         this.startTerm = state.startTerm();
         this.lastIndex = state.lastIndex();
-        this.releasedIndex = startIndex;
     }
 
     /**
@@ -155,32 +151,7 @@ public final class WalStorage implements Storage {
         if (closed) {
             throw new IllegalStateException("the log is closed");
         }
-        List<Entry> found = new ArrayList<>();
-        EntryCache.Block block = EntryCache.Block.NONE;
-        long blockEnd = low;
-        long bytes = 0;
-        for (long index = low; index < high; index++) {
-            Entry entry = cache.recent(index);
-            if (entry == null) {
-                if (index >= blockEnd) {
-                    EntryCache.Block read = reader.read(index, high, maxBytes - bytes);
-                    if (read == null) {
-                        break;
-                    }
-                    block = read;
-                    // Entries of the block after the end of its row were overwritten since the block was read. They are
-                    // now in other frames.
-                    blockEnd = Math.min(block.endIndex(), frames.endIndex(frames.rowOf(index)));
-                }
-                entry = block.get(index);
-            }
-            bytes += entry.wireBytes();
-            if (bytes > maxBytes && index > low) {
-                break;
-            }
-            found.add(entry);
-        }
-        return List.of(found.toArray(new Entry[0]));
+        return reader.read(low, high, maxBytes);
     }
 
     private String remedy() {
@@ -207,8 +178,8 @@ public final class WalStorage implements Storage {
      *
      * <p>The executor must run every job that it accepts. All groups may share one executor, with any number of
      * threads. If the executor refuses a job, the calling thread reads the files. A job reads up to about 1 MiB, or one
-     * frame if that is larger. The result stays in memory until it is requested, in addition to
-     * {@link WalOptions#cacheBytes}: one or two such results for each follower that lags.
+     * frame if that is larger. The result counts in {@link WalOptions#cacheBytes}, except for one or two entries for each
+     * follower that lags.
      *
      * <p>To start another node on the same open log, first call this method with {@code Runnable::run}: then nothing is
      * pending.
@@ -236,10 +207,11 @@ public final class WalStorage implements Storage {
      * @param entries of the batch; they do not change any more
      * @param frameLsn the position of the batch's frame
      * @param frameBytes the length of the frame
+     * @param groups the number of groups in the log
      */
-    void add(List<Entry> entries, long frameLsn, int frameBytes) {
+    void add(List<Entry> entries, long frameLsn, int frameBytes, long groups) {
         updates.next().fill(entries, frameLsn, frameBytes);
-        updates.add();
+        updates.add(groups);
     }
 
     /**
@@ -250,22 +222,58 @@ public final class WalStorage implements Storage {
     public void catchUp() {
         boolean entered = guard.enter();
         try {
-            for (ViewUpdate update = updates.first(); update != null; update = updates.first()) {
-                apply(update.batch(), update.entries(), update.frameLsn(), update.frameBytes());
-                updates.removeFirst();
+            if (updates.first() != null) {
+                synchronized (frames) {
+                    for (ViewUpdate update = updates.first(); update != null; update = updates.first()) {
+                        change(update.batch(), update.entries(), update.frameLsn(), update.frameBytes());
+                        updates.removeFirst();
+                    }
+                }
+                budget.settle(cache);
             }
         } finally {
             guard.exit(entered);
         }
     }
 
-    /** Returns the index up to which no entry is read any more. May be called on any thread. */
-    long releasedIndex() {
-        return releasedIndex;
+    /** Returns whether a waiting update has entries before a position. The caller needs the monitor of the index. */
+    boolean awaitsEntriesBefore(long position) {
+        return updates.firstIndexBefore(position) != Long.MAX_VALUE;
+    }
+
+    /**
+     * Returns the first entries in {@code [low, high)} whose frame is before a position, and that no waiting update
+     * replaces; null if there are none. Called on the writer's thread.
+     */
+    @Nullable
+    FramePlace firstFrameBefore(long position, long low, long high) {
+        synchronized (frames) {
+            long end = Math.min(high, updates.firstIndexBefore(Long.MAX_VALUE));
+            long index = frames.firstIndexBefore(position, low);
+            if (index >= end) {
+                return null;
+            }
+            FramePlace whole = reader.placeOf(index);
+            return new FramePlace(whole.segment(), whole.lsn(), whole.bytes(), index, Math.min(end, whole.endIndex()));
+        }
+    }
+
+    /** Reads entries from their copy from now on, which must be written. Called on the writer's thread. */
+    void move(long firstIndex, int entryCount, long frameLsn, int frameBytes) {
+        synchronized (frames) {
+            frames.move(firstIndex, entryCount, frameLsn, frameBytes);
+        }
     }
 
     /** Changes the view at once. The caller must have entered {@link #guard}, and no update may wait. */
     void apply(Batch batch, List<Entry> entries, long frameLsn, int frameBytes) {
+        synchronized (frames) {
+            change(batch, entries, frameLsn, frameBytes);
+        }
+        budget.settle(cache);
+    }
+
+    private void change(Batch batch, List<Entry> entries, long frameLsn, int frameBytes) {
         if (!batch.hardState().isEmpty()) {
             if (batch.hardState().term() != currentTerm) {
                 reader.forgetUnused();
@@ -280,9 +288,7 @@ public final class WalStorage implements Storage {
         }
         if (batch.entryCount() > 0) {
             terms.add(batch);
-            for (int i = 0; i < batch.entryCount(); i++) {
-                cache.add(entries.get(i));
-            }
+            cache.add(entries);
             frames.add(batch.firstIndex(), batch.entryCount(), frameLsn, frameBytes);
             lastIndex = batch.lastIndex();
         }
@@ -294,10 +300,6 @@ public final class WalStorage implements Storage {
             cache.removeThrough(startIndex);
             reader.forgetUnused();
         }
-        evict();
-        if (releasedIndex != startIndex) {
-            releasedIndex = startIndex;
-        }
     }
 
     private void restart(long index, long term) {
@@ -306,26 +308,18 @@ public final class WalStorage implements Storage {
         lastIndex = index;
         terms.truncateAll(index + 1);
         frames.reset(index + 1);
-        cache.clear();
+        cache.removeThrough(Long.MAX_VALUE);
         reader.forgetUnused();
-    }
-
-    private void evict() {
-        if (cache.isOverFull()) {
-            cache.evictBefore(frames.endIndexBefore(segments.writtenLsn()));
-        }
     }
 
     /**
      * Frees the memory of entries that can be read from the files again. A host with many groups calls this for a group
-     * that has nothing to do. Otherwise such a group keeps its last entries until it gets new ones.
+     * that has nothing to do. Otherwise such a group keeps its last entries until the cache is full.
      */
     public void trim() {
         catchUp();
-        cache.removeThrough(frames.endIndexBefore(segments.writtenLsn()) - 1);
-        cache.trim();
+        cache.shrink(0, Long.MAX_VALUE);
         reader.trim();
-        frames.trim();
     }
 
     /**
@@ -336,25 +330,16 @@ public final class WalStorage implements Storage {
      */
     public void trim(long index) {
         guard.check();
-        while (cache.hasRecent() && cache.recentBytes() > KEPT_BYTES && cache.oldestRecent() <= index) {
-            int row = frames.rowOf(cache.oldestRecent());
-            if (frames.lsn(row) >= segments.writtenLsn() || frames.endIndex(row) > index + 1) {
-                return;
-            }
-            cache.removeThrough(frames.endIndex(row) - 1);
-        }
-    }
-
-    /** Returns the size of the cache in bytes. */
-    long cachedBytes() {
-        return cache.bytes();
+        cache.shrink(KEPT_BYTES, index);
     }
 
     /** Closes the view. Later reads of payloads fail. */
     void close() {
         closed = true;
         reader.stop();
-        cache.clear();
+        synchronized (frames) {
+            cache.removeThrough(Long.MAX_VALUE);
+        }
     }
 
     @Override

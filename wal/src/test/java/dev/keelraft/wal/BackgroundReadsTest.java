@@ -277,8 +277,11 @@ class BackgroundReadsTest {
 
     @Example
     void what_was_read_and_not_asked_for_goes_with_the_term() {
-        Driver host = opened(options(40_000), 20, 100);
+        Driver host = opened(options(0), 20, 100);
         assertThat(ask(host, 1, 21, ALL)).isEmpty();
+        assertThat(ask(host, 9, 21, ALL))
+                .as("the read that displaces the first one")
+                .isEmpty();
         host.files().runJobs();
         host.hardState(2, 0, 20);
         assertThat(ask(host, 1, 21, ALL)).isEmpty();

@@ -42,6 +42,14 @@ class CrashTest {
     }
 
     @Example
+    void the_crowded_workload_copies_entries_and_uses_the_reserve() {
+        Driver host = host(1, false);
+        List<String> operations = host.files().log();
+        Workload.crowded(host);
+        assertThat(operations).containsSubsequence("delete 0000000000000001.wal", "rename RESERVE");
+    }
+
+    @Example
     void random_workloads_run_without_faults() {
         Seeds.of(50, 300).forEach(seed -> {
             Driver host = host(seed - 1, seed % 2 == 0);
@@ -95,6 +103,7 @@ class CrashTest {
         };
         atEvery(Workload::mixed, 1, false, true, 1, then);
         atEvery(Workload::mixed, 1, true, true, 1, then);
+        atEvery(Workload::crowded, 1, false, true, 1, then);
         onReusedFiles(true, 1, then);
         inRandomWorkloads(true, 1, then);
     }
@@ -247,6 +256,7 @@ class CrashTest {
     private void atEvery(boolean powerOff, BiConsumer<Driver, Integer> then) {
         atEvery(Workload::mixed, 1, false, powerOff, OUTCOMES, then);
         atEvery(Workload::mixed, 1, true, powerOff, OUTCOMES / 2, then);
+        atEvery(Workload::crowded, 1, false, powerOff, 4, then);
         onReusedFiles(powerOff, 4, then);
         inRandomWorkloads(powerOff, 3, then);
     }

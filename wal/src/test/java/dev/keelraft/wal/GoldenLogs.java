@@ -58,6 +58,8 @@ final class GoldenLogs {
         ALL.put("1.0/records", GoldenLogs::records);
         ALL.put("1.1/many", GoldenLogs::many);
         ALL.put("1.1/removed", GoldenLogs::removed);
+        ALL.put("1.1/restated", GoldenLogs::restated);
+        ALL.put("1.2/copied", GoldenLogs::copied);
     }
 
     private final MemoryFiles files = new MemoryFiles();
@@ -79,6 +81,8 @@ final class GoldenLogs {
         log.collect(LAYOUT.raft(), content);
         // The file names the process that wrote the log, for people.
         content.remove(Trees.withSlashes(DATA.relativize(LAYOUT.owner())));
+        // Its length and content have no meaning.
+        content.remove(Trees.withSlashes(DATA.relativize(LAYOUT.reserve())));
         return content;
     }
 
@@ -222,6 +226,31 @@ final class GoldenLogs {
         wal.remove(6);
         wal.recreate(6);
         append(6, new HardState(9, 3, 0), entries(9, 1, 1, 5));
+        wal.close();
+    }
+
+    /* Creates a log whose last open has found that a recreated group lacks its snapshot. Release 0.6.0 wrote it, and refuses it. */
+    private void restated() {
+        wal.remove(6);
+        wal.recreate(6);
+        append(6, new HardState(2, 1, 1), entries(2, 1, 1, 30));
+        save(6, 1, 2, MEMBERS);
+        wal.close();
+        files.remove(LAYOUT.snapshots().resolve("of-301.snap"));
+        new LogOpener(files, DATA, IDENTITY, options(2)).open().close();
+    }
+
+    /* Creates a log with copied entries, and with a group that was removed on a full disk. */
+    private void copied() {
+        append(7, new HardState(2, 2, 0), entries(2, 1, 1, 8));
+        append(7, new HardState(3, 2, 1), entries(3, 2, 1, 8));
+        for (int i = 1; i <= 15; i++) {
+            append(4, new HardState(1, 3, i), entries(1, i, 1, 3000));
+        }
+        save(4, 15, 1, MEMBERS);
+        wal.release(4, 15);
+        files.limit(files.used());
+        wal.remove(4);
         wal.close();
     }
 

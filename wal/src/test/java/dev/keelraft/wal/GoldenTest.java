@@ -115,6 +115,9 @@ class GoldenTest {
                         "type 8",
                         "type 99",
                         "record flags 1",
+                        "frame flags 0",
+                        "frame flags 1",
+                        "frame flags 2",
                         "entry 0",
                         "entry 1",
                         "entry 2",
@@ -126,6 +129,7 @@ class GoldenTest {
         try (OpenFile file = files.openToRead(path)) {
             SegmentReader reader = new SegmentReader(path, file, SegmentReader.noScratch());
             for (long offset = PAGE; reader.nextFrame(offset); offset += reader.frameBytes()) {
+                found.add("frame flags " + reader.frameFlags());
                 ByteBuffer payload = reader.payload().duplicate().order(ByteOrder.LITTLE_ENDIAN);
                 while (payload.hasRemaining()) {
                     int at = payload.position();

@@ -104,7 +104,7 @@ class ManyGroupsTest {
     void only_entries_keep_a_segment_and_it_is_known_whose() {
         host.create();
         host.group(9);
-        host.append(new HardState(1, 1, 2), host.some(1, 1, 2, 20));
+        host.append(new HardState(1, 1, 2), host.some(1, 1, 2, 8000)); // too much to copy
         host.group(7);
         host.hardState(1, 1, 0);
         host.group(4);
@@ -115,12 +115,12 @@ class ManyGroupsTest {
         host.saveSnapshot(12);
         host.release(12);
         assertThat(host.wal().groupsHolding(1)).containsExactly(9L);
-        assertThat(segments(host.files())).contains("0000000000000001.wal");
+        assertThat(segments(host.files())).contains("0000000000000002.wal");
         host.group(9);
         host.saveSnapshot(2);
         host.release(2);
         assertThat(host.wal().groupsHolding(1)).isEmpty();
-        assertThat(segments(host.files())).doesNotContain("0000000000000001.wal");
+        assertThat(segments(host.files())).doesNotContain("0000000000000002.wal");
     }
 
     @Example
@@ -214,11 +214,11 @@ class ManyGroupsTest {
             }
             wal.sync();
         }
-        assertThat(cached(wal, 20)).isLessThan(400_000).isGreaterThan(100_000);
+        assertThat(cached(wal)).isLessThan(400_000).isGreaterThan(100_000);
         for (int group = 0; group < 20; group++) {
             wal.storage(group).trim();
         }
-        assertThat(cached(wal, 20)).isZero();
+        assertThat(cached(wal)).isZero();
         assertThat(wal.storage(7).entries(50, 101, Long.MAX_VALUE)).hasSize(51);
     }
 
@@ -233,13 +233,13 @@ class ManyGroupsTest {
         wal.sync();
 
         wal.storage().trim(30);
-        assertThat(cached(wal, 1)).isBetween(500_000L, 510_000L);
+        assertThat(cached(wal)).isBetween(500_000L, 510_000L);
         wal.storage().trim(80);
-        assertThat(cached(wal, 1)).isBetween(250_000L, 256L << 10);
+        assertThat(cached(wal)).isBetween(250_000L, 256L << 10);
 
         wal.append(0, HardState.EMPTY, Snapshot.NONE, SnapshotFile.NONE, entry(1, 81, 300_000));
         wal.storage().trim(81);
-        assertThat(cached(wal, 1)).as("the entry that is not written yet").isBetween(300_000L, 301_000L);
+        assertThat(cached(wal)).as("the entry that is not written yet").isBetween(300_000L, 301_000L);
         assertThat(wal.storage().entries(1, 82, Long.MAX_VALUE)).hasSize(81);
     }
 
@@ -261,12 +261,8 @@ class ManyGroupsTest {
         }
     }
 
-    private static long cached(Wal wal, int groups) {
-        long bytes = 0;
-        for (int group = 0; group < groups; group++) {
-            bytes += wal.storage(group).cachedBytes();
-        }
-        return bytes;
+    private static long cached(Wal wal) {
+        return Footprint.of(wal).entryBytes();
     }
 
     /** Release 0.1.0 knows no segments without the states of all groups, and must say so. */
@@ -314,7 +310,9 @@ class ManyGroupsTest {
 
     private static List<String> segments(MemoryFiles files) {
         try {
-            return files.list(Driver.RAFT.resolve("wal"));
+            return files.list(Driver.RAFT.resolve("wal")).stream()
+                    .filter(name -> !name.equals("RESERVE"))
+                    .toList();
         } catch (IOException e) {
             throw new AssertionError(e);
         }

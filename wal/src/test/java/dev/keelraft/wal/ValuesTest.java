@@ -181,7 +181,7 @@ class ValuesTest {
     void the_last_entries_in_the_cache_answer_like_a_list() {
         for (int seed = 0; seed < 100; seed++) {
             Random random = new Random(seed);
-            EntryCache cache = new EntryCache(new CacheBudget(4000), 1);
+            EntryCache cache = new EntryCache(new CacheBudget(4000, new Segments(List.of())), new FrameIndex(1));
             Entry[] entries = new Entry[1000];
             int from = 1;
             int end = 1;
@@ -189,7 +189,7 @@ class ValuesTest {
                 if (random.nextInt(4) > 0) {
                     int index = random.nextInt(5) == 0 ? from + random.nextInt(end - from + 1) : end;
                     Entry entry = Entry.normal(1, index, new byte[random.nextInt(50)]);
-                    cache.add(entry);
+                    cache.add(List.of(entry));
                     entries[index] = entry;
                     end = index + 1;
                 } else {
@@ -201,16 +201,15 @@ class ValuesTest {
                 long bytes = 0;
                 for (int index = 0; index < end + 2; index++) {
                     boolean kept = index >= from && index < end;
-                    assertThat(cache.recent(index))
+                    assertThat(cache.get(index))
                             .as("seed %s, index %s", seed, index)
                             .isSameAs(kept ? entries[index] : null);
                     bytes += kept ? EntryCache.bytesOf(entries[index]) : 0;
                 }
-                assertThat(cache.bytes()).isEqualTo(bytes);
-                assertThat(cache.isOverFull()).isEqualTo(bytes > 2000);
+                assertThat(Footprint.of(cache).entryBytes()).isEqualTo(bytes);
             }
-            cache.clear();
-            assertThat(cache.bytes()).isZero();
+            cache.removeThrough(Long.MAX_VALUE);
+            assertThat(Footprint.of(cache).entryBytes()).isZero();
         }
     }
 

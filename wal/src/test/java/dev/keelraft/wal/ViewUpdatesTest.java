@@ -20,7 +20,7 @@ class ViewUpdatesTest {
         move.batch().clear();
         move.batch().entry(lsn, 1);
         move.fill(List.of(Entry.normal(1, lsn, new byte[0])), lsn, (int) (lsn % 1000));
-        moves.add();
+        moves.add(1);
         return move;
     }
 

@@ -45,7 +45,7 @@ class WalStorageTest {
         for (Action action : actions) {
             perform(host, action);
             assertReads(host, action.where(), action.much());
-            assertThat(host.wal().storage().cachedBytes() - host.unwrittenBytes())
+            assertThat(Footprint.of(host.wal()).entryBytes() - host.unwrittenBytes())
                     .as("cache")
                     .isLessThanOrEqualTo(cacheBytes);
         }
@@ -169,7 +169,7 @@ class WalStorageTest {
         assertThat(host.files().reads()).isEqualTo(before + 4);
         storage.entries(1, 5, Long.MAX_VALUE);
         assertThat(host.files().reads()).isEqualTo(before + 4);
-        assertThat(storage.cachedBytes()).isBetween(10_000L, 20_000L);
+        assertThat(Footprint.of(host.wal()).entryBytes()).isBetween(10_000L, 20_000L);
     }
 
     @Example
@@ -204,7 +204,7 @@ class WalStorageTest {
         int before = host.files().reads();
         assertThat(host.wal().storage().entries(1, 501, Long.MAX_VALUE)).hasSize(500);
         assertThat(host.files().reads() - before).isEqualTo(1);
-        assertThat(host.wal().storage().cachedBytes()).isZero();
+        assertThat(Footprint.of(host.wal()).entryBytes()).isZero();
     }
 
     @Example

@@ -63,6 +63,37 @@ interface Workload {
         host.close();
     }
 
+    /** Lets the log copy the tails of idle groups, and later release them on a full disk, through the file of its reserve. */
+    static void crowded(Driver host) {
+        host.create();
+        int groups = 8;
+        for (int group = 1; group <= groups; group++) {
+            host.group(group);
+            host.append(new HardState(1, 0, 1), host.some(1, 1, 2, 10));
+        }
+        host.group(0);
+        for (int i = 1; i <= 10; i++) {
+            host.append(new HardState(1, 0, i), host.some(1, i, 1, 7000));
+            if (i == 8) {
+                host.saveSnapshot(i);
+                host.release(i);
+            }
+        }
+        host.files().noSpaceFor("next.tmp");
+        try {
+            for (int group = 1; group <= groups; group++) {
+                host.group(group);
+                for (int i = 0; i < 4; i++) {
+                    host.saveSnapshot(1);
+                }
+                host.release(1);
+            }
+            host.remove();
+        } finally {
+            host.files().noSpaceFor("");
+        }
+    }
+
     /** Returns a workload that does the same, but begins in reused files. It needs a host with spares. */
     static Workload onReusedFiles(Workload workload) {
         return host -> workload.run(host.onReusedFiles());

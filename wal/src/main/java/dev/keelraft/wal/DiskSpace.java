@@ -1,0 +1,170 @@
+package dev.keelraft.wal;
+
+import dev.keelraft.wal.files.FileLayer;
+import dev.keelraft.wal.files.NoSpaceException;
+import dev.keelraft.wal.files.OpenFile;
+import dev.keelraft.wal.files.TooManyFilesException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+
+/** Finds the files for new segments, and takes back those of released ones. Belongs to the writer's thread. */
+final class DiskSpace {
+    private final FileLayer files;
+    private final Layout layout;
+    private final SegmentPreparer spares;
+    private final DeletedSegments deleted;
+    private final ReserveFile reserveFile;
+
+    /** A file that has its disk space, but is no segment yet. It is full of zeros, unless it is reused. */
+    record NextFile(Path path, OpenFile file, long bytes, boolean isReused, boolean wasPrepared) {}
+
+    DiskSpace(
+            FileLayer files, Layout layout, SegmentPreparer spares, DeletedSegments deleted, ReserveFile reserveFile) {
+        this.files = files;
+        this.layout = layout;
+        this.spares = spares;
+        this.deleted = deleted;
+        this.reserveFile = reserveFile;
+    }
+
+    /**
+     * Returns the prepared file, or else a new one.
+     *
+     * @throws WalSpaceExhausted if there is no space
+     */
+    NextFile next(long fileBytes) throws IOException {
+        // Usually the executor has done this long ago. If it is late, the steps below may need the space, or overwrite
+        // a file that is still open for reads.
+        deleted.close();
+        reserveFile.measure();
+        PreparedSegment spare = spares.take();
+        return spare != null
+                ? new NextFile(spare.path(), grown(spare, fileBytes), fileBytes, spare.isReused(), true)
+                : new NextFile(layout.nextSegment(), zeroed(layout.nextSegment(), fileBytes), fileBytes, false, false);
+    }
+
+    /**
+     * Does the same as {@link #next}. If there is no space, returns the file of the reserve, unless that is too short.
+     *
+     * @throws WalSpaceExhausted if there is no such file either
+     */
+    NextFile nextOrReserve(long fileBytes, long leastBytes) throws IOException {
+        try {
+            return next(fileBytes);
+        } catch (WalSpaceExhausted e) {
+            long bytes = reserveFile.bytes();
+            if (bytes < leastBytes) {
+                throw e;
+            }
+            return new NextFile(layout.reserve(), takeReserve(bytes), bytes, false, true);
+        }
+    }
+
+    private OpenFile takeReserve(long bytes) throws IOException {
+        try {
+            // A crash may have left any bytes in the file.
+            return zeroed(layout.reserve(), reserveFile.take(), 0, bytes);
+        } catch (TooManyFilesException e) {
+            throw tooManyFiles(layout.reserve().toString(), e);
+        }
+    }
+
+    /*
+     * The length of a segment never changes after its header is written. A batch that is larger than a segment needs a
+     * longer file than the prepared one.
+     */
+    private OpenFile grown(PreparedSegment spare, long fileBytes) throws IOException {
+        OpenFile file = Objects.requireNonNull(spare.file(), "the prepared segment is not ready");
+        return zeroed(spare.path(), file, spare.fileBytes(), fileBytes);
+    }
+
+    private OpenFile zeroed(Path path, long fileBytes) throws IOException {
+        if (files.exists(path)) {
+            files.delete(path);
+        }
+        OpenFile file;
+        try {
+            file = files.create(path);
+        } catch (NoSpaceException e) {
+            throw noSpace(e);
+        } catch (TooManyFilesException e) {
+            spares.failed(e);
+            throw tooManyFiles("a new segment in " + layout.segments(), e);
+        }
+        return zeroed(path, file, 0, fileBytes);
+    }
+
+    private OpenFile zeroed(Path path, OpenFile file, long from, long fileBytes) throws IOException {
+        try {
+            Zeros.write(file, from, fileBytes);
+            return file;
+        } catch (NoSpaceException e) {
+            throw withdrawn(path, file, e);
+        }
+    }
+
+    /** Deletes or reuses the files of segments that MARK durably excludes, and empties the list. */
+    void recycle(List<Segment> retired) throws IOException {
+        while (!retired.isEmpty()) {
+            if (!spares.keep(retired.get(0))) {
+                files.delete(retired.get(0).path());
+            }
+            deleted.add(retired.remove(0).file());
+        }
+        if (spares.status().state() == SpareStatus.State.FAILED) {
+            // The disk may be full, and the caller waits for the space.
+            deleted.close();
+        } else {
+            deleted.closeSoon();
+        }
+    }
+
+    void growReserveOrRefuse(long fileBytes) throws IOException {
+        try {
+            reserveFile.growTo(fileBytes);
+        } catch (TooManyFilesException e) {
+            throw tooManyFiles(layout.reserve().toString(), e);
+        } catch (NoSpaceException e) {
+            if (!freeSpace(e)) {
+                throw noSpace(e);
+            }
+            growReserveOrRefuse(fileBytes);
+        }
+    }
+
+    /** Frees the space of deleted segments, or else that of the prepared one. Returns whether there was any. */
+    boolean freeSpace(NoSpaceException cause) {
+        return deleted.close() || spares.giveUp(cause);
+    }
+
+    WalSpaceExhausted withdrawn(Path path, OpenFile file, NoSpaceException e) throws IOException {
+        file.close();
+        files.delete(path);
+        return noSpace(e);
+    }
+
+    WalSpaceExhausted noSpace(NoSpaceException e) {
+        spares.failed(e);
+        return new WalSpaceExhausted(
+                "there is no space in " + layout.segments() + ": " + e.getMessage()
+                        + ". Nothing was stored or changed, and nothing acknowledged is lost. Free space, or raise the"
+                        + " limit, and try again.",
+                e);
+    }
+
+    /** Returns the exception for a file that could not be opened. Nothing was written. */
+    static WalSpaceExhausted tooManyFiles(String what, TooManyFilesException e) {
+        return new WalSpaceExhausted(
+                "there is no file descriptor left for " + what + ": " + e.getMessage()
+                        + ". Nothing was stored or changed, and nothing acknowledged is lost. Raise the limit on open"
+                        + " files (ulimit -n), or find the process that keeps them open, and try again.",
+                e);
+    }
+
+    void close() {
+        spares.close();
+        deleted.close();
+    }
+}
