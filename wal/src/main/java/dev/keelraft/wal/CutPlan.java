@@ -1,19 +1,20 @@
 package dev.keelraft.wal;
 
+import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.NodeId;
 import dev.keelraft.wal.files.OpenFile;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 
 /**
  * Decides what each group keeps when a log is cut.
  *
  * <p>The frames before the damage are often not enough: a later snapshot has let the host delete the segments and the
  * snapshot files that they need. A snapshot has only committed entries, so its record is true even after a gap in the
- * log. The cut therefore adds one segment, the <i>supplement</i>, which repeats the newest snapshots and the removals.
+ * log. The cut therefore adds one segment, the <i>supplement</i>, which repeats the newest snapshots, the removals, and
+ * the entries that the log has copied from deleted segments.
  */
 final class CutPlan {
     private final Recovery kept;
@@ -24,7 +25,15 @@ final class CutPlan {
     private final List<String> losses = new ArrayList<>();
     private boolean keepsData;
 
-    private record Step(long bytes, Consumer<RecordWriter> records) {}
+    private interface Records {
+        void write(RecordWriter out) throws IOException;
+    }
+
+    private record Step(long bytes, int flags, Records records) {
+        Step(long bytes, Records records) {
+            this(bytes, 0, records);
+        }
+    }
 
     /**
      * Makes the plan, and changes no file.
@@ -52,7 +61,7 @@ final class CutPlan {
         if (group.state().isEmpty() && !later.exists) {
             return;
         }
-        long last = keep(group, newestWhole(later.snapshots));
+        long last = keep(group, newestWhole(later.snapshots), later.copies);
         String name = "group " + Long.toUnsignedString(group.id());
         if (last == 0) {
             // Otherwise the group would look new, and could vote again.
@@ -68,7 +77,7 @@ final class CutPlan {
     }
 
     /* Returns the last index that the group keeps; 0 if it keeps nothing. */
-    private long keep(Group group, SavedSnapshot later) throws IOException {
+    private long keep(Group group, SavedSnapshot later, LaterCopies copies) throws IOException {
         GroupState state = group.state();
         if (!later.isNone() && !state.snapshots().contains(later)) {
             boolean isInLog = later.index() >= state.startIndex()
@@ -76,26 +85,65 @@ final class CutPlan {
                     && state.term(later.index()) == later.term();
             if (!isInLog && later.index() > state.hardState().commit()) {
                 store(group, RecordType.INSTALL, later);
-                return later.index();
+                return appendCopies(group, later.index(), copies);
             }
             if (state.snapshotViolation(later.snapshot(), later.index()) == null) {
                 store(group, RecordType.SNAPSHOT, later);
-                return continueFrom(group, later);
+                return continueFrom(group, later, copies);
             }
         }
-        return continueFrom(group, newestWhole(state.snapshots()));
+        return state.lastIndex() == 0
+                ? appendCopies(group, 0, copies)
+                : continueFrom(group, newestWhole(state.snapshots()), copies);
     }
 
-    private long continueFrom(Group group, SavedSnapshot snapshot) {
+    private long continueFrom(Group group, SavedSnapshot snapshot, LaterCopies copies) {
         GroupState state = group.state();
-        if (snapshot.index() < state.startIndex() || !Recovery.hasEntriesAfter(group, snapshot.index())) {
+        if (snapshot.index() < state.startIndex()) {
             return 0;
         }
-        if (!Recovery.hasEntriesAfter(group, state.startIndex())) {
+        if (group.frames().firstMissing(state.startIndex() + 1) <= snapshot.index()) {
             steps.add(new Step(
                     RecordWriter.COMPACT_BYTES, out -> out.of(group.id()).compact(snapshot.index(), snapshot.term())));
         }
-        return state.lastIndex();
+        long commit = Math.max(state.hardState().commit(), snapshot.index());
+        long missing = group.frames().firstMissing(snapshot.index() + 1);
+        while (missing <= commit) {
+            LaterCopies.Copy copy = copies.holding(missing);
+            if (copy == null) {
+                return 0;
+            }
+            long end = Math.min(copy.endIndex(), commit + 1);
+            repeat(group, copy, missing, end, Frame.COPIES);
+            missing = group.frames().firstMissing(end);
+        }
+        return missing > state.lastIndex() ? state.lastIndex() : replaceUncommitted(group, commit, copies);
+    }
+
+    /* A later leader may have replaced these entries, so the copies must not be mixed with them. */
+    private long replaceUncommitted(Group group, long commit, LaterCopies copies) {
+        long last = appendCopies(group, commit, copies);
+        if (last == commit) {
+            // Only an entry can shorten a log.
+            Entry empty = Entry.empty(group.state().lastTerm(), commit + 1);
+            steps.add(new Step(
+                    RecordWriter.entryBytes(empty), out -> out.of(group.id()).entry(empty)));
+        }
+        return last;
+    }
+
+    /* Appends the copies that follow a committed entry without a gap. Returns the last index. */
+    private long appendCopies(Group group, long commit, LaterCopies copies) {
+        long next = commit + 1;
+        for (LaterCopies.Copy copy = copies.holding(next); copy != null; copy = copies.holding(next)) {
+            repeat(group, copy, next, copy.endIndex(), 0);
+            next = copy.endIndex();
+        }
+        return next - 1;
+    }
+
+    private void repeat(Group group, LaterCopies.Copy copy, long from, long to, int flags) {
+        steps.add(new Step(copy.bytes(), flags, out -> copy.read(from, to).forEach(out.of(group.id())::entry)));
     }
 
     private SavedSnapshot newestWhole(List<SavedSnapshot> snapshots) throws IOException {
@@ -154,8 +202,8 @@ final class CutPlan {
         LogEnd end = Segment.begin(file, header, first, buffer);
         for (Step step : steps) {
             buffer.grow(Frame.HEADER_BYTES + step.bytes());
-            step.records().accept(buffer.begin());
-            int chain = buffer.finish(end.lastBatch() + 1, header.startLsn(), header.salt(), end.chain(), 0);
+            step.records().write(buffer.begin());
+            int chain = buffer.finish(end.lastBatch() + 1, header.startLsn(), header.salt(), end.chain(), step.flags());
             long offset = end.lsn() - header.startLsn();
             end = new LogEnd(end.lsn() + buffer.bytes(), end.lastBatch() + 1, chain);
             buffer.writeTo(file, offset);

@@ -95,6 +95,11 @@ final class FrameIndex {
         return Long.MAX_VALUE;
     }
 
+    /** Returns the first index, from the given one on, that has no frame; otherwise {@link Long#MAX_VALUE}. */
+    long firstMissing(long from) {
+        return firstIndexBefore(MISSING + 1, from);
+    }
+
     /** Returns the positions of all frames. */
     long[] positions() {
         return IntStream.range(head, tail).mapToLong(this::lsn).toArray();

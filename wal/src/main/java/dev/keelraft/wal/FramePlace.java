@@ -30,6 +30,12 @@ record FramePlace(Segment segment, long lsn, int bytes, long firstIndex, long en
         return read;
     }
 
+    /** Reads all valid entries. */
+    List<Entry> readEntries() throws IOException, MalformedRecordException {
+        return decode(read(bytes), new Checksum(), firstIndex, firstIndex, Long.MAX_VALUE)
+                .entries();
+    }
+
     long offset() {
         return lsn - segment.startLsn();
     }

@@ -205,9 +205,7 @@ final class SegmentCleaner {
         FramePlace place = group.storage().firstFrameBefore(position, low, high);
         while (place != null && unreadableIn != segments.tail().sequence()) {
             try {
-                long first = place.firstIndex();
-                entries.addAll(place.decode(place.read(place.bytes()), new Checksum(), first, first, Long.MAX_VALUE)
-                        .entries());
+                entries.addAll(place.readEntries());
             } catch (IOException | MalformedRecordException e) {
                 // The other groups continue. The host can still release these entries, which deletes the damage.
                 unreadableIn = segments.tail().sequence();

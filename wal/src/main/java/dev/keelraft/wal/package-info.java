@@ -32,9 +32,31 @@
  * <p>{@code CallChecks} has the checks that run only at a call of the host, and not at a replay.
  *
  * <p>The writer and the view that the kernel reads are separate. {@code LogWriter} and {@code GroupState} belong to the
- * thread that appends, {@link dev.keelraft.wal.WalStorage} belongs to the kernel's thread. Only
- * {@code WalStorage.catchUp} changes the view. {@code Wal} calls it after each append, or, if the log has its own
- * thread, the kernel's thread calls it.
+ * thread that appends, {@link dev.keelraft.wal.WalStorage} belongs to the kernel's thread. Each append changes
+ * the view, or, if the log has its own thread, {@code WalStorage.catchUp} does. Writer and view share only the
+ * {@code FrameIndex}, in which {@code SegmentCleaner} moves old entries.
+ *
+ * <h2>Layers</h2>
+ *
+ * The package is flat, because its public types and its internals use each other. A class uses only its own layer and
+ * those below, with one exception: a {@code Group} holds its {@code WalStorage}. The public exceptions are values.
+ * {@code ArchitectureTest} reads this list.
+ *
+ * <pre>
+ *   tools:     WalInspection WalRepair WalUpgrade WalRecord WalVisitor WalReport WalVerdict WalProgress LogInspector
+ *              SalvageScan LaterCopies CutPlan Quarantine SoleMember
+ *   calls:     Wal WriteLock CallChecks ReadyBatch LogOpener Recovered LogFolder Owner ProcessMark SnapshotDirectory
+ *              SnapshotInUse PreparedSnapshot
+ *   writing:   LogWriter RunStart SegmentCleaner DiskSpace ReserveFile SegmentPreparer PreparedSegment
+ *              DeletedSegments SpareStatus Events WalOptions
+ *   recovery:  Recovery Replay RestoredPadding TailRewrite
+ *   reading:   WalStorage ViewUpdates ThreadGuard EntryCache CacheBudget EntryReader Block BlockCache Fetches Fetch
+ *              FramePlace
+ *   segments:  Segments Segment SegmentGroups Groups Group FrameIndex Reserve
+ *   bytes:     Frame FrameBuffer RecordWriter RecordReader RecordType SegmentHeader SegmentReader Checksum Zeros Mark
+ *              MarkFile IdentityFile Id Version Layout LogEnd MalformedRecordException
+ *   values:    GroupState Batch TermRuns SavedSnapshot SnapshotFile WalIdentity ErrorText
+ * </pre>
  */
 @NullMarked
 package dev.keelraft.wal;

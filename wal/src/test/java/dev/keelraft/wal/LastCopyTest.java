@@ -9,6 +9,7 @@ import dev.keelraft.RaftConfig;
 import dev.keelraft.RawNode;
 import dev.keelraft.Ready;
 import dev.keelraft.model.ConfState;
+import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.testkit.internal.Damage;
@@ -86,6 +87,40 @@ class LastCopyTest {
                 }
             }
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void idle_groups_keep_the_entries_that_the_log_has_copied_to_a_position_after_the_damage(boolean isSparse) {
+        Driver host = new Driver(new MemoryFiles(), OPTIONS);
+        (isSparse ? host.asWithManyGroups() : host).create();
+        for (long group = 1; group <= 3; group++) {
+            host.group(group);
+            host.begin(10, 1);
+            host.append(new HardState(1, 0, 11), List.of(Entry.empty(1, 11), Entry.empty(1, 12)));
+        }
+        host.group(0);
+        for (int i = 0; i < 40; i++) {
+            host.commit(2000);
+        }
+        host.group(3);
+        host.append(new HardState(2, 0, 11), List.of(Entry.empty(2, 12)));
+        host.group(0);
+        host.saveSnapshot(30);
+        host.release(30);
+        host.close();
+        MemoryFiles files = host.files();
+        assertThat(host.segments()).doesNotContain(1L);
+        files.flip(LAYOUT.segment(host.segments().get(0)), 8 * 5500);
+
+        assertThat(cut(files).done())
+                .contains(
+                        "group 1 keeps its data up to entry 12. No later entry can be read.",
+                        "group 3 keeps its data up to entry 11, and loses the entries 12 to 12 at least.");
+        repair(files).rescue(Driver.IDENTITY);
+        assertRescued(files);
+        assertThat(Driver.open(files, OPTIONS).storage(2).entries(11, 13, 1000))
+                .containsExactly(Entry.empty(1, 11), Entry.empty(1, 12));
     }
 
     private static MemoryFiles damagedEarly() {
