@@ -41,7 +41,12 @@ final class DiskSpace {
         reserveFile.measure();
         PreparedSegment spare = spares.take();
         return spare != null
-                ? new NextFile(spare.path(), grown(spare, fileBytes), fileBytes, spare.isReused(), true)
+                ? new NextFile(
+                        spare.path(),
+                        grown(spare, fileBytes),
+                        Math.max(fileBytes, spare.fileBytes()),
+                        spare.isReused(),
+                        true)
                 : new NextFile(layout.nextSegment(), zeroed(layout.nextSegment(), fileBytes), fileBytes, false, false);
     }
 

@@ -38,6 +38,9 @@ final class FrameIndex {
     /** From this index on no entry was moved or is missing, so the positions of the rows ascend. */
     private long orderedFrom;
 
+    /** About how many bytes of the first frame are released or replaced. */
+    private long deadBytes;
+
     /** The segments that count the bytes of the rows; null during a replay, and after the removal of the group. */
     private @Nullable Segments segments;
 
@@ -64,13 +67,24 @@ final class FrameIndex {
     private void count(int from, int to, int sign) {
         for (int row = from; row < to && segments != null; ) {
             Segment segment = segments.holding(lsn(row));
-            long bytes = bytes(row++);
+            long bytes = liveBytes(row++);
             long endLsn = row < to ? segments.endLsn(segment) : 0;
             while (row < to && lsn(row) >= segment.startLsn() && lsn(row) < endLsn) {
-                bytes += bytes(row++);
+                bytes += liveBytes(row++);
             }
             segment.groups().addLiveBytes(sign * bytes);
         }
+    }
+
+    private long liveBytes(int row) {
+        return bytes(row) - (row == head ? deadBytes : 0);
+    }
+
+    /* Counts only so many entries of the first row. The index does not know their lengths, so it takes the average. */
+    private void countOfFirstRow(long entries) {
+        count(head, head + 1, -1);
+        deadBytes = bytes(head) - liveBytes(head) * entries / (endIndex(head) - firstIndex(head));
+        count(head, head + 1, 1);
     }
 
     /** Returns the index from which on all entries have a frame. */
@@ -184,12 +198,18 @@ final class FrameIndex {
         set(row, FIRST, firstIndex);
         set(row, LSN, frameLsn);
         cells[row * ROW_INTS + BYTES] = frameBytes;
+        if (row == head) {
+            deadBytes = 0;
+        }
         count(row, row + 1, 1);
     }
 
     private void truncateFrom(long index) {
         int kept = firstAbove(FIRST, index - 1, head, tail);
         count(kept, tail, -1);
+        if (kept == head + 1) {
+            countOfFirstRow(index - firstIndex(head));
+        }
         tail = kept;
         trim();
     }
@@ -247,8 +267,11 @@ final class FrameIndex {
         }
         int kept = Math.max(head, firstAbove(FIRST, index + 1, head, tail) - 1);
         count(head, kept, -1);
+        deadBytes = kept == head ? deadBytes : 0;
         head = kept;
-        set(head, FIRST, Math.max(firstIndex(head), index + 1));
+        long first = Math.max(firstIndex(head), index + 1);
+        countOfFirstRow(endIndex(head) - first);
+        set(head, FIRST, first);
         trim();
     }
 

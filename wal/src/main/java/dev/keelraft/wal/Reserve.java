@@ -174,14 +174,14 @@ final class Reserve {
         return unpromised(freeBytes, slackBytes());
     }
 
-    /** Returns how much of the free space the copies of small tails may use. */
+    /** Returns how much of the free space the copies of small tails may use: all, if no group can release more. */
     long copyBytesOf(long freeBytes) {
-        return Math.min(bytes(), unpromised(freeBytes, 0));
+        return owedBytes == 0 ? bytes() : Math.min(bytes(), unpromised(freeBytes, 0));
     }
 
-    /* A log that an earlier release has filled may lack the promised part. Then any frame that fits is better than none. */
+    /* A log that an earlier release has filled may lack the promised part. Then there is nothing to protect. */
     private long unpromised(long freeBytes, long keptBytes) {
         long promised = absentStateBytes + owedBytes;
-        return freeBytes < promised ? freeBytes : freeBytes - promised - keptBytes;
+        return freeBytes < promised ? Long.MAX_VALUE : freeBytes - promised - keptBytes;
     }
 }

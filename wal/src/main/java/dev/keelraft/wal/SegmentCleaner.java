@@ -213,7 +213,13 @@ final class SegmentCleaner {
             }
             bytes += place.bytes();
             FramePlace next = group.storage().firstFrameBefore(position, place.endIndex(), high);
-            if (next == null || next.firstIndex() != place.endIndex() || bytes + next.bytes() > joinedBytes) {
+            // Uncommitted entries get their own frame, because they may stay when all others are released.
+            boolean endsCommitted =
+                    place.endIndex() - 1 == group.state().hardState().commit();
+            if (next == null
+                    || endsCommitted
+                    || next.firstIndex() != place.endIndex()
+                    || bytes + next.bytes() > joinedBytes) {
                 return new Copy(group, entries, bytes);
             }
             place = next;

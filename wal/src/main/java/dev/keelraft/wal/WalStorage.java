@@ -185,7 +185,8 @@ public final class WalStorage implements Storage {
      * pending.
      *
      * @param executor reads the files
-     * @param whenFetched is called on the executor's thread each time entries were read, or could not be read. It must
+     * @param whenFetched is called on the executor's thread each time entries were read, or could not be read, until
+     *     the log is closed or the group is removed. It must
      *     not call the node itself, but let the node's thread call {@link dev.keelraft.RawNode#entriesFetched}
      */
     public void readInBackground(Executor executor, Runnable whenFetched) {
@@ -331,6 +332,15 @@ public final class WalStorage implements Storage {
     public void trim(long index) {
         guard.check();
         cache.shrink(KEPT_BYTES, index);
+    }
+
+    /** Frees the waiting updates of a removed group. */
+    void discardUpdates() {
+        synchronized (frames) {
+            while (updates.first() != null) {
+                updates.removeFirst();
+            }
+        }
     }
 
     /** Closes the view. Later reads of payloads fail. */

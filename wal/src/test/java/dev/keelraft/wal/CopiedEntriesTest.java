@@ -89,6 +89,24 @@ class CopiedEntriesTest {
     }
 
     @Example
+    void the_small_ends_of_large_batches_keep_no_segment() {
+        host.create();
+        for (int group = 1; group <= 20; group++) {
+            host.group(group);
+            host.append(new HardState(1, 0, 49), host.some(1, 1, 50, 1000));
+            if (group % 2 == 0) {
+                host.compact();
+            } else {
+                host.append(new HardState(2, 0, 49), host.some(2, 50, 1, 0));
+                host.saveSnapshot(48);
+                host.release(48);
+            }
+        }
+        assertThat(host.segments()).hasSizeLessThanOrEqualTo(5);
+        restart();
+    }
+
+    @Example
     void a_single_group_that_keeps_entries_for_its_followers_copies_nothing() {
         host.create();
         for (int kept = 0; kept < 40; kept++) {

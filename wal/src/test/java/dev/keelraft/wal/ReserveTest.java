@@ -3,8 +3,10 @@ package dev.keelraft.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 import net.jqwik.api.Example;
@@ -77,7 +79,7 @@ class ReserveTest {
     void the_small_end_of_a_large_batch_moves_into_the_reserve() {
         host.create();
         host.group(9);
-        host.append(new HardState(1, 0, 99), host.some(1, 1, 100, 400));
+        host.append(new HardState(1, 0, 1), List.of(Entry.normal(1, 1, new byte[50_000]), Entry.empty(1, 2)));
         host.compact();
         fill(1);
         host.compact();
@@ -106,6 +108,22 @@ class ReserveTest {
         host.close();
         host.open();
         assertThat(host.wal().isRemoved(1)).isTrue();
+    }
+
+    @Example
+    void a_full_log_without_a_reserve_frees_its_space_through_short_segments() {
+        host.create();
+        fill(30);
+        host.close();
+        files.remove(RESERVE);
+        files.noSpaceFor("");
+        files.limit(files.used() + 63_000);
+        host.open();
+        compactAll(30);
+        host.commit(10_000);
+        assertThat(host.segments().get(0)).isGreaterThan(9);
+        host.close();
+        host.open();
     }
 
     @Example
