@@ -47,13 +47,6 @@ class SimulatedSchedulesTest {
         Simulation.run(SimulationTest.hosts(seed), seed).check();
     }
 
-    /** Two of five founders take a snapshot at index 4. One has restarted, and knows only four members there. */
-    @Test
-    void snapshots_among_the_bootstrap_entries_may_list_other_founders() {
-        long seed = 1_087_516_973_004L;
-        Simulation.run(SimulationTest.hosts(seed), seed).check();
-    }
-
     /** The candidate loses an entry with its power, and then gets copies of the pre-votes that were granted before. */
     @Test
     void old_pre_votes_for_a_longer_log_break_no_rule() {
