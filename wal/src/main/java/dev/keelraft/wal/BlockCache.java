@@ -1,8 +1,11 @@
 package dev.keelraft.wal;
 
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +21,11 @@ final class BlockCache {
 
     private final long maxBytes;
     private final Map<Long, Block> blocks = new LinkedHashMap<>(16, 0.75f, true);
+    private final AtomicBoolean isBufferTaken = new AtomicBoolean();
+
+    /** For all groups together. It saves one thread at a time a copy of each frame. */
+    private ByteBuffer buffer = ByteBuffer.allocate(0);
+
     private long bytes;
     private int runningFetches;
 
@@ -33,6 +41,26 @@ final class BlockCache {
     synchronized @Nullable Block get(long frameLsn, long index) {
         Block block = blocks.get(frameLsn);
         return block != null && block.holds(index) ? block : null;
+    }
+
+    /** Reads a block on the calling thread, as {@link FramePlace#decode} describes, and adds it if it fits. */
+    Block load(FramePlace place, long from, long index, long atMostBytes) throws IOException, MalformedRecordException {
+        boolean hasBuffer = place.bytes() <= MAX_FETCH_BYTES && isBufferTaken.compareAndSet(false, true);
+        try {
+            if (hasBuffer && buffer.capacity() < place.bytes()) {
+                buffer = ByteBuffer.allocateDirect(2 * Integer.highestOneBit(place.bytes() - 1));
+            }
+            ByteBuffer frame = hasBuffer ? place.read(buffer, place.bytes()) : place.read(place.bytes());
+            Block block = place.decode(frame, new Checksum(), from, index, atMostBytes);
+            if (bytesOf(block) <= maxBytes) {
+                keep(place.lsn(), block);
+            }
+            return block;
+        } finally {
+            if (hasBuffer) {
+                isBufferTaken.set(false);
+            }
+        }
     }
 
     /** Adds a block. One that is larger than the cache stays until the next call of this method or of {@link #shrink}. */

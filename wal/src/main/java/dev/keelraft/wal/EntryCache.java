@@ -59,8 +59,8 @@ final class EntryCache {
         return (head + (int) (index - firstIndex)) & (ring.length - 1);
     }
 
-    /** Adds consecutive entries, which replace all entries from their first index on. */
-    void add(List<Entry> entries) {
+    /** Adds consecutive entries, which replace all entries from their first index on. Returns the bytes to add to the budget. */
+    long add(List<Entry> entries) {
         long before = bytes;
         long index = entries.get(0).index();
         while (size > 0 && firstIndex + size > index) {
@@ -76,7 +76,7 @@ final class EntryCache {
             bytes += bytesOf(entry);
         }
         size += entries.size();
-        budget.add(bytes - before);
+        return bytes - before;
     }
 
     private void forget(int slot) {

@@ -147,18 +147,12 @@ final class EntryReader {
     }
 
     private Block readNow(FramePlace place, long index, long atMostBytes) {
-        Block block = blocks.get(place.lsn(), index);
-        if (block == null) {
-            try {
-                block = place.decode(
-                        place.read(place.bytes()), new Checksum(), decodedFrom(place, index), index, atMostBytes);
-            } catch (IOException | MalformedRecordException e) {
-                throw place.unreadable(index, e);
-            }
-            blocks.keep(place.lsn(), block);
-            blocks.shrink();
+        Block cached = blocks.get(place.lsn(), index);
+        try {
+            return cached != null ? cached : blocks.load(place, decodedFrom(place, index), index, atMostBytes);
+        } catch (IOException | MalformedRecordException e) {
+            throw place.unreadable(index, e);
         }
-        return block;
     }
 
     private @Nullable Block fetched(Fetches reads, FramePlace place, long index, long high, long atMostBytes) {

@@ -23,7 +23,12 @@ record FramePlace(Segment segment, long lsn, int bytes, long firstIndex, long en
 
     /** Reads so many bytes from the start of the frame on. */
     ByteBuffer read(int length) throws IOException {
-        ByteBuffer read = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
+        return read(ByteBuffer.allocate(length), length);
+    }
+
+    /** Does the same with a given buffer, and returns that buffer. */
+    ByteBuffer read(ByteBuffer buffer, int length) throws IOException {
+        ByteBuffer read = buffer.clear().order(ByteOrder.LITTLE_ENDIAN);
         for (int at = 0; at < length; at = read.position()) {
             segment.file().read(read.limit(Math.min(length, at + PIECE_BYTES)), offset() + at);
         }
@@ -67,7 +72,7 @@ record FramePlace(Segment segment, long lsn, int bytes, long firstIndex, long en
         if (from + entries.size() <= index) {
             throw new MalformedRecordException("its frame no longer has entry " + index);
         }
-        return new Block(from, List.copyOf(entries), size);
+        return new Block(from, entries, size);
     }
 
     private ByteBuffer payload(ByteBuffer frame, Checksum checksum) throws MalformedRecordException {

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The groups of a log. Group 0 always exists. Another group is created in memory when it is first requested, and on the
@@ -16,6 +17,9 @@ final class Groups {
     private final ConcurrentHashMap<Long, Group> groups = new ConcurrentHashMap<>();
     private Consumer<Group> whenCreated = group -> {};
 
+    /** Some of the groups, by the low bits of their ids. With many groups, the map costs three more cache misses. */
+    private final @Nullable Group[] shortcuts = new Group[1024];
+
     Groups() {
         of(FIRST);
     }
@@ -24,6 +28,17 @@ final class Groups {
     Group of(long id) {
         Group known = groups.get(id);
         return known != null ? known : groups.computeIfAbsent(id, absent -> create(absent, 0));
+    }
+
+    /** Does the same as {@link #of}, but faster. Only the thread that replays or writes the log may call this. */
+    Group toWrite(long id) {
+        int slot = Long.hashCode(id) & (shortcuts.length - 1);
+        Group known = shortcuts[slot];
+        if (known == null || known.isRemoved()) {
+            known = of(id);
+            shortcuts[slot] = known;
+        }
+        return known.id() == id ? known : of(id);
     }
 
     /** Returns the group with an id, only to read it. An unknown id gets an empty group that takes no memory afterwards. */

@@ -10,9 +10,6 @@ final class Replay {
     private final Batch batch = new Batch();
     private final Groups groups = new Groups();
 
-    /** The group of the last frame. Most logs have only one group, and each frame needs its group. */
-    private Group last = groups.of(Groups.FIRST);
-
     /** The groups of the segment that is being read, and its header. */
     private SegmentGroups here = new SegmentGroups();
 
@@ -113,7 +110,7 @@ final class Replay {
 
     private void stated(RecordReader record) throws MalformedRecordException {
         GroupState claimed = record.state();
-        Group group = groupOf(record.group());
+        Group group = groups.toWrite(record.group());
         boolean isNews = isNews(group) || group.equals(introduced);
         isHere(group);
         if (isNews) {
@@ -143,7 +140,7 @@ final class Replay {
 
     /* The record either removes the group, or repeats that earlier groups with its id were removed. */
     private void removed(RecordReader record) throws MalformedRecordException {
-        Group group = groupOf(record.group());
+        Group group = groups.toWrite(record.group());
         long removals = record.removals();
         boolean isNews = isNews(group);
         if (!isNews && removals != group.removals() && removals != group.removals() + 1) {
@@ -151,10 +148,10 @@ final class Replay {
                     + group.removals() + " times before, not " + (removals - 1));
         }
         if (removals != group.removals()) {
-            last = groups.remove(group.id(), removals);
+            group = groups.remove(group.id(), removals);
         }
-        introduced = isNews ? last : null;
-        isHere(last);
+        introduced = isNews ? group : null;
+        isHere(group);
     }
 
     /**
@@ -165,7 +162,7 @@ final class Replay {
     void frame(SegmentReader reader, long lsn) throws MalformedRecordException {
         batch.clear();
         introduced = null;
-        Group group = groupOf(Groups.FIRST);
+        Group group = groups.toWrite(Groups.FIRST);
         boolean begun = false;
         RecordReader records = new RecordReader(reader.payload());
         while (records.next()) {
@@ -179,7 +176,7 @@ final class Replay {
             }
             if (!begun || group.isRemoved()) {
                 begun = true;
-                group = groupOf(records.group());
+                group = groups.toWrite(records.group());
                 if (isSparse && group.home() != segment) {
                     throw new MalformedRecordException("group " + Long.toUnsignedString(group.id())
                             + " writes in the segment, which does not have its state");
@@ -206,13 +203,6 @@ final class Replay {
         } else {
             apply(group, reader, lsn);
         }
-    }
-
-    private Group groupOf(long id) {
-        if (last.id() != id || last.isRemoved()) {
-            last = groups.of(id);
-        }
-        return last;
     }
 
     private void apply(Group group, SegmentReader reader, long lsn) {

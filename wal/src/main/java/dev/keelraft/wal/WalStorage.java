@@ -289,8 +289,10 @@ public final class WalStorage implements Storage {
         }
         if (batch.entryCount() > 0) {
             terms.add(batch);
-            cache.add(entries);
+            long gainedBytes = cache.add(entries);
             frames.add(batch.firstIndex(), batch.entryCount(), frameLsn, frameBytes);
+            // Last: an atomic instruction waits for all earlier stores, which with many groups are cache misses.
+            budget.add(gainedBytes);
             lastIndex = batch.lastIndex();
         }
         if (batch.compactIndex() != 0) {

@@ -19,9 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @LongRun
 class AllocationTest {
-    /** The id of the group as an object: looking up the group needs one if the id is larger than 127. */
-    private static final long APPEND = 24;
-
     /** Two writes, of the frames and of MARK, allocate 104 bytes each; the rest is the event for a flight recording. */
     private static final long SYNC = 232;
 
@@ -66,8 +63,8 @@ class AllocationTest {
     private void assertSteady(String thread, int appends, int entries, int entryBytes)
             throws IOException, InterruptedException {
         AllocationCount.Bytes bytes = AllocationCount.of(directory, thread, appends, entries, entryBytes);
+        assertThat(bytes.append()).as("bytes of an append").isZero();
         // A count of 0 would mean that the measurement does not work.
-        assertThat(bytes.append()).as("bytes of an append").isPositive().isLessThanOrEqualTo(APPEND);
         assertThat(bytes.sync()).as("bytes of a sync").isPositive().isLessThanOrEqualTo(SYNC);
         assertThat(bytes.catchUp()).as("bytes of a catch-up").isZero();
     }

@@ -31,7 +31,7 @@ class EntryCacheTest {
 
     private void add(long term, long first, long last) {
         for (long index = first; index <= last; index++) {
-            cache.add(List.of(entry(term, index)));
+            budget.add(cache.add(List.of(entry(term, index))));
             frames.add(index, 1, index, 1);
             budget.settle(cache);
         }
