@@ -5,8 +5,8 @@ package dev.keelraft.wal;
  * threw this exception has changed nothing. The log is whole and stays usable.
  *
  * <p>Until the Ready is stored, the host must not advance it. Free space or file descriptors, and append the same Ready
- * again. Each group can still save a snapshot at its commit index and release its entries, because
- * the log reserves space for that. {@link Wal#remove} and {@link Wal#close} work too.
+ * again. Each group can still save a snapshot at its commit index and release its entries, because the log reserves
+ * space for that. {@link Wal#remove} and {@link Wal#close} work too.
  *
  * <p>A file system that copies on write, such as btrfs, needs new space to overwrite as well. On a full one every
  * append may throw this exception. {@link Wal#release} may throw it too, unless a next segment is prepared: the log

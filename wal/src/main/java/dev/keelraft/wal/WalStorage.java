@@ -148,10 +148,19 @@ public final class WalStorage implements Storage {
             throw new IndexOutOfBoundsException(
                     "[" + low + ", " + high + ") is not in [" + firstIndex() + ", " + lastIndex + "]" + remedy());
         }
+        checkOpen();
+        try {
+            return reader.read(low, high, maxBytes);
+        } catch (WalException e) {
+            checkOpen(); // Another thread may have closed the log during the read. That is no fault of the disk.
+            throw e;
+        }
+    }
+
+    private void checkOpen() {
         if (closed) {
             throw new IllegalStateException("the log is closed");
         }
-        return reader.read(low, high, maxBytes);
     }
 
     private String remedy() {

@@ -4,8 +4,8 @@ import java.nio.file.Path;
 
 /**
  * Upgrades a log to the oldest version of the format that has everything the log needs. There is nothing to upgrade so
- * far: this library writes versions 1.0 to 1.2, and a log changes to a later one by itself when it
- * needs that version. So this class reports the version, and whether this library can read the log, and writes nothing.
+ * far: this library writes versions 1.0 to 1.2, and a log changes to a later one by itself when it needs that version.
+ * So this class reports the version, and whether this library can read the log, and writes nothing.
  */
 public final class WalUpgrade {
     private final WalInspection inspection;

@@ -119,4 +119,20 @@ class UntimelyCallsTest {
         host.close();
         host.open();
     }
+
+    @Example
+    void a_read_that_overlaps_the_close_does_not_blame_the_disk() {
+        Driver host = withSnapshot();
+        host.commit(10);
+        host.sync();
+        WalStorage storage = host.wal().storage(5);
+        storage.trim();
+        storage.readInBackground(
+                job -> {
+                    host.close();
+                    job.run();
+                },
+                () -> {});
+        assertThatThrownBy(() -> storage.entries(2, 3, 100)).hasMessage("the log is closed");
+    }
 }
