@@ -463,10 +463,12 @@ final class SafetyChecker {
             // The node may return a committed entry before its Ready is written; then the entry must equal the one that
             // will be written.
             if (entry.index() <= decided.size()) {
-                throw new Violation(
-                        Rule.STATE_MACHINE_SAFETY,
-                        "node " + member.id() + " applies " + entry + ", but the committed entry is "
-                                + decided(entry.index()));
+                Entry committed = decided(entry.index());
+                String text = "node " + member.id() + " applies " + entry + ", but the committed entry is " + committed;
+                // A later leader has replaced this entry, and the node has still read it from its log.
+                throw entry.term() < committed.term()
+                        ? new Violation(Rule.STATE_MACHINE_SAFETY, text, Duty.TRUNCATE_SUFFIX)
+                        : new Violation(Rule.STATE_MACHINE_SAFETY, text);
             }
             of.committed = Math.max(of.committed, entry.index());
             commits(
