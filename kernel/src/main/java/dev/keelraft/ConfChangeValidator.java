@@ -40,7 +40,7 @@ final class ConfChangeValidator {
 
     /** Returns whether the only proposed entry is a change that leaves the current joint configuration. */
     boolean leavesJoint(List<Entry> proposed) {
-        return raft.config().deviates(Deviation.CONF_CHANGES_REFUSED_NOT_REWRITTEN)
+        return raft.config().deviates(Deviation.LEADER_ALWAYS_LEAVES_JOINT)
                 && raft.membership().voters().isJoint()
                 && proposed.size() == 1
                 && proposed.get(0).type().isConfChange()

@@ -41,16 +41,22 @@ final class FormerMembers {
             long match = peers.progress(i).match();
             if (id != raft.id() && !next.contains(id) && raft.log().term(match) != RaftLog.UNKNOWN_TERM) {
                 waiting.add(new LastAppend(
-                        id, new Body.Append(match, raft.log().term(match), index, entries(match + 1, index))));
+                        id,
+                        new Body.Append(
+                                match,
+                                raft.log().term(match),
+                                index,
+                                entries(match + 1, index, raft.maxInflightBytes(id)))));
             }
         }
     }
 
-    private List<Entry> entries(long from, long to) {
-        if (from > to) {
+    private List<Entry> entries(long from, long to, long maxBytes) {
+        if (from > to || maxBytes == 0) {
             return List.of();
         }
-        List<Entry> entries = raft.log().entriesFrom(from, raft.config().maxMessageBytes());
+        List<Entry> entries =
+                raft.log().entriesFrom(from, Math.min(maxBytes, raft.config().maxMessageBytes()));
         return entries.subList(0, (int) Math.min(entries.size(), to - from + 1));
     }
 
@@ -62,7 +68,9 @@ final class FormerMembers {
             return;
         }
         for (LastAppend last : waiting) {
-            raft.outbox().send(MessageType.APPEND, last.to(), last.append());
+            if (last.append().entries().isEmpty() || raft.maxInflightBytes(last.to()) > 0) {
+                raft.outbox().send(MessageType.APPEND, last.to(), last.append());
+            }
         }
         waiting.clear();
     }

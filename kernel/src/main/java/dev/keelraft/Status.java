@@ -16,7 +16,8 @@ import java.util.Map;
  * The state of a node at one moment, for operators and tests. It is a copy, and never changes.
  *
  * @param id the node
- * @param hardState the current term, vote and commit index, durable or not
+ * @param hardState the current term, vote and commit index, durable or not. Store only that of a {@link Ready}: this one
+ *     never has the mark of a joiner
  * @param softState the leader and the node's role
  * @param applied the index up to which the host has applied the log
  * @param firstIndex the index of the first entry of the log
@@ -57,6 +58,7 @@ public record Status(
      * @param inflightBytes how many bytes of payload are in flight
      * @param inflightFull whether one of these two numbers has reached its limit
      * @param learner whether the member receives the log without voting
+     * @param maxInflightBytes the limit for {@code inflightBytes}: the setting, or that of {@link RawNode#limitInflightBytes}
      */
     public record Peer(
             long id,
@@ -69,7 +71,35 @@ public record Status(
             int inflightMessages,
             long inflightBytes,
             boolean inflightFull,
-            boolean learner) {
+            boolean learner,
+            long maxInflightBytes) {
+        /** Creates a view without a limit for the bytes in flight. */
+        public Peer(
+                long id,
+                long match,
+                long next,
+                ProgressState state,
+                boolean paused,
+                boolean recentlyActive,
+                long pendingSnapshot,
+                int inflightMessages,
+                long inflightBytes,
+                boolean inflightFull,
+                boolean learner) {
+            this(
+                    id,
+                    match,
+                    next,
+                    state,
+                    paused,
+                    recentlyActive,
+                    pendingSnapshot,
+                    inflightMessages,
+                    inflightBytes,
+                    inflightFull,
+                    learner,
+                    Long.MAX_VALUE);
+        }
 
         static Peer of(long id, Progress progress, boolean learner) {
             return new Peer(
@@ -83,7 +113,8 @@ public record Status(
                     progress.inflights().count(),
                     progress.inflights().bytes(),
                     progress.inflights().isFull(),
-                    learner);
+                    learner,
+                    progress.inflights().maxBytes());
         }
     }
 

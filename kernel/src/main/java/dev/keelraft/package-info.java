@@ -25,7 +25,7 @@
  * </pre>
  *
  * <p>Before a message can change any state, {@code MessageValidator} checks its structure, and {@code CommittedPrefix}
- * compares it with the committed entries.
+ * and {@code Founders} compare it with the committed entries.
  *
  * <h2>Reading order</h2>
  *
@@ -40,7 +40,8 @@
  *   <li>{@code tracker.Progress}: what a leader knows about a peer; {@code quorum}: what a majority has decided;
  *       {@code confchange.Changer}: how members change; {@code CatchUp} and {@code LeavingVoters}: when a new member
  *       may campaign, and when an old one may stop;
- *   <li>{@code Reads} and {@code LeaderReads}: linearizable reads.
+ *   <li>{@code Reads} and {@code LeaderReads}: linearizable reads; {@code LeaderSnapshots}: when a leader sends a
+ *       snapshot.
  * </ol>
  *
  * <p>{@code kernel/README.md} has a table from each rule to its code and its tests. "The paper" is Ongaro and

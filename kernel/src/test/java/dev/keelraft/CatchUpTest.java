@@ -21,6 +21,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a member that returns under the id of a founder, and replays the history in which the founder was a voter. */
 class CatchUpTest {
@@ -175,8 +176,11 @@ class CatchUpTest {
     }
 
     @Test
-    void it_waits_after_a_late_snapshot_for_an_earlier_incarnation() {
+    void it_declines_a_snapshot_for_an_earlier_incarnation_until_it_has_heard_a_commit_index() {
         TestNode node = TestNode.fresh(defaults(1).incarnation(11));
+        install(node, 2);
+        assertThat(node.storage.lastIndex()).isZero();
+        append(node, 2, 2);
         install(node, 2);
         assertWaits(node);
         node = restart(node);
@@ -248,12 +252,13 @@ class CatchUpTest {
     }
 
     @Test
-    void it_moves_to_the_next_term_if_it_has_voted_for_a_candidate_that_told_no_commit_index() {
+    void it_begins_no_term_if_it_has_voted_for_a_candidate_that_told_no_commit_index() {
         TestNode node = TestNode.fresh(defaults(1));
         node.step(MessageType.VOTE, LEADER, TERM, new Body.Vote(COMMIT, TERM, false, 0, 0, 0));
         append(node, 0, 3);
-        assertThat(node.term()).isEqualTo(TERM + 1);
-        assertWaits(node);
+        assertThat(node.storage.hardState()).isEqualTo(new HardState(TERM, LEADER, 3));
+        assertThat(node.raw.campaign()).isEqualTo(CampaignResult.NOT_PROMOTABLE);
+        assertWaits(node.follow(LEADER, TERM + 1));
     }
 
     @Test
@@ -269,25 +274,61 @@ class CatchUpTest {
         assertWaits(node);
     }
 
-    @Test
-    void it_does_not_wait_for_entries_that_a_rescue_has_given_up() {
+    @ParameterizedTest
+    @ValueSource(longs = {1, ForcedConfiguration.TERMS_SKIPPED})
+    void it_does_not_wait_for_entries_that_a_rescue_has_given_up(long terms) {
         TestNode node = probed(defaults(1));
         append(node, 0, 5);
-        long term = TERM + ForcedConfiguration.TERMS_SKIPPED;
+        long term = TERM + terms;
         node.follow(LEADER, term);
         assertWaits(node);
         node.step(MessageType.APPEND, LEADER, term, new Body.Append(5, 2, 6, entries(6, term)));
         assertCampaigns(node);
     }
 
-    @Test
-    void it_waits_from_the_next_append_if_an_earlier_release_has_left_it_alone() {
-        TestNode old = probed(Deviations.settings(1, Deviation.JOINER_CATCHES_UP_FIRST, false));
-        append(old, 0, 2);
-        TestNode node = TestNode.restarted(defaults(1).build(), old.storage, ConfState.EMPTY)
+    @ParameterizedTest
+    @ValueSource(longs = {3, COMMIT})
+    void a_mark_of_release_0_6_names_a_commit_index_or_stands_for_the_next_one(long index) {
+        MemoryStorage storage = new MemoryStorage();
+        storage.append(Snapshot.NONE, new HardState(TERM, 0xb7e151628aed2a6bL + index, 2), HISTORY.subList(0, 2));
+        TestNode node = TestNode.restarted(defaults(1).build(), storage, ConfState.EMPTY)
                 .run();
-        append(node, 2, 3);
         assertWaits(node);
+        append(node, 2, 4);
+        assertThat(node.raw.campaign()).isEqualTo(CampaignResult.NOT_PROMOTABLE);
+        append(node, 4, COMMIT);
+        assertThat(node.term()).isEqualTo(TERM);
+        assertCampaigns(node);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {6, COMMIT})
+    void the_mark_is_never_shown_as_a_vote(int last) {
+        TestNode node = probed(defaults(1));
+        append(node, 0, 3);
+        assertThat(List.of(node.vote(), restart(node).vote())).containsOnly(0L);
+        assertThat(node.storage.hardState()).hasToString("HardState[term=3, catchUpIndex=9, commit=3]");
+        assertThat(grants(node, LEADER, TERM + 1)).isTrue();
+        append(node, 3, last);
+        assertThat(List.of(node.vote(), restart(node).vote())).containsExactly(LEADER, 0L);
+        assertThat(node.storage.hardState().catchUpIndex()).isEqualTo(COMMIT);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {0, 1, -1, Long.MAX_VALUE, Long.MIN_VALUE, 0xb7e151628aed2a6aL})
+    void a_vote_is_no_mark(long vote) {
+        assertThat(new HardState(TERM, vote, 1L << 50).catchUpIndex()).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"11, true", "12, false"})
+    void only_the_named_incarnation_counts_as_removed(long incarnation, boolean isRemoved) {
+        TestNode node = TestNode.fresh(defaults(1).incarnation(incarnation));
+        List<Entry> log = new ArrayList<>(HISTORY.subList(0, 6));
+        log.add(entry(TERM, 7, new Change(ChangeType.UPDATE, 1, 11)));
+        log.add(entry(TERM, 8, new Change(ChangeType.REMOVE, 1)));
+        node.step(MessageType.APPEND, LEADER, TERM, new Body.Append(0, 0, 8, log));
+        assertThat(node.raw.isRemoved()).isEqualTo(isRemoved);
     }
 
     @Test
@@ -314,10 +355,15 @@ class CatchUpTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0, UNEXPECTED, PROPOSAL_REFUSED", "6, UNEXPECTED, PROPOSAL_REFUSED", "9, HANDLED, HANDLED"})
-    void it_passes_on_the_requests_of_others_only_when_it_has_caught_up(
-            int last, StepResult ofRead, StepResult ofProposal) {
-        TestNode node = TestNode.fresh(defaults(1).forwardProposals(true));
+    @CsvSource({
+        "true, 0, UNEXPECTED, PROPOSAL_REFUSED",
+        "true, 9, UNEXPECTED, PROPOSAL_REFUSED",
+        "false, 9, HANDLED, HANDLED"
+    })
+    void it_sends_the_requests_for_an_earlier_leader_back_only_with_the_rule_off(
+            boolean on, int last, StepResult ofRead, StepResult ofProposal) {
+        TestNode node = TestNode.fresh(
+                Deviations.settings(1, Deviation.ONLY_FORMER_LEADER_RELAYS, on).forwardProposals(true));
         node.step(MessageType.HEARTBEAT, LEADER, TERM, new Body.Heartbeat(0, new byte[0]));
         if (last > 0) {
             append(node, 0, last);

@@ -561,7 +561,10 @@ class DeviationTest {
         private List<Message> said(ConfState members, boolean on, Message asked) {
             MemoryStorage storage = new MemoryStorage(new Snapshot(4, 3, members, new byte[0]));
             storage.setHardState(new HardState(5, 2, 4));
-            RaftConfig config = with(Deviation.OLD_LEADER_HEARS_OF_NEW_TERM, on)
+            Deviation rule = asked.type() == MessageType.VOTE
+                    ? Deviation.OLD_CANDIDATE_HEARS_OF_NEW_TERM
+                    : Deviation.OLD_LEADER_HEARS_OF_NEW_TERM;
+            RaftConfig config = with(rule, on)
                     .apply(RaftConfig.builder(2, new Random(1)).preVote(false).checkQuorum(false))
                     .build();
             RawNode node = RawNode.restart(config, storage, new Applied(4, members));
@@ -699,5 +702,50 @@ class DeviationTest {
             Message impossible = new Message(MessageType.HEARTBEAT, 1, 2, 3, new Body.Heartbeat(2, 4, new byte[0]));
             assertThat(setBack().raw.step(impossible)).isEqualTo(StepResult.MALFORMED);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void an_append_that_contradicts_a_committed_entry_is_acknowledged_only_with_the_rule_off(boolean on) {
+        TestNode node = TestNode.withLog(1, 3, with(Deviation.CONTRADICTION_IS_DROPPED, on), 2, 2, 2);
+        node.step(MessageType.HEARTBEAT, 2, 2, new Body.Heartbeat(2, new byte[0]));
+        node.step(MessageType.APPEND, 3, 4, new Body.Append(0, 0, 2, entries(1, 3, 3)));
+        assertThat(node.sent(MessageType.APPEND_RESPONSE)).hasSize(on ? 0 : 1);
+    }
+
+    /** {@link WrongStartTest} has the case with the rule on. */
+    @Test
+    void founders_that_do_not_compare_their_bootstraps_continue_with_different_voters() {
+        TestCluster group = new TestCluster(List.of(
+                TestNode.fresh(settings(1, Deviation.FOUNDERS_COMPARE_BOOTSTRAPS, false), 1L, 2L),
+                TestNode.fresh(settings(2, Deviation.FOUNDERS_COMPARE_BOOTSTRAPS, false), 2L, 3L)));
+        group.elect(1);
+        group.propose(1, "x");
+        assertThat(group.node(2).appliedTexts()).contains("x");
+        assertThat(group.node(2).members()).isNotEqualTo(group.node(1).members());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_former_member_learns_the_commit_index_only_with_the_rule_on(boolean on) {
+        TestNode leader =
+                TestNode.of(1, 2, with(Deviation.FORMER_MEMBER_GETS_ANSWER, on)).win();
+        leader.acknowledge(1, 2);
+        leader.step(MessageType.PRE_VOTE, 3, 3, new Body.Vote(1, 2, false));
+        assertThat(leader.appendsTo(3)).extracting(Body.Append::commit).isEqualTo(on ? List.of(1L) : List.of());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void waiting_reads_are_bounded_only_with_the_rule_on(boolean on) {
+        TestNode leader = TestNode.of(
+                        1,
+                        3,
+                        config -> with(Deviation.WAITING_READS_ARE_BOUNDED, on).apply(config.maxPendingReads(2)))
+                .win();
+        for (int i = 0; i < 5; i++) {
+            leader.raw.readIndex(new byte[1]);
+        }
+        assertThat(leader.raw.status().pendingReads()).isEqualTo(on ? 2 : 5);
     }
 }

@@ -92,8 +92,8 @@ class DroppedMessageTest {
         assertRow(MessageType.PRE_VOTE_RESPONSE, unexpected, handled, unexpected, unexpected);
         assertRow(MessageType.TIMEOUT_NOW, handled, unexpected, unexpected, unexpected);
         StepResult refused = StepResult.PROPOSAL_REFUSED;
-        assertRow(MessageType.PROPOSE, handled, refused, refused, handled);
-        assertRow(MessageType.READ_INDEX, handled, noLeader, noLeader, handled);
+        assertRow(MessageType.PROPOSE, refused, refused, refused, handled);
+        assertRow(MessageType.READ_INDEX, unexpected, noLeader, noLeader, handled);
         assertRow(MessageType.READ_INDEX_RESPONSE, unexpected, unexpected, unexpected, unexpected);
         assertRow(MessageType.TRANSFER_LEADER, handled, noLeader, noLeader, handled);
     }

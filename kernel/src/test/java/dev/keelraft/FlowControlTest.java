@@ -65,6 +65,7 @@ class FlowControlTest {
             leader.answerHeartbeat(2);
             assertThat(only(leader.appendsTo(2)).prevIndex()).isEqualTo(3);
             assertThat(leader.appendsTo(2)).isEmpty();
+            leader.tick(1);
             leader.answerHeartbeat(2);
             assertThat(leader.appendsTo(2)).hasSize(1);
         }
@@ -144,6 +145,7 @@ class FlowControlTest {
             assertThat(leader.peer(2).inflightFull()).isTrue();
             assertThat(leader.peer(2).paused()).isTrue();
             for (int i = 0; i < 3; i++) {
+                leader.tick(1);
                 leader.answerHeartbeat(2);
                 assertThat(sizes(leader.appendsTo(2))).containsExactly(0L);
                 leader.propose("more");

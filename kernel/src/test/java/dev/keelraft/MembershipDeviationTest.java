@@ -209,7 +209,7 @@ class MembershipDeviationTest {
             TestNode leader = TestNode.of(
                             1,
                             3,
-                            config -> with(Deviation.CONF_CHANGES_REFUSED_NOT_REWRITTEN, on)
+                            config -> with(Deviation.LEADER_ALWAYS_LEAVES_JOINT, on)
                                     .apply(config)
                                     .stepDownOnRemoval(false))
                     .win();

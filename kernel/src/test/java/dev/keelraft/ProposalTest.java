@@ -229,15 +229,16 @@ class ProposalTest {
 
         @Test
         void a_follower_that_forwards_keeps_who_proposed() {
-            TestNode node =
-                    TestNode.of(1, 3, config -> config.forwardProposals(true)).follow(2, 1);
+            TestNode node = TestNode.of(1, 3, config -> config.forwardProposals(true))
+                    .win()
+                    .follow(2, 3);
             assertThat(node.propose("x")).isEqualTo(new ProposalResult(Outcome.FORWARDED, 0, 0, 2));
             assertThat(forward(node, proposed("y"))).isEqualTo(StepResult.HANDLED);
             assertThat(node.sent())
                     .containsExactly(
                             new Message(MessageType.PROPOSE, 1, 2, 0, new Body.Propose(List.of(proposed("x")))),
                             new Message(MessageType.PROPOSE, 3, 2, 0, new Body.Propose(List.of(proposed("y")))));
-            assertThat(node.storage.lastIndex()).isZero();
+            assertThat(node.storage.lastIndex()).isOne();
         }
 
         @Test

@@ -39,6 +39,7 @@ final class RawNodeCalls {
             Map.entry("forgetLeader", RawNode::forgetLeader),
             Map.entry("announceCommit", node -> node.announceCommit(1)),
             Map.entry("reportUnreachable", node -> node.reportUnreachable(2)),
+            Map.entry("limitInflightBytes", node -> node.limitInflightBytes(2, 0)),
             Map.entry("reportActive", node -> node.reportActive(2)),
             Map.entry("reportSnapshot", node -> node.reportSnapshot(2, true)),
             Map.entry("entriesFetched", RawNode::entriesFetched),

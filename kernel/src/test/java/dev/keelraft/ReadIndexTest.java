@@ -500,8 +500,8 @@ class ReadIndexTest {
 
     /** A read that is forwarded a second time still names the member that began the read. */
     @Test
-    void a_follower_passes_on_another_ones_read() {
-        TestNode follower = TestNode.of(2, 3).follow(1, 2);
+    void a_former_leader_passes_on_another_ones_read() {
+        TestNode follower = TestNode.of(2, 3).win().follow(1, 3);
         follower.step(MessageType.READ_INDEX, 3, 0, new Body.ReadIndex(bytes("r")));
         assertThat(follower.sent())
                 .containsExactly(new Message(MessageType.READ_INDEX, 3, 1, 0, new Body.ReadIndex(bytes("r"))));

@@ -188,12 +188,14 @@ class UnequalMembersTest {
         assertThat(group.node(3).appliedTexts()).contains("x");
     }
 
-    @Test
-    void a_candidate_that_was_outrun_asks_before_it_begins_another_term() {
-        TestNode node = founder(TestNode.plain(1)).run();
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_candidate_that_was_outrun_asks_before_it_begins_another_term(boolean on) {
+        TestNode node = founder(Deviations.settings(1, Deviation.OUTRUN_CANDIDATE_ASKS_AGAIN, on))
+                .run();
         node.raw.campaign();
         node.step(MessageType.VOTE_RESPONSE, 2, 9, new Body.VoteResponse(true, 1, 1));
-        assertThat(node.role()).isEqualTo(RaftRole.PRE_CANDIDATE);
+        assertThat(node.role()).isEqualTo(on ? RaftRole.PRE_CANDIDATE : RaftRole.FOLLOWER);
         assertThat(node.term()).isEqualTo(9);
     }
 }

@@ -14,7 +14,7 @@ public final class Inflights {
     private static final long[] NOTHING = {};
 
     private final int messagesMax;
-    private final long bytesMax;
+    private long bytesMax;
 
     /** Last indexes and payload bytes, alternating: append {@code i} is at {@code 2 * i} and {@code 2 * i + 1}. */
     private long[] ring = NOTHING;
@@ -27,7 +27,7 @@ public final class Inflights {
      * Creates an object without appends.
      *
      * @param messagesMax at least 1
-     * @param bytesMax at least 1; {@link Long#MAX_VALUE} for no limit
+     * @param bytesMax at least 0; {@link Long#MAX_VALUE} for no limit
      */
     public Inflights(int messagesMax, long bytesMax) {
         this.messagesMax = messagesMax;
@@ -42,6 +42,15 @@ public final class Inflights {
     /** Returns how many bytes of payload are on their way. */
     public long bytes() {
         return bytes;
+    }
+
+    /** Returns the limit for the bytes of payload. */
+    public long maxBytes() {
+        return bytesMax;
+    }
+
+    void limit(long maxBytes) {
+        bytesMax = maxBytes;
     }
 
     /** Returns whether a limit is reached, so that no further append may be sent. */

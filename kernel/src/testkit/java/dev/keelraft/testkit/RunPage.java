@@ -198,7 +198,7 @@ public final class RunPage {
         number("applied", look.applied);
         number("durable", look.durable);
         number("term", look.hardState.term());
-        number("vote", look.hardState.vote());
+        number("vote", look.hardState.catchUpIndex() > 0 ? 0 : look.hardState.vote());
         number("lead", look.softState.lead());
         text("role", look.softState.role().name());
         text("state", look.state);

@@ -217,7 +217,10 @@ final class Json {
 
     private static void addHardState(JsonObject json, HardState state) {
         json.addProperty("term", state.term());
-        addId(json, "vote", state.vote());
+        addId(json, "vote", state.catchUpIndex() > 0 ? 0 : state.vote());
+        if (state.catchUpIndex() > 0) {
+            json.addProperty("catch_up_index", state.catchUpIndex());
+        }
         json.addProperty("commit", state.commit());
     }
 

@@ -78,7 +78,7 @@ final class Texts {
             table.row(
                     Long.toUnsignedString(group.group()),
                     state.term(),
-                    Long.toUnsignedString(state.vote()),
+                    vote(state),
                     state.commit(),
                     group.firstIndex(),
                     group.lastIndex(),
@@ -255,7 +255,13 @@ final class Texts {
     }
 
     private static String hardState(HardState state) {
-        return "vote " + Long.toUnsignedString(state.vote()) + ", commit " + state.commit();
+        return "vote " + vote(state) + ", commit " + state.commit();
+    }
+
+    private static String vote(HardState state) {
+        return state.catchUpIndex() > 0
+                ? "unknown (joined at index " + state.catchUpIndex() + ")"
+                : Long.toUnsignedString(state.vote());
     }
 
     private static String file(SnapshotFile file) {
