@@ -1,6 +1,5 @@
 package dev.keelraft;
 
-import dev.keelraft.confchange.ChangeHistory;
 import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.ConfChange.ChangeType;
 import dev.keelraft.model.Entry;
@@ -19,19 +18,5 @@ final class FirstVoters {
             entries.add(new Entry(1, entries.size() + 1L, EntryType.CONF_CHANGE, add.encode()));
         }
         return List.copyOf(entries);
-    }
-
-    /** Returns the members after these entries; none if the log does not begin with them. */
-    static Applied in(CheckedStorage storage) {
-        ChangeHistory history = new ChangeHistory();
-        for (long index = 1;
-                index >= storage.firstIndex() && index <= storage.lastIndex() && storage.term(index) == 1;
-                index++) {
-            history.add(storage.page(index, index + 1, 0).get(0));
-            if (history.bootstrapIndex() < index) {
-                return Applied.NOTHING;
-            }
-        }
-        return new Applied(history.bootstrapIndex(), history.firstVoters());
     }
 }

@@ -46,4 +46,9 @@ class DelegatingStorage implements Storage {
     public Snapshot snapshot() {
         return memory.snapshot();
     }
+
+    @Override
+    public Snapshot savedSnapshot() {
+        return memory.savedSnapshot();
+    }
 }

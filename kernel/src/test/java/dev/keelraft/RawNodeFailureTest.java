@@ -164,6 +164,12 @@ class RawNodeFailureTest {
                 answer("snapshot");
                 return super.snapshot();
             }
+
+            @Override
+            public Snapshot savedSnapshot() {
+                answer("savedSnapshot");
+                return super.savedSnapshot();
+            }
         }
 
         @Test
@@ -174,7 +180,7 @@ class RawNodeFailureTest {
                 storage.isBroken = true;
                 assertStorage(call, () -> start(storage));
             }
-            for (String call : List.of("hardState", "lastIndex", "snapshot")) {
+            for (String call : List.of("hardState", "lastIndex", "savedSnapshot")) {
                 Breaking storage = new Breaking(call);
                 storage.isBroken = true;
                 assertStorage(call, () -> RawNode.join(config(), storage));

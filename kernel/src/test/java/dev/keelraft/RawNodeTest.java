@@ -175,7 +175,7 @@ class RawNodeTest {
         compacted.compact(1);
         DelegatingStorage snapshotWithoutLog = new DelegatingStorage() {
             @Override
-            public Snapshot snapshot() {
+            public Snapshot savedSnapshot() {
                 return RawNodeTest.snapshot(3, 1);
             }
         };

@@ -267,6 +267,21 @@ class StorageContractTest {
                         }
                     }),
             log(
+                    "savedSnapshot has no members",
+                    "a_saved_snapshot_leaves_the_log_as_it_is",
+                    sound -> new DelegatingLog(sound) {
+                        @Override
+                        public Storage storage() {
+                            return new Answers(super.storage()) {
+                                @Override
+                                public Snapshot savedSnapshot() {
+                                    return new Snapshot(
+                                            snapshot().index(), snapshot().term(), ConfState.EMPTY, new byte[0]);
+                                }
+                            };
+                        }
+                    }),
+            log(
                     "a saved snapshot replaces the log",
                     "a_saved_snapshot_leaves_the_log_as_it_is",
                     sound -> new DelegatingLog(sound) {

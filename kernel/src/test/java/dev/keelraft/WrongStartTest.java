@@ -67,18 +67,13 @@ class WrongStartTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(longs = {0, 1})
-    void a_hard_state_that_is_older_than_the_log_is_refused(long term) {
-        Storage forgetful = new DelegatingStorage(leader().storage) {
-            @Override
-            public HardState hardState() {
-                return new HardState(term, 0, 0);
-            }
-        };
-        assertThatThrownBy(() -> RawNode.restart(CONFIG, forgetful, new Applied(4, THREE)))
+    @Test
+    void a_log_that_has_kept_replaced_entries_after_its_snapshot_is_refused() {
+        MemoryStorage storage = new MemoryStorage(new Snapshot(4, 3, THREE, bytes("s")));
+        storage.append(Snapshot.NONE, new HardState(3, 0, 4), entries(5, 2));
+        assertThatThrownBy(() -> RawNode.restart(CONFIG, storage, new Applied(4, THREE)))
                 .isInstanceOf(RaftFailedException.class)
-                .hasMessageContainingAll("has term " + term, "entry 5 has term 2", "Ready.hardState");
+                .hasMessageContaining("entry 5 has term 2, after an entry of term 3");
     }
 
     @Test
@@ -89,8 +84,9 @@ class WrongStartTest {
     }
 
     @Test
-    void members_that_contradict_the_first_voters_are_refused_also_after_a_joint_change_of_others() {
+    void members_that_contradict_the_snapshot_are_refused_also_after_a_joint_change_of_others() {
         TestNode leader = TestNode.fresh(TestNode.plain(1), 1L, 2L, 3L).win();
+        leader.compact(3);
         leader.acknowledge(
                 leader.propose(ConfChange.of(
                                 ConfChange.Transition.JOINT_EXPLICIT,
@@ -130,12 +126,13 @@ class WrongStartTest {
 
     @Test
     void a_log_with_a_falling_term_is_refused() {
-        Storage untruncated = new DelegatingStorage(leader().storage) {
-            @Override
-            public List<Entry> entries(long low, long high, long maxBytes) {
-                return TestNode.entries(5, 1);
-            }
-        };
+        Storage untruncated =
+                new DelegatingStorage(TestNode.withLog(1, 3, config -> config, 2, 2, 2, 2, 2, 2).storage) {
+                    @Override
+                    public List<Entry> entries(long low, long high, long maxBytes) {
+                        return TestNode.entries(5, 1);
+                    }
+                };
         assertThatThrownBy(() -> RawNode.restart(CONFIG, untruncated, new Applied(4, THREE)))
                 .isInstanceOf(RaftFailedException.class)
                 .hasMessageContaining("entry 5 has term 1, after an entry of term 2");

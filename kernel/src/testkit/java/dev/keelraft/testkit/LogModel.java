@@ -2,6 +2,7 @@ package dev.keelraft.testkit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.keelraft.Applied;
 import dev.keelraft.Ready;
 import dev.keelraft.Storage;
 import dev.keelraft.model.Entry;
@@ -124,6 +125,10 @@ final class LogModel {
                 reader.all(first, lastIndex() + 1, PAGE_BYTES),
                 "the entries from " + first + " on");
         assertEquals(snapshot, snapshot.isNone() ? storage.snapshot() : reader.snapshot(), "snapshot()");
+        Snapshot saved = storage.savedSnapshot();
+        if (!saved.isNone()) {
+            assertEquals(Applied.of(snapshot), Applied.of(saved), "the index and the members of savedSnapshot()");
+        }
     }
 
     void checkRange(Storage storage) {

@@ -82,4 +82,9 @@ final class SlowStorage implements Storage {
     public Snapshot snapshot() {
         return started && dice.chance(300) ? Snapshot.NONE : log.snapshot();
     }
+
+    @Override
+    public Snapshot savedSnapshot() {
+        return log.savedSnapshot();
+    }
 }
