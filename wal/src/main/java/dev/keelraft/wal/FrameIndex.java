@@ -87,15 +87,6 @@ final class FrameIndex {
         count(head, head + 1, 1);
     }
 
-    /** Returns the index from which on all entries have a frame. */
-    long firstIndex() {
-        int first = head;
-        for (int row = head; row < tail && firstIndex(row) < orderedFrom; row++) {
-            first = lsn(row) == MISSING ? row + 1 : first;
-        }
-        return first == tail ? end : firstIndex(first);
-    }
-
     /** Returns the first index, from the given one on, whose frame starts before a position; otherwise {@link Long#MAX_VALUE}. */
     long firstIndexBefore(long position, long from) {
         for (int row = Math.max(head, firstAbove(FIRST, from, head, tail) - 1); row < tail && from < end; row++) {

@@ -250,8 +250,14 @@ final class LogInspector {
         if (live) {
             return "the log is in use";
         }
+        if (!recovery.hasIdentity()) {
+            return "only IDENTITY has the incarnation of the member, and the segments were not checked without it. Put"
+                    + " IDENTITY back from a copy of this member's directory, and verify again. The copy may have any"
+                    + " age, unless the log was cut since";
+        }
         if (recovery.soundEnd() == null) {
-            return "no part of the log is good";
+            return "a cut needs the header and the first frame of the oldest segment. Restore a backup if no other"
+                    + " member has the data";
         }
         try {
             if (!new CutPlan(Recovery.ofFrames(files, layout, soundEnd()), salvage).keepsData()) {

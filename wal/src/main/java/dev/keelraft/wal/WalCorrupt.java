@@ -22,12 +22,16 @@ public final class WalCorrupt extends WalException {
     private final boolean isLossless;
 
     WalCorrupt(Path file, long offset, long certifiedLsn, String what) {
+        this(file, offset, certifiedLsn, what, "This is damage, not a write that a crash has interrupted.");
+    }
+
+    private WalCorrupt(Path file, long offset, long certifiedLsn, String what, String meaning) {
         super(
                 what + " (" + file + ", offset " + offset + "; "
                         + (certifiedLsn < 0
                                 ? "it is unknown up to which position the log was durable"
                                 : "the log was durable up to position " + certifiedLsn)
-                        + "). This is damage, not a write that a crash has interrupted. Nothing was changed. Keep the"
+                        + "). " + meaning + " Nothing was changed. Keep the"
                         + " directory, remove the member from its group, and let it join again with an empty directory"
                         + " and a new id.",
                 null);
@@ -55,6 +59,28 @@ public final class WalCorrupt extends WalException {
     /** Returns the same damage, with the advice for a log whose data is whole. */
     WalCorrupt withoutLoss(Path data) {
         return new WalCorrupt(this, data);
+    }
+
+    /** Returns the same damage, in a log that has also lost its MARK. */
+    WalCorrupt withoutMark() {
+        return new WalCorrupt(Path.of(file), offset, certifiedLsn, what + "; MARK is lost too");
+    }
+
+    /** Returns the same damage of MARK, with what the segments have shown. */
+    WalCorrupt withWholeFrames(long firstSegment, long lastSegment, long end, long droppedBytes) {
+        String rest = droppedBytes == 0
+                ? ""
+                : " The " + droppedBytes
+                        + " bytes after them are an unfinished write, old bytes of a reused file, or damage.";
+        return new WalCorrupt(
+                Path.of(file),
+                offset,
+                certifiedLsn,
+                what,
+                "In the segments " + firstSegment + " to " + lastSegment
+                        + ", all frames up to position " + end + " are whole, and a cut keeps them." + rest
+                        + " Only MARK could prove that the log ended there, so the member may have forgotten votes"
+                        + " and entries.");
     }
 
     boolean isLossless() {

@@ -15,12 +15,12 @@ public final class WalMustRejoin extends WalException {
 
     WalMustRejoin(Path raft) {
         super(
-                "a repair has cut off durable data of the log in " + raft
+                "a repair has cut the log in " + raft
                         + ", so votes and entries that this member has"
                         + " acknowledged may be lost. Nothing was changed. The member must not take part in its group"
                         + " again with this log. Remove the member from its group, and let it join again with an empty"
                         + " directory and a new id. If no other member has the data, rescue this log instead: with"
-                        + " \"keel-tool rescue\" for keel-host, otherwise with WalRepair.rescue. The data that was cut off is in "
+                        + " \"keel-tool rescue\" for keel-host, otherwise with WalRepair.rescue. Any data that was cut off is in "
                         + raft.resolve("quarantine") + ".",
                 null);
     }

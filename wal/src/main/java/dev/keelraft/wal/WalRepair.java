@@ -290,25 +290,25 @@ public final class WalRepair {
     }
 
     private void renewMark(MarkFile.Read read, LogEnd end, long lastSegment, boolean clean) throws IOException {
-        Mark before = read.found();
         MarkFile mark = MarkFile.open(files, layout.mark(), read);
         try {
-            mark.renew(
-                    files,
-                    layout,
-                    new Mark(
-                            before.walId(),
-                            before.count() + 1,
-                            before.bootCount(),
-                            end.lsn(),
-                            end.lastBatch(),
-                            end.chain(),
-                            before.firstSegment(),
-                            lastSegment,
-                            clean));
+            mark.renew(files, layout, nextMark(read.found(), end, lastSegment, clean));
         } finally {
             mark.close();
         }
+    }
+
+    private static Mark nextMark(Mark before, LogEnd end, long lastSegment, boolean clean) {
+        return new Mark(
+                before.walId(),
+                before.count() + 1,
+                before.bootCount(),
+                end.lsn(),
+                end.lastBatch(),
+                end.chain(),
+                before.firstSegment(),
+                lastSegment,
+                clean);
     }
 
     private void cut(WalVerdict verdict, List<String> done) throws IOException {
@@ -325,7 +325,13 @@ public final class WalRepair {
                 || kept.lacksMark();
         claim();
         quarantine(kept, tail, later, done);
-        mark(kept.identity(), loses, done);
+        mark(kept.identity(), loses);
+        if (loses) {
+            done.add((kept.hasMark()
+                            ? "durable data was cut off."
+                            : "MARK was lost, so the end of the log is not proven.")
+                    + " IDENTITY now says that this member must be removed from its group, or be rescued.");
+        }
         long last = tail.sequence() + (plan.hasSupplement() ? 1 : 0);
         LogEnd newEnd = plan.hasSupplement() ? supplement(plan, last) : end;
         replace(files, tail, end.lsn());
@@ -333,7 +339,11 @@ public final class WalRepair {
             files.delete(segment);
         }
         files.syncDirectory(layout.segments());
-        renewMark(kept.mark(), newEnd, last, false);
+        if (kept.hasMark()) {
+            renewMark(kept.mark(), newEnd, last, false);
+        } else {
+            MarkFile.replace(files, layout, nextMark(kept.mark().found(), newEnd, last, false));
+        }
         done.add("the log was cut at position " + end.lsn() + ", and now ends with batch " + newEnd.lastBatch() + " in "
                 + layout.segment(last) + ".");
         if (loses) {
@@ -376,7 +386,12 @@ public final class WalRepair {
                 parts.add(new Quarantine.Part(tail.path(), offset, content));
             }
         }
-        for (Path segment : later) {
+        List<Path> dropped = new ArrayList<>(later);
+        if (!kept.hasMark()) {
+            // The next open deletes older segments, although no MARK has said that they were released.
+            segmentsAfter(0).stream().filter(kept.leftovers()::contains).forEach(dropped::add);
+        }
+        for (Path segment : dropped) {
             try (OpenFile file = files.openToRead(segment)) {
                 parts.add(new Quarantine.Part(segment, 0, file.size()));
             }
@@ -384,12 +399,15 @@ public final class WalRepair {
         IdentityFile identity = kept.identity().content();
         Mark mark = kept.mark().found();
         String header = "Cut off from log " + identity.walId().toUuid() + " of " + identity.identity() + " at position "
-                + end.lsn() + ". By MARK, the log was durable up to position " + mark.durableLsn() + ", batch "
-                + mark.lastBatch();
+                + end.lsn()
+                + (kept.hasMark()
+                        ? ". By MARK, the log was durable up to position " + mark.durableLsn() + ", batch "
+                                + mark.lastBatch()
+                        : ". MARK was lost");
         String directory = new Quarantine(files, layout).keep(parts, header);
         if (!directory.isEmpty()) {
-            done.add("the data after position " + end.lsn() + " was copied to "
-                    + layout.raft().resolve(directory) + ".");
+            done.add(
+                    "the data that the cut drops was copied to " + layout.raft().resolve(directory) + ".");
         }
     }
 
@@ -401,17 +419,13 @@ public final class WalRepair {
         }
     }
 
-    private void mark(IdentityFile.Read identity, boolean loses, List<String> done) throws IOException {
+    private void mark(IdentityFile.Read identity, boolean loses) throws IOException {
         if (loses && !identity.content().mustRejoin()) {
             identity.content().mustRejoinNow().replace(files, layout);
         } else if (identity.damagedCopy() != IdentityFile.NO_COPY) {
             identity.content().replace(files, layout);
         }
         files.syncDirectory(layout.raft());
-        if (loses) {
-            done.add(
-                    "durable data was cut off. IDENTITY now says that this member must be removed from its group, or be rescued.");
-        }
     }
 
     /* Does the same as TailRewrite, but never writes in place, even if the disk is full. */

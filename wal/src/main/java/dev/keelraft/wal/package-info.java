@@ -49,7 +49,7 @@
  *              SnapshotInUse PreparedSnapshot
  *   writing:   LogWriter RunStart SegmentCleaner DiskSpace ReserveFile SegmentPreparer PreparedSegment
  *              DeletedSegments SpareStatus Events WalOptions
- *   recovery:  Recovery Replay RestoredPadding TailRewrite
+ *   recovery:  Recovery Replay LostMark RestoredPadding TailRewrite
  *   reading:   WalStorage ViewUpdates ThreadGuard EntryCache CacheBudget EntryReader Block BlockCache Fetches Fetch
  *              FramePlace
  *   segments:  Segments Segment SegmentGroups Groups Group FrameIndex Reserve

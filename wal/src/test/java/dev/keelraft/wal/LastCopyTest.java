@@ -15,6 +15,7 @@ import dev.keelraft.model.Snapshot;
 import dev.keelraft.testkit.internal.Damage;
 import java.util.List;
 import java.util.Random;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -143,9 +144,107 @@ class LastCopyTest {
         assertThat(List.of(2L, 4L)).allMatch(wal::isRemoved);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void a_log_that_has_lost_only_its_mark_is_refused_and_its_cut_keeps_everything(boolean isClosed) {
+        MemoryFiles whole = used(isClosed).files();
+        Driver other = new Driver(new MemoryFiles(), OPTIONS);
+        other.create();
+        for (Consumer<MemoryFiles> damage : List.<Consumer<MemoryFiles>>of(
+                files -> files.remove(LAYOUT.mark()),
+                files -> files.put(LAYOUT.mark(), new byte[0]),
+                files -> files.put(LAYOUT.mark(), new byte[MarkFile.BYTES]),
+                files -> files.put(LAYOUT.mark(), other.files().content(LAYOUT.mark())))) {
+            MemoryFiles files = whole.copy();
+            damage.accept(files);
+            assertThat(report(files).verdict().text()).contains("all frames", "are whole");
+            assertThat(report(files).mark()).isEmpty();
+            assertThat(repair(files).mend().done()).isEmpty();
+            assertCutKeepsAll(files, whole);
+        }
+    }
+
     @Test
-    void after_a_power_loss_at_any_step_the_log_is_refused_or_rescued_and_the_steps_can_be_repeated() {
-        MemoryFiles damaged = damagedEarly();
+    void without_a_mark_a_torn_end_is_not_called_harmless() {
+        MemoryFiles whole = used(false).files();
+        MemoryFiles files = whole.copy();
+        List<WalReport.SegmentFile> segments = report(files).segments();
+        WalReport.SegmentFile last = segments.get(segments.size() - 1);
+        files.flip(LAYOUT.segment(last.number()), 8 * (last.endPosition() - last.position() + 9));
+        files.remove(LAYOUT.mark());
+        assertThat(report(files).verdict().text()).contains("10 bytes after", "or damage");
+        assertCutKeepsAll(files, whole);
+    }
+
+    @Test
+    void without_a_mark_a_released_segment_that_a_crash_has_brought_back_does_not_end_the_log() {
+        Driver host = new Driver(new MemoryFiles(), OPTIONS);
+        host.create();
+        for (int i = 0; i < 40; i++) {
+            host.commit(2000);
+        }
+        byte[] released = host.files().content(LAYOUT.segment(1));
+        host.saveSnapshot(30);
+        host.release(30);
+        host.close();
+        assertThat(host.segments()).doesNotContain(1L, 2L);
+        MemoryFiles files = host.files().copy();
+        files.put(LAYOUT.segment(1), released);
+        files.remove(LAYOUT.mark());
+        assertCutKeepsAll(files, host.files());
+        assertThat(files.content(LAYOUT.quarantine().resolve("1/0000000000000001.wal.0")))
+                .isEqualTo(released);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void without_a_mark_a_missing_segment_does_not_hide_an_idle_group_before_it(boolean isSparse) {
+        Driver host = new Driver(new MemoryFiles(), OPTIONS);
+        (isSparse ? host.asWithManyGroups() : host).create();
+        host.group(1);
+        for (int i = 0; i < 40; i++) {
+            host.commit(2000);
+        }
+        host.group(0);
+        for (int i = 0; i < 20; i++) {
+            host.commit(2000);
+        }
+        host.saveSnapshot(20);
+        host.release(20);
+        host.close();
+        MemoryFiles files = host.files();
+        files.remove(LAYOUT.segment(host.segments().size() - 1));
+        files.remove(LAYOUT.mark());
+        assertThat(report(files).verdict().text()).contains("a segment is missing", "MARK");
+        assertThat(cut(files).done()).anyMatch(text -> text.startsWith("group 1 keeps its data up to entry 40"));
+    }
+
+    private static void assertCutKeepsAll(MemoryFiles files, MemoryFiles whole) {
+        assertThatThrownBy(() -> Driver.open(files, OPTIONS)).isInstanceOf(WalCorrupt.class);
+        assertThat(cut(files).left().groups())
+                .containsAll(report(whole).groups().stream()
+                        .filter(group -> group.lastIndex() > 0)
+                        .toList());
+        assertThatThrownBy(() -> Driver.open(files, OPTIONS)).isInstanceOf(WalMustRejoin.class);
+        repair(files).rescue(Driver.IDENTITY);
+        assertRescued(files);
+    }
+
+    @Test
+    void a_log_without_its_identity_is_not_called_worthless() {
+        MemoryFiles files = used(true).files();
+        files.remove(LAYOUT.identity());
+        assertThat(report(files).verdict().cutProblem()).contains("incarnation", "Put IDENTITY back");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"frame", "MARK", "frame and MARK"})
+    void after_a_power_loss_at_any_step_the_log_is_refused_or_rescued_and_the_steps_can_be_repeated(String lost) {
+        MemoryFiles damaged =
+                lost.contains("frame") ? damagedEarly() : used(false).files();
+        if (lost.contains("MARK")) {
+            damaged.remove(LAYOUT.mark());
+        }
         boolean isDone = false;
         for (int step = 1; !isDone; step++) {
             MemoryFiles files = damaged.copy();

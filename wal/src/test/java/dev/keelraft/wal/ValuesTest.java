@@ -155,7 +155,7 @@ class ValuesTest {
                     from = Math.max(from, through + 1);
                     end = Math.max(end, from);
                 }
-                assertThat(frames.firstIndex()).isEqualTo(from);
+                assertThat(frames.firstIndexBefore(Long.MAX_VALUE, 0)).isEqualTo(from < end ? from : Long.MAX_VALUE);
                 for (int index = from; index < end; index++) {
                     int row = frames.rowOf(index);
                     assertThat(frames.lsn(row))

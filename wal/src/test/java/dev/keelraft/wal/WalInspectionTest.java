@@ -210,7 +210,7 @@ class WalInspectionTest extends SegmentFixture {
         WalVerdict nothing = verdict();
         assertThat(nothing.endPosition()).isZero();
         assertThat(nothing.cutPosition()).isEqualTo(-1);
-        assertThat(nothing.cutProblem()).contains("no part of the log is good");
+        assertThat(nothing.cutProblem()).contains("first frame of the oldest segment");
         assertThat(nothing.lastGood()).isEmpty();
     }
 

@@ -283,7 +283,6 @@ class WalRepairTest extends SegmentFixture {
     void what_cannot_be_repaired_is_left_alone() {
         fourSegments();
         for (Consumer<MemoryFiles> damage : List.<Consumer<MemoryFiles>>of(
-                f -> f.remove(LAYOUT.mark()),
                 f -> f.remove(LAYOUT.identity()),
                 f -> f.remove(segment(1)),
                 f -> f.flip(segment(1), 8 * 50),
