@@ -134,7 +134,8 @@ public final class WalRepair {
      * interrupted call.
      *
      * <p><b>Stop all other members of all groups permanently first</b>, including members that only the lost part of the
-     * log names. Restart each state machine from its snapshot, because a newer state may have entries that the log has
+     * log names. A group that has left no trace in the log looks new, so {@linkplain Wal#remove remove} each group that has
+     * run here and is missing afterwards. Restart each state machine from its snapshot, because a newer state may have entries that the log has
      * lost. For a directory of keel-host, use its class {@code Rescue} instead.
      *
      * @throws IllegalStateException if the log was not cut, is already rescued, or has no data; no group was changed
@@ -348,6 +349,8 @@ public final class WalRepair {
                 + layout.segment(last) + ".");
         if (loses) {
             done.addAll(plan.losses());
+            done.add("a group that is not listed has left no trace, and looks new. If such a group has run here, it"
+                    + " could vote twice: stop its other members permanently too.");
         }
     }
 

@@ -13,8 +13,10 @@ import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.testkit.internal.Damage;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.UUID;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -266,6 +268,63 @@ class LastCopyTest {
         if (!report(files).verdict().opens()) {
             repair(files).rescue(Driver.IDENTITY);
         }
+    }
+
+    /* The last frame has the only records of a group: its vote. Returns the offset of that frame. */
+    private static int voteLast(Driver host, long group) {
+        host.sync();
+        int offset = (int) report(host.files()).verdict().endPosition();
+        host.group(group);
+        host.hardState(7, 1, 0);
+        host.close();
+        return offset;
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 4, 9, 33, 37, 41, 48, 53, 64, 72, 87})
+    void a_group_whose_only_frame_is_damaged_cannot_vote_again(int damagedByte) {
+        Driver host = new Driver(new MemoryFiles(), OPTIONS);
+        host.create();
+        host.commit(10);
+        MemoryFiles files = host.files();
+        files.flip(LAYOUT.segment(1), 8L * (voteLast(host, 9) + damagedByte));
+        assertThat(cut(files).done()).contains("group 9 is lost completely, and is recorded as removed.");
+        repair(files).rescue(Driver.IDENTITY);
+        Wal wal = Driver.open(files, OPTIONS);
+        assertThat(wal.isRemoved(9)).isTrue();
+        assertThat(wal.isRemoved(10)).isFalse();
+    }
+
+    @Test
+    void a_cut_warns_of_groups_that_have_left_no_trace() {
+        Driver host = new Driver(new MemoryFiles(), OPTIONS);
+        host.create();
+        host.commit(10);
+        int offset = voteLast(host, 9);
+        byte[] content = host.files().content(LAYOUT.segment(1));
+        Arrays.fill(content, offset, content.length, (byte) 0);
+        host.files().put(LAYOUT.segment(1), content);
+        assertThat(cut(host.files()).done()).anyMatch(text -> text.contains("not listed") && text.contains("vote"));
+    }
+
+    @Test
+    void a_removed_group_does_not_get_the_incarnation_that_it_may_have_had_in_the_lost_part() {
+        UUID used = Driver.open(used(true).files(), OPTIONS).recovered(2).incarnation();
+        MemoryFiles files = damagedEarly();
+        cut(files);
+        repair(files).rescue(Driver.IDENTITY);
+        assertThat(Driver.open(files, OPTIONS).recovered(2).incarnation()).isNotEqualTo(used);
+    }
+
+    @Test
+    void the_loss_of_group_0_does_not_change_the_incarnation_of_other_groups() {
+        MemoryFiles files = used(true).files();
+        UUID before;
+        try (Wal wal = Driver.open(files, OPTIONS)) {
+            before = wal.recovered(9).incarnation();
+            wal.remove(0);
+        }
+        assertThat(Driver.open(files, OPTIONS).recovered(9).incarnation()).isEqualTo(before);
     }
 
     @Test

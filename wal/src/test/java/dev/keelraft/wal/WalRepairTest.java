@@ -46,7 +46,7 @@ class WalRepairTest extends SegmentFixture {
         long cut = before.verdict().cutPosition();
         WalRepair.Outcome outcome = repair(files).cut(cut);
         assertThat(outcome.isWhole()).isTrue();
-        assertThat(outcome.done()).hasSize(4);
+        assertThat(outcome.done()).hasSize(5);
         assertThat(outcome.done().get(1)).contains("must be removed from its group");
         assertThat(outcome.left().verdict().kind()).isEqualTo(Kind.IDENTITY);
         assertThat(outcome.left().verdict().endPosition()).isEqualTo(cut);

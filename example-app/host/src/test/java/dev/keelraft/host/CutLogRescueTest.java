@@ -87,6 +87,40 @@ class CutLogRescueTest {
         }
     }
 
+    @Test
+    void a_group_without_any_trace_in_the_log_is_not_bootstrapped_again_and_its_members_are_given_up()
+            throws IOException {
+        try (TcpMembers members = new TcpMembers(directory)) {
+            TcpMembers.write(members.start(1, members.upTo(1)));
+            members.host(1).close();
+            Path data = members.directory(1);
+            Path segment = data.resolve("raft/wal/0000000000000001.wal");
+            Path older = Files.copy(segment, directory.resolve("older"));
+            RaftGroup<ScriptedStore> group = members.open(1, TcpMembers.options())
+                    .groupOnDisk(2, new ScriptedStore.Script()::open, members.upTo(1));
+            members.open(2, TcpMembers.options()).joinOnDisk(2, new ScriptedStore.Script()::open, members.upTo(1));
+            TcpMembers.done(() -> group.add(2, members.address(2)).thenApply(any -> true));
+            for (int i = 0; !Files.readString(data.resolve("cluster-identity")).contains("peer 2"); i++) {
+                assertThat(i).isLessThan(10_000);
+                TcpMembers.done(() -> group.propose(TcpMembers.COMMAND));
+            }
+            members.host(1).close();
+            members.host(2).close();
+            Files.delete(segment);
+            Files.move(older, segment);
+            WalRepair.of(data).cut(WalInspection.of(data).read().verdict().cutPosition());
+
+            Rescue.plan(data, members.id, 1, Set.of(), List.of()).apply();
+            RaftHost host = members.open(1, TcpMembers.options());
+            assertThatThrownBy(() -> host.groupOnDisk(2, new ScriptedStore.Script()::open, members.upTo(1)))
+                    .hasMessageContaining("cut");
+            assertThat(data.resolve("lost-members")).hasContent("2");
+            assertThat(data.resolve("stores/2/0.kept-1")).exists();
+            assertThat(TcpMembers.write(host.group(3, new Scripted.Script()::machine, members.upTo(1))))
+                    .isOne();
+        }
+    }
+
     private static void assertStoreIsShared(TcpMembers members, int size) throws IOException {
         RaftGroup<ScriptedStore> group =
                 members.host(1).groupOnDisk(2, new ScriptedStore.Script()::open, members.upTo(size));

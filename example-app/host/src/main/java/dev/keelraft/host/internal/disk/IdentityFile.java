@@ -40,7 +40,10 @@ public final class IdentityFile {
     }
 
     public static Content read(Wal wal) throws IOException {
-        return readIf(StoreDirectories.dataOf(wal), (headOf(wal.identity()) + directoryOf(wal))::equals);
+        String head = headOf(wal.identity());
+        // After group 0 was deleted, releases up to 0.6.0 write the incarnation of that group.
+        long ofFirstGroup = wal.recovered().incarnation().getMostSignificantBits();
+        return readIf(StoreDirectories.dataOf(wal), List.of(head + directoryOf(wal), head + ofFirstGroup)::contains);
     }
 
     /** Reads the file of a node without opening the log. A node never uses an id for a second log. */

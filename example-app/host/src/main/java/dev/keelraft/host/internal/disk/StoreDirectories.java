@@ -82,7 +82,10 @@ public final class StoreDirectories {
         }
     }
 
-    /** Renames the stores of groups whose whole log a cut has dropped, so that no start deletes these last copies. */
+    /**
+     * Renames the stores of groups whose whole log a cut has dropped, so that no start deletes these last copies. Then
+     * records these groups as removed, because they have run here, and must not look new.
+     */
     public static void setAsideWithoutLog(Wal wal) throws IOException {
         for (Path group : list(dataOf(wal).resolve(ALL))) {
             if (!isNumber(group)) {
@@ -93,6 +96,9 @@ public final class StoreDirectories {
                 StoreDirectories directories = new StoreDirectories(wal, id);
                 for (Path store : directories.stores()) {
                     directories.setAside(store);
+                }
+                if (!wal.isRemoved(id)) {
+                    wal.remove(id);
                 }
             }
         }

@@ -321,8 +321,8 @@ public final class Groups {
         }
         if (shared.wal.isRemoved(id)) {
             if (!joins) {
-                throw new IllegalStateException(
-                        "group " + id + " was deleted on this member. It can only join the group again");
+                throw new IllegalStateException("group " + id
+                        + " was deleted on this member, or lost in a cut of its log. It can only join the group again");
             }
             new StoreDirectories(shared.wal, id).deleteAll();
             shared.wal.recreate(id);

@@ -2,11 +2,13 @@ package dev.keelraft.host.internal.state;
 
 import static dev.keelraft.host.internal.state.LogEnd.textOf;
 
+import dev.keelraft.host.internal.disk.IdentityFile;
 import dev.keelraft.host.internal.disk.KnownGroups;
 import dev.keelraft.host.internal.disk.LostMembers;
 import dev.keelraft.host.internal.disk.StoreDirectories;
 import dev.keelraft.host.internal.threads.Ids;
 import dev.keelraft.wal.Wal;
+import dev.keelraft.wal.WalIdentity;
 import dev.keelraft.wal.WalInspection;
 import dev.keelraft.wal.WalReport;
 import dev.keelraft.wal.WalStorage;
@@ -28,7 +30,9 @@ public final class LastCopy {
 
     /** Returns whether a repair has cut the log in a directory, and no rescue has followed. */
     public static boolean isCut(Path directory) {
+        // An inspection that expects another member reports IDENTITY, and reads no frame.
         return WalInspection.of(directory)
+                .expecting(new WalIdentity(Long.MIN_VALUE, Long.MAX_VALUE))
                 .read()
                 .identity()
                 .map(WalReport.Identity::mustRejoin)
@@ -51,6 +55,9 @@ public final class LastCopy {
                     + " pass no report, and give up the members " + textOf(others)
                     + ". If another member has the data, count this member as lost instead");
         }
+        // The log may have forgotten whole groups. A second vote there is harmless if no old member is heard again.
+        lost.addAll(IdentityFile.read(wal).peers());
+        lost.remove(own.member());
         KnownGroups known = KnownGroups.read(wal, Runnable::run);
         if (known.hasLoss() || own.groups().values().stream().anyMatch(LogEnd::differs)) {
             throw new IllegalArgumentException(known.file() + " names groups whose data this member has lost, or whose"
