@@ -19,7 +19,7 @@ final class LogInspector {
     private final FileLayer files;
     private final Layout layout;
     private final boolean live;
-    private final Recovery recovery;
+    private Recovery recovery;
 
     /** The segment files that belong to the log, by their number. */
     private final TreeMap<Long, Path> present = new TreeMap<>();
@@ -186,6 +186,7 @@ final class LogInspector {
     }
 
     private WalVerdict corrupt(WalCorrupt e) {
+        FileLayer source = e.isLossless() || live ? files : readWithPadding();
         long end = soundEnd();
         if (e.isLossless()) {
             return new WalVerdict(
@@ -204,11 +205,11 @@ final class LogInspector {
                     "a repair without a cut restores the whole log");
         }
         SalvageScan salvage = SalvageScan.after(
-                files,
+                source,
                 recovery.hasIdentity() ? recovery.identity().content().walId() : new Id(0, 0),
                 damaged(end),
                 end);
-        String cutProblem = cutProblem(salvage);
+        String cutProblem = cutProblem(source, salvage);
         return new WalVerdict(
                 Kind.CORRUPT,
                 text(e),
@@ -223,6 +224,20 @@ final class LogInspector {
                 salvage.entries(),
                 cutProblem.isEmpty() ? end : -1,
                 cutProblem);
+    }
+
+    /* A cut keeps the whole frames of a file whose length has changed. Returns the files as a cut reads them. */
+    private FileLayer readWithPadding() {
+        try {
+            RestoredPadding view = new RestoredPadding(files, layout);
+            if (!view.restored().isEmpty()) {
+                close(recovery);
+                recovery = Recovery.ofGoodPart(view, layout);
+            }
+            return view;
+        } catch (IOException | WalException unreadable) {
+            return files;
+        }
     }
 
     private long soundEnd() {
@@ -246,7 +261,7 @@ final class LogInspector {
     }
 
     /* Returns why a cut would leave no log that can be used; empty if it would. */
-    private String cutProblem(SalvageScan salvage) {
+    private String cutProblem(FileLayer source, SalvageScan salvage) {
         if (live) {
             return "the log is in use";
         }
@@ -260,7 +275,7 @@ final class LogInspector {
                     + " member has the data";
         }
         try {
-            if (!new CutPlan(Recovery.ofFrames(files, layout, soundEnd()), salvage).keepsData()) {
+            if (!new CutPlan(Recovery.ofFrames(source, layout, soundEnd()), salvage).keepsData()) {
                 return "no group would keep any data. Restore a backup if no other member has the data";
             }
             return files.exists(layout.lock()) ? "" : LogFolder.explainMissingLock(layout);

@@ -19,6 +19,8 @@ final class RestoredPadding extends ForwardingFiles {
     /** The offset after the last field of a segment header. */
     private static final int HEADER_FIELDS_END = 128;
 
+    private static final int COPY_BYTES = 1 << 20;
+
     private final Map<Path, Original> originals = new TreeMap<>();
 
     /** The first bytes of a file, and its length. */
@@ -38,6 +40,9 @@ final class RestoredPadding extends ForwardingFiles {
     }
 
     private void checkLength(Path path, long minBytes, long bytes) throws IOException {
+        if (!exists(path)) {
+            return;
+        }
         long found = stamp(path).bytes();
         if (found != bytes && found >= minBytes) {
             originals.put(path, new Original(ByteBuffer.allocate(0), bytes));
@@ -67,6 +72,23 @@ final class RestoredPadding extends ForwardingFiles {
     /** Returns the files that are different in this view. */
     Set<Path> restored() {
         return originals.keySet();
+    }
+
+    /** Replaces a file by its content in this view. The caller syncs the directory. */
+    void store(Path path, Path temporary) throws IOException {
+        if (exists(temporary)) {
+            delete(temporary);
+        }
+        try (OpenFile restored = openToRead(path);
+                OpenFile copy = create(temporary)) {
+            ByteBuffer piece = ByteBuffer.allocate(COPY_BYTES);
+            for (long at = 0; at < restored.size(); at += COPY_BYTES) {
+                restored.read(piece.clear().limit((int) Math.min(COPY_BYTES, restored.size() - at)), at);
+                copy.write(piece.flip(), at);
+            }
+            copy.force(true);
+        }
+        rename(temporary, path);
     }
 
     @Override

@@ -34,6 +34,8 @@ import java.util.List;
  *   4. delete the segments after it                   / is missing
  *   5. write MARK again, so that it ends with E         a whole log
  *
+ * If files have lost their padding, MUST_REJOIN is set and the padding is restored before step 1.
+ *
  * The supplement of a CutPlan becomes the next segment between steps 2 and 3, while its sources still exist. E is then
  * the end of the supplement.
  *
@@ -313,13 +315,15 @@ public final class WalRepair {
     }
 
     private void cut(WalVerdict verdict, List<String> done) throws IOException {
+        boolean wasPadded = padForCut();
         Recovery kept = Recovery.ofFrames(files, layout, verdict.cutPosition());
         LogEnd end = kept.end();
         Segment tail = kept.segments().get(kept.segments().size() - 1);
         List<Path> later = segmentsAfter(tail.sequence());
         CutPlan plan = new CutPlan(
                 kept, SalvageScan.after(files, tail.header().walId(), segmentsAfter(tail.sequence() - 1), end.lsn()));
-        boolean loses = !later.isEmpty()
+        boolean loses = wasPadded
+                || !later.isEmpty()
                 || plan.hasSupplement()
                 || kept.mark().found().lastSegment() > tail.sequence()
                 || verdict.certifiedPosition() > end.lsn()
@@ -352,6 +356,23 @@ public final class WalRepair {
             done.add("a group that is not listed has left no trace, and looks new. If such a group has run here, it"
                     + " could vote twice: stop its other members permanently too.");
         }
+    }
+
+    /* Returns whether any file needed its padding. The flag comes first, because a wrong length may be the only sign of a loss. */
+    private boolean padForCut() throws IOException {
+        RestoredPadding view = new RestoredPadding(files, layout);
+        if (view.restored().isEmpty()) {
+            return false;
+        }
+        IdentityFile.read(view, layout.identity()).content().mustRejoinNow().replace(files, layout);
+        for (Path path : view.restored()) {
+            if (!path.equals(layout.identity())) {
+                view.store(path, path.equals(layout.mark()) ? layout.nextMark() : layout.nextSegment());
+            }
+        }
+        files.syncDirectory(layout.segments());
+        files.syncDirectory(layout.raft());
+        return true;
     }
 
     private LogEnd supplement(CutPlan plan, long sequence) throws IOException {

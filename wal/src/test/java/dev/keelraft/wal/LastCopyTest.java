@@ -221,6 +221,21 @@ class LastCopyTest {
         assertThat(cut(files).done()).anyMatch(text -> text.startsWith("group 1 keeps its data up to entry 40"));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void a_shortened_segment_keeps_its_whole_frames_even_if_the_power_fails_during_the_steps(boolean hasMark) {
+        Driver host = new Driver(new MemoryFiles(), OPTIONS);
+        host.create();
+        host.commit(10);
+        int end = voteLast(host, 9);
+        host.files().put(LAYOUT.segment(1), Arrays.copyOf(host.files().content(LAYOUT.segment(1)), end + 20));
+        if (!hasMark) {
+            host.files().remove(LAYOUT.mark());
+        }
+        assertThat(report(host.files()).verdict().cutPosition()).isEqualTo(end);
+        assertRepeatable(host.files(), List.of(0L));
+    }
+
     private static void assertCutKeepsAll(MemoryFiles files, MemoryFiles whole) {
         assertThatThrownBy(() -> Driver.open(files, OPTIONS)).isInstanceOf(WalCorrupt.class);
         assertThat(cut(files).left().groups())
@@ -247,6 +262,10 @@ class LastCopyTest {
         if (lost.contains("MARK")) {
             damaged.remove(LAYOUT.mark());
         }
+        assertRepeatable(damaged, List.of(0L, 1L, 3L));
+    }
+
+    private static void assertRepeatable(MemoryFiles damaged, List<Long> groups) {
         boolean isDone = false;
         for (int step = 1; !isDone; step++) {
             MemoryFiles files = damaged.copy();
@@ -257,7 +276,7 @@ class LastCopyTest {
             files.crash(random, Damage.TORN);
             followSteps(files);
             assertRescued(files);
-            assertThat(Driver.open(files, OPTIONS).groups()).containsExactly(0L, 1L, 3L);
+            assertThat(Driver.open(files, OPTIONS).groups()).isEqualTo(groups);
         }
     }
 
