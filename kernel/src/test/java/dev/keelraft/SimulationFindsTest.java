@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.Set;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the simulator finds faults: here the kernel runs without some of its protections. */
@@ -76,7 +77,28 @@ class SimulationFindsTest {
                         Kind.CAMPAIGN,
                         Kind.SLOW_DISK,
                         Kind.STALLED_DISK));
-        find("lost-commit", options, Rule.LEADER_COMPLETENESS, 245);
+        find("lost-commit", options, Rule.LEADER_COMPLETENESS, 248);
+    }
+
+    @Test
+    void a_follower_gets_copies_where_a_repeated_probe_has_entries() {
+        assertThat(firstViolation(without(Deviation.REPEATED_PROBE_IS_EMPTY)))
+                .contains("BOUNDED_FLOW", "again, without a sign that it was lost");
+    }
+
+    @Test
+    void appends_grow_with_the_reads_where_each_answer_to_a_heartbeat_causes_one() {
+        assertThat(firstViolation(without(Deviation.READS_CAUSE_NO_APPENDS)))
+                .contains("BOUNDED_FLOW", "empty appends in");
+    }
+
+    private static String firstViolation(SimulationOptions options) {
+        return LongStream.rangeClosed(1, 20)
+                .mapToObj(seed -> Simulation.run(options, seed))
+                .flatMap(report -> report.violation().stream())
+                .map(violation -> String.valueOf(violation.getMessage()))
+                .findFirst()
+                .orElse("no rule was violated");
     }
 
     /** Shows the purpose of {@link Deviation#LEASE_COUNTS_FROM_HEARTBEAT}. */
@@ -101,6 +123,6 @@ class SimulationFindsTest {
                         Kind.PAUSE,
                         Kind.LOSS,
                         Kind.CUT_LINK));
-        find("stuck-read", options, Rule.LIVENESS, 355);
+        find("stuck-read", options, Rule.LIVENESS, 393);
     }
 }

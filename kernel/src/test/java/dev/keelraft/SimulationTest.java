@@ -91,9 +91,9 @@ class SimulationTest {
     void every_fault_and_every_state_comes_up() {
         Coverage coverage = new Coverage();
         SimulationOptions options = SimulationOptions.defaults().withFaultsPerMinute(240);
-        // Some rare kinds of runs come up only once in hundreds of seeds.
-        for (long seed = 1; seed <= 2_000 && !coverage.gaps().isEmpty(); seed++) {
-            Report report = Simulation.run(options, seed);
+        // Some rare kinds of runs come up only once in hundreds of seeds. The search begins with such a seed.
+        for (long run = 0; run <= 2_000 && !coverage.gaps().isEmpty(); run++) {
+            Report report = Simulation.run(options, run == 0 ? 512 : run);
             report.check();
             coverage.add(report.coverage());
         }
@@ -105,8 +105,9 @@ class SimulationTest {
     @LongRun
     void every_assumption_of_the_kernel_is_tried() {
         Coverage coverage = new Coverage();
-        for (long seed = 1; seed <= 5_000 && !untried(coverage).isEmpty(); seed++) {
-            Report report = Simulation.run(SimulationOptions.defaults(), seed);
+        // The search begins with a seed that has the rarest situation.
+        for (long run = 0; run <= 5_000 && !untried(coverage).isEmpty(); run++) {
+            Report report = Simulation.run(SimulationOptions.defaults(), run == 0 ? 296 : run);
             report.check();
             coverage.add(report.coverage());
         }

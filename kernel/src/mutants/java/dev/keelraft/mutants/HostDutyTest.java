@@ -62,7 +62,7 @@ class HostDutyTest {
             new Duty(CONTRACT, "serve the reads | when their `index` is applied", 209, Rule.LINEARIZABILITY),
             new Duty(CONTRACT, "ask again, or tell the client", 235, Rule.LIVENESS),
             new Duty(CONTRACT, "last, when all of the above is done", 203, Rule.STATE_MACHINE_SAFETY),
-            new Duty(HOST, "Never use the id of a member again", 238, Rule.NO_FAILURE),
+            new Duty(HOST, "let it join under a new id", 238, Rule.NO_FAILURE),
             new Duty(READY, "<td>{@link #messages()}</td><td>send</td>", 231, Rule.LIVENESS),
             new Duty(READY, "<td>make durable, as one batch</td>", 207, Rule.LOG_RECOVERY),
             new Duty(READY, "<td>{@link #messagesAfterPersist()}</td><td>send</td>", 201, Rule.DURABLE_BEFORE_PROMISED),
@@ -80,7 +80,7 @@ class HostDutyTest {
             new Duty(CONFIG, "<em>before</em> the next read", 237, Rule.LINEARIZABILITY));
 
     /** The faults that only few runs show, each with a seed shortly before such a run. */
-    private static final Map<Integer, Long> RARE = Map.of(236, 35L, 237, 1670L, 238, 175L);
+    private static final Map<Integer, Long> RARE = Map.of(236, 73L, 237, 1676L, 238, 204L);
 
     static Stream<Duty> duties() {
         return DUTIES.stream();

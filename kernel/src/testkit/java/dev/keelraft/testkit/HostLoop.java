@@ -133,6 +133,11 @@ abstract class HostLoop implements Host {
     /** Handles the Readys of the node. */
     abstract void pump();
 
+    /** Takes the next Ready, and lets the simulator check it. */
+    final Ready takeReady() {
+        return site instanceof SimulatedProcess process ? process.takeReady(node) : node.ready();
+    }
+
     @Override
     public void tick() {
         node.tick();

@@ -40,6 +40,11 @@ final class Network {
     private int duplicationPermille;
     private int delayMillis;
 
+    /** The member whose links are slow, and the time that they add to each message. */
+    private long slowMember;
+
+    private int slowMillis;
+
     /** The active cuts, by number. */
     private final Map<Integer, Cut> cuts = new HashMap<>();
 
@@ -93,6 +98,12 @@ final class Network {
         cluster.queue().in(millis, () -> delayMillis = 0);
     }
 
+    /** Delays all messages from and to a member until the network is healed. They keep their order. */
+    void keepSlow(long member, int millis) {
+        slowMember = member;
+        slowMillis = millis;
+    }
+
     void cut(Cut cut, long millis) {
         cluster.queue().in(millis, cut(cut));
     }
@@ -113,6 +124,7 @@ final class Network {
         lossPermille = 0;
         duplicationPermille = 0;
         delayMillis = 0;
+        slowMillis = 0;
         old.clear();
         oldConfirmations.clear();
     }
@@ -175,6 +187,9 @@ final class Network {
         Link link = links.computeIfAbsent(message.from(), from -> new HashMap<>())
                 .computeIfAbsent(message.to(), to -> new Link());
         long arrival = cluster.queue().now() + pace.of(message, dice);
+        if (message.from() == slowMember || message.to() == slowMember) {
+            arrival += slowMillis;
+        }
         if (delayMillis > 0) {
             arrival += dice.nextInt(delayMillis + 1);
         } else {
@@ -201,7 +216,7 @@ final class Network {
 
     private boolean isLost(Message message) {
         return dice.chance(lossPermille)
-                || selectiveLosses.stream().anyMatch(loss -> loss.test(message))
+                || (!selectiveLosses.isEmpty() && selectiveLosses.stream().anyMatch(loss -> loss.test(message)))
                 || isCut(message.from(), message.to());
     }
 
@@ -249,6 +264,7 @@ final class Network {
             cluster.commitChecker().hears(receiver, message);
             cluster.safetyChecker().hears(receiver, message);
             cluster.situations().hears(receiver, message);
+            receiver.flowChecker().hears(message);
             SnapshotTransfer transfer = transfers.isEmpty() ? null : transfers.get(message);
             if (transfer == null) {
                 host.step(message);
@@ -289,7 +305,7 @@ final class Network {
     private void unreachable(Message message) {
         SimulatedMember sender = cluster.members().get(message.from());
         if (sender != null && cluster.setup().choices().reportsUnreachable() && dice.chance(300)) {
-            sender.call(host -> host.tell(node -> node.reportUnreachable(message.to())));
+            sender.reportUnreachable(message.to());
         }
     }
 

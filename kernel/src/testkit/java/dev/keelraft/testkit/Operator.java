@@ -276,6 +276,7 @@ final class Operator {
 
     private void handOver(SimulatedMember member, RawNode node, long target) {
         cluster.leaderChecker().transferAsked(member);
+        member.flowChecker().news();
         node.transferLeadership(target);
         if (node.status().transferTarget() != NodeId.NONE
                 && node.propose(new byte[1]).isAccepted()) {

@@ -25,7 +25,7 @@ public final class PipelinedHost extends HostLoop {
         }
         pumping = true;
         while (node.hasReady()) {
-            Ready ready = node.ready();
+            Ready ready = takeReady();
             taken(ready);
             sendEarly(ready);
             noteReads(ready);

@@ -112,6 +112,10 @@ final class Recording {
     private RunPage.Look lookOf(SimulatedMember member) {
         Status status = member.statusWithoutEffect().orElse(null);
         HardState stored = member.survivingLog().hardState();
+        if (!cluster.hasUsed(stored.vote())) {
+            // A joiner stores a mark in place of its vote.
+            stored = new HardState(stored.term(), 0, stored.commit());
+        }
         return new RunPage.Look(
                 status == null ? stored : status.hardState(),
                 status == null ? new SoftState(0, role(member, stored)) : status.softState(),

@@ -142,7 +142,8 @@ final class SafetyChecker {
 
     /** Returns what was observed of a member. */
     Progress progress(SimulatedMember member) {
-        return progress.computeIfAbsent(member.id(), id -> new Progress());
+        Progress known = progress.get(member.id());
+        return known != null ? known : progress.computeIfAbsent(member.id(), id -> new Progress());
     }
 
     // ---------------------------------------------------------------- messages
@@ -533,6 +534,7 @@ final class SafetyChecker {
         Progress of = progress(member);
         known(of, members);
         cluster.leaderChecker().configured(member, of.before, members);
+        member.flowChecker().configured(index, of.before, members);
         cluster.removals().configured(member, members);
         if (index <= founders) {
             // The first entries add the founders one by one. A founder that restarts with an empty disk applies them

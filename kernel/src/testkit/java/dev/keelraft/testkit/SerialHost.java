@@ -17,7 +17,7 @@ public final class SerialHost extends HostLoop {
     @Override
     void pump() {
         while (!writing && node.hasReady()) {
-            Ready ready = node.ready();
+            Ready ready = takeReady();
             writing = true;
             taken(ready);
             sendEarly(ready);

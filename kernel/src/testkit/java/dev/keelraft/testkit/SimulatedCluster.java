@@ -42,6 +42,7 @@ final class SimulatedCluster {
     private final Situations situations = new Situations(this);
     private final AimedFaults aimedFaults;
     private final Rescues rescues;
+    private final SlowFollowers slowFollowers;
     private final Clients clients;
     private long lastId;
     private boolean disksWereExchanged;
@@ -74,6 +75,7 @@ final class SimulatedCluster {
         Dice aside = dice.aside();
         this.aimedFaults = new AimedFaults(this, aside.fork());
         this.rescues = new Rescues(this, aside.fork());
+        this.slowFollowers = new SlowFollowers(this, aside.fork());
     }
 
     Host.Factory hosts() {
@@ -242,6 +244,7 @@ final class SimulatedCluster {
         }
         recover();
         clients.check();
+        slowFollowers.checkCatchUp();
     }
 
     /** Starts all members, and plans the faults and the regular checks. */
@@ -438,6 +441,13 @@ final class SimulatedCluster {
             member.status().ifPresent(status -> {
                 commitChecker.look(member, member.electionTicks());
                 member.config().ifPresent(config -> leaderChecker.look(member, config, status));
+                member.flowChecker().look(status);
+                long vote = status.hardState().vote();
+                if (vote != NodeId.NONE && !hasUsed(vote)) {
+                    throw new Violation(
+                            Rule.ELECTION_SAFETY,
+                            "node " + member.id() + " shows a vote for an id that no member has had: " + status);
+                }
                 for (Status.Peer peer : status.peers()) {
                     if (peer.match() >= peer.next()
                             || peer.match() > status.lastIndex()
@@ -518,6 +528,7 @@ final class SimulatedCluster {
             case DISK_FULL -> done = member.fillDisk(fault.millis());
             case AIMED -> aimedFaults.begin(fault);
         }
+        slowFollowers.accompany(fault, member);
         if (done) {
             coverage.count(fault.kind());
             trace.fault(fault, fault.kind().isOfOne() ? member.id() : 0, () -> description(fault));

@@ -10,6 +10,7 @@ import dev.keelraft.model.RaftRole;
 import dev.keelraft.testkit.Violation.Rule;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -29,6 +30,7 @@ final class SimulatedMember {
     private List<Long> founders;
     private final ExpectedLog expectedLog = new ExpectedLog();
     private final DurabilityChecker durabilityChecker;
+    private @Nullable FlowChecker flowChecker;
     private SimulatedDisk disk;
     private @Nullable SimulatedDisk backup;
     private long backupCommit;
@@ -74,6 +76,10 @@ final class SimulatedMember {
     private long stoppedAt;
 
     private long diskMillis = 2;
+
+    /** The least value of {@link #diskMillis} until the member is healed. */
+    private long lastingDiskMillis;
+
     private long stalledUntil;
     private long slowUntil;
 
@@ -173,7 +179,7 @@ final class SimulatedMember {
 
     /** Returns whether the disk is slow, or was so a moment ago. */
     boolean hasSlowDisk() {
-        return slowUntil + 2_000 > cluster.queue().now();
+        return lastingDiskMillis > 0 || slowUntil + 2_000 > cluster.queue().now();
     }
 
     long startedAt() {
@@ -200,6 +206,11 @@ final class SimulatedMember {
 
     DurabilityChecker durabilityChecker() {
         return durabilityChecker;
+    }
+
+    /** Returns the checker of the running process, or of the last one. */
+    FlowChecker flowChecker() {
+        return Objects.requireNonNull(flowChecker);
     }
 
     // ---------------------------------------------------------------- start and stop
@@ -233,6 +244,7 @@ final class SimulatedMember {
         passesTicks = cluster.setup().variety() != Variety.FIXED && dice.nextBoolean();
         SimulatedProcess starting = new SimulatedProcess(cluster, this, dice, log, config);
         process = starting;
+        flowChecker = starting.flowChecker();
         cluster.situations().starts(this);
         cluster.aimedFaults().starts(this);
         guarded(starting::run);
@@ -506,6 +518,11 @@ final class SimulatedMember {
         cluster.queue().in(lasting, () -> diskMillis = 2);
     }
 
+    /** Makes the disk slow until the member is healed. */
+    void keepDiskSlow(long millis) {
+        lastingDiskMillis = millis;
+    }
+
     void stallDisk(long millis) {
         if (isLeader()) {
             cluster.coverage().count(Coverage.Seen.LEADER_STALLED);
@@ -519,6 +536,10 @@ final class SimulatedMember {
         changes++;
         clockPercent = 100;
         diskMillis = 2;
+        if (lastingDiskMillis > 0) {
+            lastingDiskMillis = 0;
+            slowUntil = Math.max(slowUntil, cluster.queue().now());
+        }
         stalledUntil = 0;
         powerLossIn = 0;
         disk.heal();
@@ -538,6 +559,13 @@ final class SimulatedMember {
             return;
         }
         guarded(() -> call.accept(host));
+    }
+
+    void reportUnreachable(long peer) {
+        call(host -> host.tell(node -> {
+            flowChecker().reportedUnreachable(peer);
+            node.reportUnreachable(peer);
+        }));
     }
 
     private @Nullable Host host() {
@@ -643,7 +671,7 @@ final class SimulatedMember {
 
     /** Returns how long the next disk operation takes. */
     long diskDelay() {
-        return dice.nextInt((int) diskMillis) + 1L;
+        return dice.nextInt((int) Math.max(diskMillis, lastingDiskMillis)) + 1L;
     }
 
     long stalledUntil() {

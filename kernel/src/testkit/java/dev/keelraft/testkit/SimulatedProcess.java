@@ -1,8 +1,10 @@
 package dev.keelraft.testkit;
 
 import dev.keelraft.RaftConfig;
+import dev.keelraft.RawNode;
 import dev.keelraft.ReadPolicy;
 import dev.keelraft.Ready;
+import dev.keelraft.Status;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.Message;
@@ -23,12 +25,14 @@ final class SimulatedProcess implements Site {
     private final HostLog log;
     private final ArrayDeque<Writing> writing = new ArrayDeque<>();
     private final RaftConfig config;
+    private final FlowChecker flowChecker;
     private @Nullable Host host;
 
     /** The number of writes whose completion the process has not been told yet. */
     private int unfinished;
 
     private int installing;
+    private long readys;
 
     SimulatedProcess(SimulatedCluster cluster, SimulatedMember member, Dice dice, HostLog log, RaftConfig config) {
         this.cluster = cluster;
@@ -36,6 +40,7 @@ final class SimulatedProcess implements Site {
         this.dice = dice;
         this.log = log;
         this.config = config;
+        this.flowChecker = new FlowChecker(cluster, member, config.maxInflightBytes());
     }
 
     /** Starts the host, which may throw. */
@@ -52,6 +57,29 @@ final class SimulatedProcess implements Site {
     /** Returns whether the process is storing a leader's snapshot. */
     boolean isInstalling() {
         return installing > 0;
+    }
+
+    FlowChecker flowChecker() {
+        return flowChecker;
+    }
+
+    /** Takes the next Ready of a node, and checks it. The call must change neither the term nor the role. */
+    Ready takeReady(RawNode node) {
+        // A status is costly. It is enough to ask members that have joined, and a sample of the others.
+        Status before = founders().isEmpty() || readys++ % 16 == 0 ? node.status() : null;
+        Ready ready = node.ready();
+        if (before != null) {
+            Status after = node.status();
+            if (after.hardState().term() != before.hardState().term()
+                    || after.softState().role() != before.softState().role()) {
+                throw new Violation(
+                        Violation.Rule.ELECTION_SAFETY,
+                        "ready() has changed the term or the role of node " + member.id() + ", from " + before + " to "
+                                + after);
+            }
+        }
+        flowChecker.taken(ready);
+        return ready;
     }
 
     private boolean isOver() {

@@ -1,7 +1,7 @@
 package dev.keelraft.testkit;
 
 /**
- * Situations that try an assumption of the kernel about votes, commits or reads. Unlike those of {@link Coverage.Seen},
+ * Situations that try an assumption of the kernel about votes, commits, reads or flow control. Unlike those of {@link Coverage.Seen},
  * a host of another kind may never reach them.
  */
 enum Situation {
@@ -45,6 +45,12 @@ enum Situation {
     TICKS_PASSED_AT_ONCE,
     /** A learner had the entry of its removal, and missed the commit. */
     LEARNER_MISSED_ITS_REMOVAL,
+    /** An acknowledgement ended a probe, and the leader sent entries of the probe again. */
+    ENTRIES_REPEATED_AFTER_PROBE,
+    /** The entries in flight to a follower reached the limit that the leader's host had set. */
+    LIMIT_OF_HOST_REACHED,
+    /** A follower caught up while it stayed slow, and its leader served reads. */
+    SLOW_FOLLOWER_CAUGHT_UP,
     /** A copy of the group was rescued. */
     RESCUED,
     /** In such a rescue, the longest log lacked an entry that another survivor had committed. */

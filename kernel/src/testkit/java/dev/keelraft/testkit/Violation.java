@@ -33,7 +33,10 @@ public final class Violation extends RuntimeException {
         MEMBERSHIP,
         /** A node does not fail unless its disk was replaced or damaged. */
         NO_FAILURE,
-        /** Messages in flight are bounded, and a leader's view of its peers is consistent. */
+        /**
+         * What a leader sends is bounded by what a follower lacks, and by the limits of its host. A leader's view of its
+         * peers is consistent.
+         */
         BOUNDED_FLOW,
         /**
          * Clients see one register for each key, and each command takes effect once. Reads are answered only by a valid
