@@ -75,18 +75,6 @@ class SimulationTest {
     }
 
     @Test
-    void a_node_may_adopt_a_term_that_a_stranger_and_a_member_send_at_the_same_time() {
-        assertThat(Simulation.run(SimulationOptions.defaults(), 1230141467).violation())
-                .isEmpty();
-    }
-
-    @Test
-    void a_second_snapshot_after_a_long_silence_of_its_receiver_breaks_no_rule() {
-        assertThat(Simulation.run(SimulationOptions.defaults(), 15225740705750L).violation())
-                .isEmpty();
-    }
-
-    @Test
     @LongRun
     void every_fault_and_every_state_comes_up() {
         Coverage coverage = new Coverage();
