@@ -51,8 +51,13 @@ final class Founders {
         return raft.log().lastIndex() == raft.membership().size() && hasOnlyFirstTerm(raft);
     }
 
+    /** Returns whether an append does not continue the bootstrap, and the node must apply its first voters to answer. */
+    static boolean cannotCompareYet(Raft raft, Body.Append append) {
+        return awaitsFirstVoters(raft) && (append.prevIndex() != raft.log().lastIndex() || append.prevTerm() != 1);
+    }
+
     /** Returns whether the log may be only a bootstrap, whose voters the node does not know yet after a restart. */
-    static boolean awaitsFirstVoters(Raft raft) {
+    private static boolean awaitsFirstVoters(Raft raft) {
         RaftLog log = raft.log();
         return log.lastIndex() > raft.membership().size() && hasOnlyFirstTerm(raft) && log.hasUnappliedConfChange();
     }
