@@ -178,10 +178,10 @@ final class FlowChecker {
             checkEmpty(message, flow);
             return;
         }
-        checkIsOpen(message);
         flow.sentEntries += append.entries().size();
         // The last append to a removed member is outside the window, and may follow the first ones to its successor.
         if (!flow.removals.contains(append.commit())) {
+            checkIsOpen(message);
             checkRepetition(message, append, flow);
             checkWindow(message, append.entries(), flow);
         }
