@@ -2,6 +2,11 @@ package dev.keelraft.tool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.RaftConfig;
+import dev.keelraft.RawNode;
+import dev.keelraft.model.Body;
+import dev.keelraft.model.Message;
+import dev.keelraft.model.MessageType;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalIdentity;
 import dev.keelraft.wal.WalOptions;
@@ -12,6 +17,7 @@ import java.io.Reader;
 import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -67,5 +73,21 @@ class LogCommandsTest {
                         .succeeded()
                         .out())
                 .contains("\"cluster\":\"-5\"");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"inspect", "dump"})
+    void the_mark_of_a_joiner_is_not_shown_as_a_vote(String command, @TempDir Path directory) {
+        try (Wal wal = Wal.create(
+                directory,
+                new WalIdentity(1, 1),
+                WalOptions.defaults().withSegmentBytes(WalOptions.MIN_SEGMENT_BYTES))) {
+            RawNode node = RawNode.join(RaftConfig.builder(1, new Random(1)).build(), wal.storage());
+            node.step(new Message(MessageType.APPEND, 2, 1, 3, new Body.Append(9, 3, 9, List.of())));
+            wal.append(node.ready());
+        }
+        assertThat(Call.of("wal", command, directory).succeeded().out()).contains("unknown (joined at index 9)");
+        assertThat(Call.of("wal", command, directory, "--json").succeeded().out())
+                .contains("\"vote\":\"0\",\"catch_up_index\":9");
     }
 }
