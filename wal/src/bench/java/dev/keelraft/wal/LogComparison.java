@@ -26,7 +26,7 @@ import java.util.function.ToDoubleFunction;
  */
 public final class LogComparison {
     private static final List<String> PARTS = List.of("small", "fresh", "releases", "groups", "reopen", "reads");
-    private static final List<String> LOGS = List.of("keel", "keel-defaults", "rocksdb", "raft-engine", "etcd");
+    private static final List<String> LOGS = List.of("keel-defaults", "keel", "rocksdb", "raft-engine", "etcd");
 
     private static final int WARM_UP_TURNS = 2;
     private static final int TURNS = 7;
@@ -148,10 +148,10 @@ public final class LogComparison {
     }
 
     private void small() {
-        turns(1, log -> log.run("append 1 1 10000"));
+        turns(1, log -> log.run("append 1 1 30000"));
         row("1 × 128 B, syncs/s", warmTurns("append 1 1 1000"), turn -> 1000 / turn.seconds());
         row("100 × 128 B, syncs/s", warmTurns("append 1 100 1000"), turn -> 1000 / turn.seconds());
-        check(1, 1, 10_000 + (WARM_UP_TURNS + TURNS) * 101_000);
+        check(1, 1, 30_000 + (WARM_UP_TURNS + TURNS) * 101_000);
     }
 
     private void fresh() {

@@ -111,11 +111,6 @@ final class Batch {
         return true;
     }
 
-    /** Adds the given number of entries after the last one, with the same term. */
-    void more(int entries) {
-        entryCount += entries;
-    }
-
     private void beginRun(long term) {
         if (runCount == 0) {
             firstTerm = term;

@@ -21,6 +21,21 @@ final class Checksum {
         return update(buffer, from, length);
     }
 
+    /** Does the same as {@link #of} for the rest of a buffer, and consumes it. */
+    int ofRest(ByteBuffer buffer) {
+        crc.reset();
+        crc.update(buffer);
+        return (int) crc.getValue();
+    }
+
+    /** Does the same as {@link #salted} for the rest of a buffer, and consumes it. */
+    int saltedRest(long salt, ByteBuffer buffer) {
+        crc.reset();
+        update(salt);
+        crc.update(buffer);
+        return (int) crc.getValue();
+    }
+
     /**
      * Returns the next value of a chain: the checksum of the previous value, as four bytes, followed by the added
      * value.

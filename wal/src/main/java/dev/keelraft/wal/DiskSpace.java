@@ -17,8 +17,8 @@ final class DiskSpace {
     private final DeletedSegments deleted;
     private final ReserveFile reserveFile;
 
-    /** A file that has its disk space, but is no segment yet. It is full of zeros, unless it is reused. */
-    record NextFile(Path path, OpenFile file, long bytes, boolean isReused, boolean wasPrepared) {}
+    /** A file that is no segment yet. It reads as zeros, unless it is reused. Its claimed bytes have their disk space. */
+    record NextFile(Path path, OpenFile file, long bytes, long claimedBytes, boolean isReused, boolean wasPrepared) {}
 
     DiskSpace(
             FileLayer files, Layout layout, SegmentPreparer spares, DeletedSegments deleted, ReserveFile reserveFile) {
@@ -30,41 +30,43 @@ final class DiskSpace {
     }
 
     /**
-     * Returns the prepared file, or else a new one.
+     * Returns whether a segment may take its space bit by bit. Otherwise it takes all of it or none, because the host needs
+     * the last bytes of the disk for its snapshots.
+     */
+    static boolean isAmple(FileLayer files, Layout layout, long fileBytes) {
+        return files.usableBytes(layout.segments()) / 2 >= fileBytes;
+    }
+
+    /**
+     * Returns a released or a prepared file, or else a new one.
      *
+     * @param neededBytes how many of the first bytes must have their space
+     * @param prefersZeros whether to use the prepared file even if a hole would do
      * @throws WalSpaceExhausted if there is no space
      */
-    NextFile next(long fileBytes) throws IOException {
+    NextFile next(long fileBytes, long neededBytes, boolean prefersZeros) throws IOException {
         // Usually the executor has done this long ago. If it is late, the steps below may need the space, or overwrite
         // a file that is still open for reads.
         deleted.close();
         reserveFile.measure();
-        PreparedSegment spare = spares.take();
-        return spare != null
-                ? new NextFile(
-                        spare.path(),
-                        grown(spare, fileBytes),
-                        Math.max(fileBytes, spare.fileBytes()),
-                        spare.isReused(),
-                        true)
-                : new NextFile(layout.nextSegment(), zeroed(layout.nextSegment(), fileBytes), fileBytes, false, false);
+        boolean hasHole = neededBytes < fileBytes && isAmple(files, layout, fileBytes);
+        PreparedSegment spare = spares.take(prefersZeros || !hasHole);
+        if (spare != null) {
+            long bytes = Math.max(fileBytes, spare.fileBytes());
+            return new NextFile(spare.path(), grown(spare, fileBytes), bytes, bytes, spare.isReused(), true);
+        }
+        if (!hasHole) {
+            spares.stop();
+        }
+        long claimedBytes = hasHole ? neededBytes : fileBytes;
+        Path path = layout.nextSegment();
+        return new NextFile(path, create(path, claimedBytes, fileBytes), fileBytes, claimedBytes, false, false);
     }
 
-    /**
-     * Does the same as {@link #next}. If there is no space, returns the file of the reserve, unless that is too short.
-     *
-     * @throws WalSpaceExhausted if there is no such file either
-     */
-    NextFile nextOrReserve(long fileBytes, long leastBytes) throws IOException {
-        try {
-            return next(fileBytes);
-        } catch (WalSpaceExhausted e) {
-            long bytes = reserveFile.bytes();
-            if (bytes < leastBytes) {
-                throw e;
-            }
-            return new NextFile(layout.reserve(), takeReserve(bytes), bytes, false, true);
-        }
+    /** Returns the file of the reserve, for a full disk. */
+    NextFile reserve() throws IOException {
+        long bytes = reserveFile.bytes();
+        return new NextFile(layout.reserve(), takeReserve(bytes), bytes, bytes, false, true);
     }
 
     private OpenFile takeReserve(long bytes) throws IOException {
@@ -85,7 +87,7 @@ final class DiskSpace {
         return zeroed(spare.path(), file, spare.fileBytes(), fileBytes);
     }
 
-    private OpenFile zeroed(Path path, long fileBytes) throws IOException {
+    private OpenFile create(Path path, long claimedBytes, long fileBytes) throws IOException {
         if (files.exists(path)) {
             files.delete(path);
         }
@@ -98,7 +100,12 @@ final class DiskSpace {
             spares.failed(e);
             throw tooManyFiles("a new segment in " + layout.segments(), e);
         }
-        return zeroed(path, file, 0, fileBytes);
+        try {
+            Zeros.writeSparse(file, claimedBytes, fileBytes);
+            return file;
+        } catch (NoSpaceException e) {
+            throw withdrawn(path, file, e);
+        }
     }
 
     private OpenFile zeroed(Path path, OpenFile file, long from, long fileBytes) throws IOException {
@@ -110,10 +117,10 @@ final class DiskSpace {
         }
     }
 
-    /** Deletes or reuses the files of segments that MARK durably excludes, and empties the list. */
-    void recycle(List<Segment> retired) throws IOException {
+    /** Deletes or reuses the files of the segments before a position, which MARK durably excludes. Empties the list. */
+    void recycle(List<Segment> retired, long endLsn) throws IOException {
         while (!retired.isEmpty()) {
-            if (!spares.keep(retired.get(0))) {
+            if (!spares.keep(retired.get(0), retired.size() > 1 ? retired.get(1).startLsn() : endLsn)) {
                 files.delete(retired.get(0).path());
             }
             deleted.add(retired.remove(0).file());
@@ -137,6 +144,11 @@ final class DiskSpace {
             }
             growReserveOrRefuse(fileBytes);
         }
+    }
+
+    /** Frees the space of deleted segments. Returns whether there was any. */
+    boolean freeDeleted() {
+        return deleted.close();
     }
 
     /** Frees the space of deleted segments, or else that of the prepared one. Returns whether there was any. */

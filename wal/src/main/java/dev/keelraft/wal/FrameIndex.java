@@ -67,10 +67,11 @@ final class FrameIndex {
     private void count(int from, int to, int sign) {
         for (int row = from; row < to && segments != null; ) {
             Segment segment = segments.holding(lsn(row));
+            boolean isOrdered = row + 1 < to && firstIndex(row) >= orderedFrom;
+            int next = isOrdered ? firstAbove(LSN, segments.endLsn(segment) - 1, row + 1, to) : row + 1;
             long bytes = liveBytes(row++);
-            long endLsn = row < to ? segments.endLsn(segment) : 0;
-            while (row < to && lsn(row) >= segment.startLsn() && lsn(row) < endLsn) {
-                bytes += liveBytes(row++);
+            while (row < next) {
+                bytes += cells[row++ * ROW_INTS + BYTES];
             }
             segment.groups().addLiveBytes(sign * bytes);
         }

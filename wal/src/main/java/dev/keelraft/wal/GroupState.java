@@ -98,6 +98,15 @@ final class GroupState {
         return currentTerm;
     }
 
+    long commitIndex() {
+        return commitIndex;
+    }
+
+    /** Returns whether the hard state has this term and this vote. */
+    boolean hasVote(long term, long candidate) {
+        return term == currentTerm && candidate == vote;
+    }
+
     /** Returns the snapshots that a start can use, from old to new. */
     List<SavedSnapshot> snapshots() {
         return snapshots;
@@ -283,6 +292,23 @@ final class GroupState {
             compact(batch.compactIndex(), batch.compactTerm());
             confChanges.retain(startIndex, lastIndex);
         }
+    }
+
+    /** Adds commands of the last term, and sets the commit index. If that breaks a rule, returns false instead. */
+    boolean advance(int count, long commit) {
+        if (lastTerm == 0
+                || lastIndex > MAX_INDEX - count
+                || commitIndex > lastIndex
+                || commit < commitIndex
+                || commit > lastIndex + count) {
+            return false;
+        }
+        if (count > 0) {
+            terms.add(lastTerm, count);
+        }
+        lastIndex += count;
+        commitIndex = commit;
+        return true;
     }
 
     /** Returns which rule a batch of copied entries breaks, or null. */

@@ -21,4 +21,15 @@ record Id(long low, long high) {
     UUID toUuid() {
         return new UUID(high, low);
     }
+
+    /* The generated method makes a new JVM load and generate 90 classes. */
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof Id that && low == that.low && high == that.high;
+    }
+
+    @Override
+    public int hashCode() {
+        return 31 * Long.hashCode(low) + Long.hashCode(high);
+    }
 }

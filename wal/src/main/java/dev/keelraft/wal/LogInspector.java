@@ -532,7 +532,7 @@ final class LogInspector {
                 return;
             }
             shown = frame.batchSequence();
-            RecordReader records = new RecordReader(frame.payload());
+            RecordReader records = frame.records();
             try {
                 while (records.next()) {
                     long position = lsn + Frame.HEADER_BYTES + records.offset();

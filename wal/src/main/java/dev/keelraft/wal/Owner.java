@@ -79,7 +79,7 @@ record Owner(long pid, Instant since, ProcessMark mark) {
             padded.put((byte) ' ');
         }
         padded.put(0, (BEFORE_PID + pid + BEFORE_SINCE + since).getBytes(StandardCharsets.UTF_8));
-        if (!mark.equals(ProcessMark.UNKNOWN)) {
+        if (!mark.boot().isEmpty()) {
             String second = "host " + mark.host() + " boot " + mark.boot() + " start " + mark.start();
             padded.put(BYTES, second.getBytes(StandardCharsets.UTF_8));
         }

@@ -21,8 +21,9 @@ final class RecordReader {
     private static final EntryType[] ENTRY_TYPES = EntryType.values();
 
     private final ByteBuffer payload;
-    private final int start;
-    private final int limit;
+    private final Words words;
+    private int start;
+    private int limit;
     private int next;
     private int count;
     private int type;
@@ -36,10 +37,22 @@ final class RecordReader {
      * meanwhile.
      */
     RecordReader(ByteBuffer payload) {
-        this.payload = payload;
-        this.start = payload.position();
-        this.next = start;
-        this.limit = payload.limit();
+        this(new Words(payload, 0));
+        begin(payload.position(), payload.limit());
+    }
+
+    /** Creates a reader for many frames in one buffer. */
+    RecordReader(Words words) {
+        this.words = words;
+        this.payload = words.bytes();
+    }
+
+    /** Moves before the first of the records between two offsets. */
+    void begin(int from, int to) {
+        start = from;
+        next = from;
+        limit = to;
+        count = 0;
     }
 
     /**
@@ -60,12 +73,12 @@ final class RecordReader {
     private void head() throws MalformedRecordException {
         check(limit - next >= RecordType.HEAD_BYTES, "a record's head is cut off");
         // A recovery spends most of its time here, so this reads the buffer once instead of four times.
-        long word = payload.getLong(next);
+        long word = words.at(next);
         type = (int) word & 0xff;
         int flags = (int) (word >>> 8) & 0xff;
         detail = (int) (word >>> 16) & 0xffff;
         bodyBytes = (int) (word >>> 32);
-        group = payload.getLong(next + 8);
+        group = words.at(next + 8);
         body = next + RecordType.HEAD_BYTES;
         check(type != 0, "a record of type 0");
         check(bodyBytes >= 0 && RecordType.padded(bodyBytes) <= limit - body, "a record's body is cut off");
@@ -73,7 +86,7 @@ final class RecordReader {
         count++;
         boolean known = type <= RecordType.REMOVED && flags == 0;
         if (known) {
-            checkZeros(body + bodyBytes, next);
+            check(words.isPadded(next, bodyBytes), "the padding of a record is not zero");
             check(type == RecordType.ENTRY || detail == 0, "reserved bits of a record's head are set");
         } else if ((flags & RecordType.SKIPPABLE) != 0) {
             type = 0;
@@ -149,40 +162,10 @@ final class RecordReader {
     boolean addTo(Batch batch) throws MalformedRecordException {
         checkBody(16);
         entryType();
-        long index = payload.getLong(body);
-        long term = payload.getLong(body + 8);
+        long index = words.at(body);
+        long term = words.at(body + 8);
         check((index | term) >= 0, "a number with more than 63 bits");
         return batch.entry(index, term);
-    }
-
-    /**
-     * Skips the entries after this one that differ from it only in the payload, with an index that increases by one.
-     * Most records of a log are such entries, and a recovery looks at all of them. For these entries, four comparisons
-     * replace all other checks.
-     *
-     * @return the number of skipped entries
-     */
-    int passLikeThis() {
-        int stride = RecordType.HEAD_BYTES + bodyBytes;
-        long index = payload.getLong(body);
-        if (bodyBytes % 8 != 0 || index > Long.MAX_VALUE - limit) {
-            return 0; // The padding, or an overflow of the index, must be checked.
-        }
-        long word = payload.getLong(body - RecordType.HEAD_BYTES);
-        long term = payload.getLong(body + 8);
-        int at = next;
-        int passed = 0;
-        while (limit - at >= stride
-                && payload.getLong(at) == word
-                && payload.getLong(at + 8) == group
-                && payload.getLong(at + 16) == index + passed + 1
-                && payload.getLong(at + 24) == term) {
-            passed++;
-            at += stride;
-        }
-        next = at;
-        count += passed;
-        return passed;
     }
 
     HardState hardState() throws MalformedRecordException {
@@ -191,7 +174,7 @@ final class RecordReader {
     }
 
     private HardState hardState(int at) throws MalformedRecordException {
-        return new HardState(nonNegative(at), payload.getLong(at + 8), nonNegative(at + 16));
+        return new HardState(nonNegative(at), words.at(at + 8), nonNegative(at + 16));
     }
 
     SavedSnapshot snapshot() throws MalformedRecordException {
@@ -283,7 +266,7 @@ final class RecordReader {
             check(count >= 0 && count <= (body + bodyBytes - at) / 8, "a snapshot's members are cut off");
             List<Long> ids = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
-                ids.add(payload.getLong(at));
+                ids.add(words.at(at));
                 at += 8;
             }
             return ids;
@@ -291,12 +274,12 @@ final class RecordReader {
 
         private List<Incarnation> incarnations() throws MalformedRecordException {
             check(body + bodyBytes - at >= 8, "a snapshot's incarnations are cut off");
-            long count = payload.getLong(at);
+            long count = words.at(at);
             at += 8;
             check(count > 0 && count <= (body + bodyBytes - at) / 16, "a snapshot's incarnations are cut off");
             List<Incarnation> incarnations = new ArrayList<>((int) count);
             for (int i = 0; i < count; i++) {
-                incarnations.add(new Incarnation(payload.getLong(at), payload.getLong(at + 8)));
+                incarnations.add(new Incarnation(words.at(at), words.at(at + 8)));
                 at += 16;
             }
             return incarnations;
@@ -312,7 +295,7 @@ final class RecordReader {
     }
 
     private long nonNegative(int at) throws MalformedRecordException {
-        long value = payload.getLong(at);
+        long value = words.at(at);
         check(value >= 0, "a number with more than 63 bits");
         return value;
     }

@@ -10,15 +10,14 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.function.LongSupplier;
+import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prepares the file of the next segment, so that the append that needs this segment does not have to write megabytes of
- * zeros. The host's executor does the work; the writer's syncs do what it leaves. A busy log reuses the files of released
- * segments instead: it then writes each byte once, and the file system neither frees nor allocates blocks. Only the
- * writer's thread uses this class, except for {@link #status} and {@link #dueBytes}.
+ * Keeps files that already have their disk space. A busy log reuses those of released segments, so that the file system
+ * neither frees nor allocates blocks. The host's executor fills one with zeros, for small syncs and for a full disk. The
+ * writer never waits for it. Only the writer's thread uses this class, except for {@link #status}.
  */
 /*
  * Files wait in `kept` only while the next segment is ready. So a log that reports a lack of space keeps none, and a
@@ -35,24 +34,15 @@ final class SegmentPreparer {
      */
     static final long BUSY_MILLIS = 600_000;
 
-    /** Syncs write a small segment in this many pieces, so that segments of all lengths take the same steps. */
-    private static final int MIN_PIECES = 4;
-
     private final FileLayer files;
     private final Layout layout;
-    private final Segments segments;
+
     private final Optional<Executor> preparer;
     private final int segmentBytes;
     private final RandomGenerator random;
     private final InstantSource clock;
-    private final int pieceBytes;
+
     private final boolean reuses;
-
-    /** False if there is no executor, and a segment is so small that the append can prepare it. */
-    private final boolean preparesAhead;
-
-    /** The zeros that syncs should have written, but that were less than a piece. */
-    private long owedBytes;
 
     /** The files of released segments, for the segments after the next one. The last may be an unfinished file. */
     private final Deque<PreparedSegment> kept = new ArrayDeque<>();
@@ -63,80 +53,49 @@ final class SegmentPreparer {
     /** The next segment. */
     private volatile @Nullable PreparedSegment current;
 
-    SegmentPreparer(
-            FileLayer files,
-            Layout layout,
-            WalOptions options,
-            Segments segments,
-            boolean overwritesInPlace,
-            int maxPieceBytes) {
-        this.segments = segments;
+    SegmentPreparer(FileLayer files, Layout layout, WalOptions options, boolean overwritesInPlace, int maxPieceBytes) {
+
         this.files = files;
         this.layout = layout;
         this.preparer = options.preparer();
         this.segmentBytes = options.segmentBytes();
         this.random = options.random();
         this.clock = options.clock();
-        this.pieceBytes = Math.min(maxPieceBytes, segmentBytes / MIN_PIECES);
-        this.preparesAhead = preparer.isPresent() || segmentBytes > maxPieceBytes;
-        this.reuses = overwritesInPlace && preparesAhead;
+        this.reuses = overwritesInPlace && (preparer.isPresent() || segmentBytes > maxPieceBytes);
     }
 
     /** Starts the preparation of a segment, unless one is prepared or in preparation. */
     void prepare() {
         PreparedSegment before = current;
-        if (!preparesAhead || (before != null && before.failure().isEmpty())) {
+        if (before != null && (before.failure().isEmpty() || preparer.isEmpty())) {
             return;
         }
         followsFailure = before != null;
         kept.removeIf(waiting -> !waiting.failure().isEmpty());
-        if (!kept.isEmpty()) {
-            current = kept.remove();
+        if (!kept.isEmpty() || preparer.isEmpty()) {
+            current = kept.poll();
             return;
         }
         // After a failure, or on the writer's own thread, the host waits for the job. The job then syncs only once.
         Thread writer = Thread.currentThread();
         boolean isRetry = followsFailure;
-        LongSupplier due =
-                () -> isRetry || writer.equals(Thread.currentThread()) ? PreparedSegment.AT_ONCE : dueBytes();
+        BooleanSupplier isAwaited = () -> isRetry || writer.equals(Thread.currentThread());
         PreparedSegment next =
-                new PreparedSegment(files, layout.segments(), layout.spare(random.nextLong()), segmentBytes, due);
+                new PreparedSegment(files, layout.segments(), layout.spare(random.nextLong()), segmentBytes, isAwaited);
         current = next;
         try {
-            preparer.ifPresent(executor -> executor.execute(next));
+            preparer.get().execute(next);
         } catch (RuntimeException e) {
             next.fail(e); // The executor is full, or shut down.
         }
     }
 
-    /* The next segment should be ready when a quarter of the last one is used, however slow the syncs of the disk are. */
-    private long dueBytes() {
-        return 4 * (segments.writtenLsn() - segments.tail().startLsn());
-    }
-
-    /**
-     * Writes a sync's share of the missing zeros, so that the next segment is ready when the last one is full. Does
-     * nothing before twice as many bytes are missing as remain: the executor or a release usually comes first.
-     *
-     * @param syncedBytes how many bytes the sync makes durable
-     * @param remainingBytes how many bytes still fit into the last segment
-     */
-    void keepPace(long syncedBytes, long remainingBytes) {
-        PreparedSegment next = current;
-        if (next == null || !next.isPending()) {
-            return;
+    /** Notes that the writer has found space for a whole segment, and prepares the next one. */
+    void segmentBegun() {
+        if (preparer.isEmpty() && !isReady()) {
+            current = null;
         }
-        long filled = next.filledBytes();
-        long missing = segmentBytes - filled;
-        if (missing <= 2 * remainingBytes) {
-            owedBytes = 0;
-            return;
-        }
-        owedBytes += (missing - owedBytes) * syncedBytes / (syncedBytes + remainingBytes);
-        if (owedBytes >= pieceBytes) {
-            next.fillTo(filled + owedBytes / pieceBytes * pieceBytes);
-            owedBytes %= pieceBytes;
-        }
+        prepare();
     }
 
     /**
@@ -149,7 +108,7 @@ final class SegmentPreparer {
      * The directory is not synced. If a crash brings the old name back, the next open deletes the file without reading
      * it.
      */
-    boolean keep(Segment released) throws IOException {
+    boolean keep(Segment released, long endLsn) throws IOException {
         if (mayLackSpace() && isReady()) {
             // The host waits for the space, and the deletion of an open file would free none.
             released.file().close();
@@ -168,6 +127,9 @@ final class SegmentPreparer {
         }
         Path path = layout.spare(random.nextLong());
         try {
+            if (!released.header().reused()) {
+                Zeros.write(file, endLsn - released.startLsn(), segmentBytes); // This part may be a hole.
+            }
             files.rename(released.path(), path);
         } catch (NoSpaceException e) {
             file.close();
@@ -195,7 +157,7 @@ final class SegmentPreparer {
         }
         followsFailure = mayLackSpace();
         current = reused;
-        if (next != null && next.filledBytes() > 0 && !followsFailure) {
+        if (next != null && next.hasBegun() && !followsFailure) {
             // If each release comes during a preparation, these zeros would otherwise be written for each segment.
             kept.push(next);
         } else if (next != null) {
@@ -203,37 +165,37 @@ final class SegmentPreparer {
         }
     }
 
-    /**
-     * Returns the prepared segment, which then belongs to the caller. Completes a file that has some of its zeros.
-     * If no segment is ready then, returns null, and stops the preparation.
-     */
+    /** Returns a released file, or if wanted the prepared one; otherwise null. The file then belongs to the caller. */
     @Nullable
-    PreparedSegment take() {
-        PreparedSegment taken = current;
-        if (taken != null && taken.filledBytes() > 0) {
-            taken.fillTo(segmentBytes);
-        }
-        if (taken == null || !taken.failure().isEmpty()) {
+    PreparedSegment take(boolean wantsZeros) {
+        PreparedSegment next = current;
+        if (next == null || next.file() == null) {
             return null;
         }
-        current = null;
-        if (taken.file() == null) {
-            taken.abandon();
-            return null;
+        if (next.isReused() || wantsZeros) {
+            current = null;
+            return next;
         }
-        return taken;
+        return kept.poll();
+    }
+
+    /** Stops an unfinished preparation, because the writer needs its space. */
+    void stop() {
+        PreparedSegment next = current;
+        if (next != null && next.failure().isEmpty()) {
+            current = null;
+            next.abandon();
+        }
     }
 
     /** Records that the caller could not prepare a segment itself, and frees the space of all spare files. */
     void failed(IOException cause) {
         deleteKept();
         PreparedSegment before = current;
-        if (preparesAhead) {
-            PreparedSegment none =
-                    new PreparedSegment(files, layout.segments(), layout.nextSegment(), segmentBytes, this::dueBytes);
-            none.fail(cause);
-            current = none;
-        }
+        PreparedSegment none =
+                new PreparedSegment(files, layout.segments(), layout.nextSegment(), segmentBytes, () -> false);
+        none.fail(cause);
+        current = none;
         if (before != null) {
             before.abandon();
         }
@@ -245,8 +207,7 @@ final class SegmentPreparer {
      * @param cause the failure of the operation that needs the space
      */
     boolean giveUp(IOException cause) {
-        PreparedSegment next = current;
-        if (next == null || !next.canFreeSpace()) {
+        if (!isReady()) {
             return false;
         }
         failed(cause);

@@ -3,7 +3,7 @@ package dev.keelraft.wal;
 /**
  * Tells whether the next segment is prepared. This is the early warning of a full disk.
  *
- * <p>With {@link State#FAILED} the log still accepts what fits into its last segment. Then it tries to prepare the next
+ * <p>With {@link State#FAILED} the log still accepts {@link Wal#remainingBytes}. Then it tries to prepare the next
  * segment itself, and throws {@link WalSpaceExhausted} if that fails too. A host can avoid this exception if it stops
  * proposing, or transfers its leadership, as soon as it sees {@code FAILED}. {@link Wal#prepareSpare} and
  * {@link Wal#release} try the preparation again.

@@ -68,7 +68,8 @@ final class TermRuns {
         }
     }
 
-    private void add(long entryTerm, int count) {
+    /** Adds the next entries. */
+    void add(long entryTerm, int count) {
         if (entryTerm != lastTerm && (size == 0 || term[size - 1] != entryTerm)) {
             beginRun(entryTerm);
         }

@@ -24,4 +24,15 @@ public record WalIdentity(long clusterId, long memberId) {
     public String toString() {
         return "member " + Long.toUnsignedString(memberId) + " of cluster " + Long.toUnsignedString(clusterId);
     }
+
+    /* The generated method makes a new JVM load and generate 90 classes. */
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof WalIdentity that && clusterId == that.clusterId && memberId == that.memberId;
+    }
+
+    @Override
+    public int hashCode() {
+        return 31 * Long.hashCode(clusterId) + Long.hashCode(memberId);
+    }
 }

@@ -29,4 +29,10 @@ final class Zeros {
             file.write(zeros, position);
         }
     }
+
+    /** Gives an empty file its length. Only its first bytes take disk space; the rest is a hole. */
+    static void writeSparse(OpenFile file, long firstBytes, long fileBytes) throws IOException {
+        write(file, 0, firstBytes);
+        write(file, Math.max(firstBytes, fileBytes - 1), fileBytes);
+    }
 }

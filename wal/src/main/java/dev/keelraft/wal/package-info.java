@@ -48,13 +48,13 @@
  *   calls:     Wal WriteLock CallChecks ReadyBatch LogOpener Recovered LogFolder Owner ProcessMark SnapshotDirectory
  *              SnapshotInUse PreparedSnapshot
  *   writing:   LogWriter RunStart SegmentCleaner DiskSpace ReserveFile SegmentPreparer PreparedSegment
- *              DeletedSegments SpareStatus Events WalOptions
- *   recovery:  Recovery Replay LostMark RestoredPadding TailRewrite
+ *              TailSpace DeletedSegments SpareStatus Events WalOptions
+ *   recovery:  Recovery Replay UsualFrames LostMark RestoredPadding TailRewrite
  *   reading:   WalStorage ViewUpdates ThreadGuard EntryCache CacheBudget EntryReader Block BlockCache Fetches Fetch
  *              FramePlace
  *   segments:  Segments Segment SegmentGroups Groups Group FrameIndex Reserve
  *   bytes:     Frame FrameBuffer RecordWriter RecordReader RecordType SegmentHeader SegmentReader Checksum Zeros Mark
- *              MarkFile IdentityFile Id Version Layout LogEnd MalformedRecordException
+ *              Words MarkFile IdentityFile Id Version Layout LogEnd MalformedRecordException
  *   values:    GroupState Batch TermRuns SavedSnapshot SnapshotFile WalIdentity ErrorText
  * </pre>
  */

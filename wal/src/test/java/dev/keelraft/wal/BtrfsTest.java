@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
-import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,24 +74,6 @@ class BtrfsTest {
         }
     }
 
-    /* Fills the file system twice, because the first force frees some space again. */
-    private void fill() throws IOException {
-        for (int i = 0; i < 2; i++) {
-            try (RandomAccessFile filler =
-                    new RandomAccessFile(disk.resolve("filler").toFile(), "rw")) {
-                filler.seek(filler.length());
-                for (int bytes = 1 << 20; bytes >= 512; ) {
-                    try {
-                        filler.write(new byte[bytes]);
-                    } catch (IOException full) {
-                        bytes /= 2;
-                    }
-                }
-                filler.getFD().sync();
-            }
-        }
-    }
-
     @Test
     void a_disk_that_another_program_fills_refuses_appends_serves_reads_and_loses_nothing() throws Exception {
         int refused = 0;
@@ -102,7 +83,7 @@ class BtrfsTest {
                 wal.sync();
             }
             append(wal, 21, 1000);
-            fill();
+            Root.fill(disk.resolve("filler"));
             LogState before = LogState.of(wal);
             for (int bytes : new int[] {100, 1000, 100_000, 5_000_000}) {
                 assertThatThrownBy(() -> append(wal, 22, bytes)).isInstanceOf(WalSpaceExhausted.class);
@@ -146,7 +127,7 @@ class BtrfsTest {
         }
         Files.createDirectory(disk.resolve("killed"));
         Root.run("cp", "-r", copy.toString() + "/raft", disk.resolve("killed").toString());
-        fill();
+        Root.fill(disk.resolve("filler"));
         for (int i = 2; i < 5; i++) {
             Wal wal = Wal.open(disk.resolve("killed"), IDENTITY, options(i));
             assertHolds(wal, 6);

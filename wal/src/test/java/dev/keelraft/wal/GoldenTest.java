@@ -130,7 +130,11 @@ class GoldenTest {
             SegmentReader reader = new SegmentReader(path, file, SegmentReader.noScratch());
             for (long offset = PAGE; reader.nextFrame(offset); offset += reader.frameBytes()) {
                 found.add("frame flags " + reader.frameFlags());
-                ByteBuffer payload = reader.payload().duplicate().order(ByteOrder.LITTLE_ENDIAN);
+                ByteBuffer payload = ByteBuffer.wrap(
+                                files.content(path),
+                                (int) offset + Frame.HEADER_BYTES,
+                                reader.frameBytes() - Frame.HEADER_BYTES)
+                        .order(ByteOrder.LITTLE_ENDIAN);
                 while (payload.hasRemaining()) {
                     int at = payload.position();
                     int type = payload.get(at);

@@ -66,6 +66,7 @@ public final class MemoryFiles implements FileLayer, Executor {
     private int boot = 1;
     private long capacity = Long.MAX_VALUE;
     private boolean copiesOnWrite;
+    private boolean sharesBlocks;
     private String starved = "";
     private boolean withoutDescriptors;
     private @Nullable Random lies;
@@ -184,6 +185,12 @@ public final class MemoryFiles implements FileLayer, Executor {
         return this;
     }
 
+    /** Behaves like XFS with a reflink copy of all files after each sync. */
+    MemoryFiles shareBlocks() {
+        sharesBlocks = true;
+        return copyOnWrite();
+    }
+
     /** Makes writes to files with this name fail for lack of space; an empty name ends this. */
     void noSpaceFor(String name) {
         starved = name;
@@ -203,7 +210,7 @@ public final class MemoryFiles implements FileLayer, Executor {
     long deletedBytes() {
         return handles.stream()
                 .filter(handle -> handle.isDeleted && handle.openedIn == boot)
-                .mapToLong(handle -> handle.inode.bytes())
+                .mapToLong(handle -> handle.inode.usedBytes())
                 .sum();
     }
 
@@ -290,6 +297,7 @@ public final class MemoryFiles implements FileLayer, Executor {
         root.copyInto(copy.root, new IdentityHashMap<>());
         copy.capacity = capacity;
         copy.copiesOnWrite = copiesOnWrite;
+        copy.sharesBlocks = sharesBlocks;
         return copy;
     }
 
@@ -426,7 +434,17 @@ public final class MemoryFiles implements FileLayer, Executor {
 
     @Override
     public boolean overwritesInPlace(Path path) {
-        return !copiesOnWrite;
+        return !copiesOnWrite || sharesBlocks;
+    }
+
+    @Override
+    public boolean sharesBlocks(Path path) {
+        return sharesBlocks;
+    }
+
+    @Override
+    public long usableBytes(Path path) {
+        return capacity - used();
     }
 
     /** Returns a directory that can be forced and closed. */
@@ -553,12 +571,14 @@ public final class MemoryFiles implements FileLayer, Executor {
             if (!starved.isEmpty() && inode.name().equals(starved)) {
                 throw new NoSpaceException("no space for " + starved);
             }
-            long growth = Math.max(0, position + from.remaining() - inode.bytes());
+            long growth = inode.bytesToAllocate(position, from.remaining());
             long needed = copiesOnWrite ? growth + inode.bytesToCopy(position, from.remaining()) : growth;
             long free = capacity - used() - (copiesOnWrite ? (long) unsyncedSectors() * SECTOR : 0);
             if (needed > 0 && needed > free) {
                 long fits = copiesOnWrite ? Math.min(free, from.remaining()) : from.remaining() - growth;
-                writePart(from, position, (int) Math.max(0, fits));
+                if (fits > 0 && (copiesOnWrite || inode.bytesToAllocate(position, (int) fits) == 0)) {
+                    writePart(from, position, (int) fits);
+                }
                 throw new NoSpaceException("the disk in memory is full");
             }
             if (operations + 1 == noSpaceAt) {

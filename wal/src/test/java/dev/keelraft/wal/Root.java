@@ -4,7 +4,9 @@ import static org.junit.jupiter.api.Assumptions.abort;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.List;
 
 /** Runs commands that only the superuser of a Linux system may run: mounts, and changes of the user. */
@@ -27,6 +29,23 @@ final class Root {
             assumeTrue(process.waitFor() == 0, String.join(" ", command) + ": " + text);
         } catch (IOException e) {
             abort(e.toString());
+        }
+    }
+
+    /* Fills the file system twice, because the first force frees some space again. */
+    static void fill(Path path) throws IOException {
+        for (int i = 0; i < 2; i++) {
+            try (RandomAccessFile filler = new RandomAccessFile(path.toFile(), "rw")) {
+                filler.seek(filler.length());
+                for (int bytes = 1 << 20; bytes >= 512; ) {
+                    try {
+                        filler.write(new byte[bytes]);
+                    } catch (IOException full) {
+                        bytes /= 2;
+                    }
+                }
+                filler.getFD().sync();
+            }
         }
     }
 }

@@ -6,6 +6,7 @@ import dev.keelraft.model.HardState;
 import dev.keelraft.testkit.internal.PowerLoss;
 import dev.keelraft.testkit.internal.PowerLoss.Lost;
 import dev.keelraft.testsupport.LongRun;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
@@ -69,6 +70,7 @@ class UnsyncedSectorsTest {
         host.group(-7);
         host.append(new HardState(3, 1, 0), host.some(2, 1, 1, 900));
         cutPower(host);
+        assertThat(host.files().unsyncedSectors()).isLessThanOrEqualTo(SECTORS);
         TreeSet<String> found = new TreeSet<>();
         for (long subset = 0; subset < 1L << host.files().unsyncedSectors(); subset++) {
             Driver copy = host.copy();
@@ -122,12 +124,26 @@ class UnsyncedSectorsTest {
     /* Cuts the power after everything is written and before anything is forced. */
     private static void cutPower(Driver host) {
         Path tail = new Forger(host.files()).tail();
+        forceSpares(host.files(), tail.getParent());
         host.files().powerOffAt(host.files().operations() + 2, new Random(-1));
         try {
             host.sync();
             throw new AssertionError("the power is on");
         } catch (WalFailed expected) {
             assertThat(host.files().failed()).isEqualTo("force " + tail.getFileName());
+        }
+    }
+
+    /* No open reads these files, and each of their sectors would double the subsets. */
+    private static void forceSpares(MemoryFiles files, Path directory) {
+        try {
+            for (String name : files.list(directory)) {
+                if (name.startsWith("spare-")) {
+                    files.open(directory.resolve(name)).force(false);
+                }
+            }
+        } catch (IOException e) {
+            throw new AssertionError(e);
         }
     }
 }

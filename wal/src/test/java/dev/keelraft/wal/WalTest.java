@@ -94,8 +94,13 @@ class WalTest {
 
     @Example
     void large_batches_do_not_wait_in_memory() {
-        Driver large = new Driver(new MemoryFiles(), Driver.smallOptions(1).withSegmentBytes(16 << 20));
+        Driver large = new Driver(new MemoryFiles(), Driver.smallOptions(1).withSegmentBytes(16 << 20), true);
         large.create();
+        // Without a next segment, this call claims the whole file. So only frames are written afterwards.
+        large.files().limit(large.files().used());
+        large.files().runJobs();
+        large.files().limit(Long.MAX_VALUE);
+        assertThat(large.wal().remainingBytes()).isGreaterThan(15 << 20);
         int before = large.files().operations();
         large.entries(1, 1, 3, 1 << 20);
         assertThat(large.files().operations()).isEqualTo(before + 1);

@@ -120,7 +120,7 @@ public final class Directory implements Node {
     public long bytes() {
         long sum = 0;
         for (Node node : cache.values()) {
-            sum += node instanceof Directory directory ? directory.bytes() : ((Inode) node).bytes();
+            sum += node instanceof Directory directory ? directory.bytes() : ((Inode) node).usedBytes();
         }
         return sum;
     }

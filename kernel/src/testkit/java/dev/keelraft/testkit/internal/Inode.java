@@ -2,6 +2,7 @@ package dev.keelraft.testkit.internal;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Random;
 import java.util.TreeMap;
 
@@ -15,6 +16,9 @@ public final class Inode implements Node {
     private byte[] disk = {};
     private int diskSize;
     private long writes;
+
+    /** The sectors that a write after the end has skipped. They take no space. */
+    private final BitSet holes = new BitSet();
 
     /**
      * The sectors written since the last force, each with its first written byte and the end of its written bytes.
@@ -33,6 +37,24 @@ public final class Inode implements Node {
     /** Returns the length that programs see. */
     public int bytes() {
         return size;
+    }
+
+    /** Returns the length without the holes. */
+    public long usedBytes() {
+        return size - (long) SECTOR * holes.cardinality();
+    }
+
+    /** Returns by how much a write would raise {@link #usedBytes}. */
+    public long bytesToAllocate(long position, int bytes) {
+        int first = (int) (position / SECTOR);
+        long skipped = Math.max(0, first - sectorsOf(size));
+        long filled =
+                bytes == 0 ? 0 : holes.get(first, sectorsOf(position + bytes)).cardinality();
+        return Math.max(0, position + bytes - size) + SECTOR * (filled - skipped);
+    }
+
+    private static int sectorsOf(long bytes) {
+        return (int) ((bytes + SECTOR - 1) / SECTOR);
     }
 
     /** Returns the number of writes so far. */
@@ -77,6 +99,8 @@ public final class Inode implements Node {
         }
         from.get(cache, start, end - start);
         writes++;
+        holes.set(Math.min(sectorsOf(size), start / SECTOR), start / SECTOR);
+        holes.clear(start / SECTOR, sectorsOf(end));
         size = Math.max(size, end);
         for (int sector = start / SECTOR; sector * SECTOR < end; sector++) {
             int low = Math.max(start, sector * SECTOR);
@@ -144,6 +168,7 @@ public final class Inode implements Node {
         Arrays.fill(disk, diskSize, disk.length, (byte) 0);
         cache = disk.clone();
         size = diskSize;
+        holes.clear(size / SECTOR, Integer.MAX_VALUE);
     }
 
     private void growDisk() {
@@ -164,6 +189,7 @@ public final class Inode implements Node {
                 cache,
                 unsynced.isEmpty() ? size : Math.max(size, unsynced.lastEntry().getValue()[1]));
         copy.size = size;
+        copy.holes.or(holes);
         copy.disk = Arrays.copyOf(disk, Math.max(diskSize, Math.min(disk.length, size)));
         copy.diskSize = diskSize;
         unsynced.forEach((sector, range) -> copy.unsynced.put(sector, range.clone()));

@@ -52,10 +52,7 @@ public final class DiskFiles implements FileLayer {
         shortages = Shortages.in(new DiskFiles(), System.getenv());
     }
 
-    /**
-     * File systems that overwrite in place. XFS does not, if a file shares blocks with a copy: {@code cp --reflink}.
-     */
-    private static final Set<String> IN_PLACE = Set.of("ext2", "ext3", "ext4", "tmpfs");
+    private static final Set<String> IN_PLACE = Set.of("ext2", "ext3", "ext4", "tmpfs", "xfs");
 
     private final LongSupplier nanoTime;
 
@@ -132,10 +129,28 @@ public final class DiskFiles implements FileLayer {
 
     @Override
     public boolean overwritesInPlace(Path directory) {
+        return IN_PLACE.contains(typeOf(directory));
+    }
+
+    @Override
+    public boolean sharesBlocks(Path directory) {
+        return typeOf(directory).equals("xfs");
+    }
+
+    private static String typeOf(Path directory) {
         try {
-            return IN_PLACE.contains(Files.getFileStore(directory).type());
+            return Files.getFileStore(directory).type();
         } catch (IOException unknown) {
-            return false;
+            return "";
+        }
+    }
+
+    @Override
+    public long usableBytes(Path directory) {
+        try {
+            return Files.getFileStore(directory).getUsableSpace();
+        } catch (IOException unknown) {
+            return 0;
         }
     }
 

@@ -58,6 +58,16 @@ public interface FileLayer {
      */
     boolean overwritesInPlace(Path directory);
 
+    /** Returns whether a file there needs new space nevertheless, once a copy shares its blocks: {@code cp --reflink}. */
+    default boolean sharesBlocks(Path directory) {
+        return false;
+    }
+
+    /** Returns about how much space is free for the files of a directory; 0 if that is unknown. */
+    default long usableBytes(Path directory) {
+        return 0;
+    }
+
     /** Returns the stamp of a file, without opening the file. */
     FileStamp stamp(Path file) throws IOException;
 

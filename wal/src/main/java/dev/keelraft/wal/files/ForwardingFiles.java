@@ -54,6 +54,16 @@ public abstract class ForwardingFiles implements FileLayer {
     }
 
     @Override
+    public boolean sharesBlocks(Path directory) {
+        return files.sharesBlocks(directory);
+    }
+
+    @Override
+    public long usableBytes(Path directory) {
+        return files.usableBytes(directory);
+    }
+
+    @Override
     public boolean overwritesInPlace(Path directory) {
         return files.overwritesInPlace(directory);
     }

@@ -137,7 +137,7 @@ final class Device {
 
     void write(Inode file, ByteBuffer from, long position) throws IOException {
         maybeRunJobs();
-        long growth = position + from.remaining() - file.bytes();
+        long growth = file.bytesToAllocate(position, from.remaining());
         if (growth > 0 && capacity != Long.MAX_VALUE && growth > capacity - root.bytes()) {
             checkPower();
             throw new FullException();

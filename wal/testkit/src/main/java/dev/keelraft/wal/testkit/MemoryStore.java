@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 final class MemoryStore extends FileStore {
     private final String type;
 
-    MemoryStore(boolean overwritesInPlace) {
-        type = overwritesInPlace ? "ext4" : "xfs";
+    MemoryStore(String type) {
+        this.type = type;
     }
 
     @Override
@@ -35,9 +35,10 @@ final class MemoryStore extends FileStore {
         throw unknownSpace();
     }
 
+    /** Gives no warning of a full disk, like a file system with quotas. */
     @Override
-    public long getUsableSpace() throws IOException {
-        throw unknownSpace();
+    public long getUsableSpace() {
+        return Long.MAX_VALUE;
     }
 
     @Override

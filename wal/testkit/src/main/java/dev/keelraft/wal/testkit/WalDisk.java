@@ -12,6 +12,7 @@ import dev.keelraft.wal.WalSpaceExhausted;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Executor;
 
@@ -29,11 +30,11 @@ import java.util.concurrent.Executor;
  * {@link java.nio.channels.FileChannel}. The disk has no links, permissions, mapped files, {@code java.io.File},
  * {@code Files.copy} from one of its files to another, or moves between directories. Only one thread at a time may use it.
  *
- * <p>Three of four disks report the type ext4. There the log gathers frames in the process, so that {@link #kill} loses
+ * <p>Three of four disks report the type ext4 or xfs. There the log gathers frames in the process, so that {@link #kill} loses
  * them, and reuses the files of released segments. On the other disks, the log writes each frame at once. If the options
  * have no preparer, three of four opens add one, which {@link Wal#spareStatus} shows. It runs at random moments; if it
- * is late, the syncs write the next segment in pieces. A planned fault may hit the preparation, which the log survives.
- * A full disk still allows overwrites of existing bytes.
+ * is late, the next segment is a sparse file. A planned fault may hit the preparation, which the log survives.
+ * A full disk still allows overwrites of existing bytes, but no writes into a hole.
  *
  * <p>A disk supports either {@link #fill}, or {@link #failAt} for writes, whichever is called first. The log does not
  * promise to survive a failed sync that is followed by a start on a full disk, and then by a power loss.
@@ -41,7 +42,7 @@ import java.util.concurrent.Executor;
  * @since 0.6.0
  */
 public final class WalDisk implements SimulatedDisk {
-    private static final int IN_PLACE_PERMILLE = 750;
+    private static final List<String> FILE_SYSTEMS = List.of("ext4", "ext4", "xfs", "btrfs");
 
     /**
      * How often the disk's preparer runs, for a thousand operations: mostly in time, mostly late, or never. If it never
@@ -65,7 +66,11 @@ public final class WalDisk implements SimulatedDisk {
      *     random numbers, so that runs can be repeated. It also makes segments and cache small, so that short runs fill them
      */
     public WalDisk(long member, Dice dice, WalOptions options) {
-        this(new WalIdentity(1, member), dice, options, new Device(new MemoryStore(dice.chance(IN_PLACE_PERMILLE))));
+        this(
+                new WalIdentity(1, member),
+                dice,
+                options,
+                new Device(new MemoryStore(FILE_SYSTEMS.get(dice.nextInt(FILE_SYSTEMS.size())))));
     }
 
     private WalDisk(WalIdentity identity, Dice dice, WalOptions options, Device device) {

@@ -1,6 +1,7 @@
 package dev.keelraft.wal.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.Readys;
 import dev.keelraft.model.HardState;
@@ -9,6 +10,7 @@ import dev.keelraft.testkit.Dice;
 import dev.keelraft.wal.SpareStatus;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalOptions;
+import dev.keelraft.wal.WalSpaceExhausted;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -27,7 +29,7 @@ class WritePathsTest {
     }
 
     @Test
-    void a_kill_loses_gathered_frames_only_on_ext4() throws IOException {
+    void a_kill_loses_the_first_frame_only_on_ext4() throws IOException {
         Set<String> outcomes = onManyDisks(member -> {
             member.append();
             member.disk.kill();
@@ -35,11 +37,11 @@ class WritePathsTest {
                     WalDisk.walOf(member.disk.open()).recovered().hardState().term();
             return member.fileSystem() + (term == 0 ? " loses" : " keeps");
         });
-        assertThat(outcomes).containsExactlyInAnyOrder("ext4 loses", "xfs keeps");
+        assertThat(outcomes).containsExactlyInAnyOrder("ext4 loses", "xfs keeps", "btrfs keeps");
     }
 
     @Test
-    void released_files_are_reused_only_on_ext4() throws IOException {
+    void released_files_are_reused_on_ext4_and_xfs() throws IOException {
         Set<String> outcomes = onManyDisks(member -> {
             Set<Object> files = new HashSet<>();
             for (int i = 0; i < 4; i++) {
@@ -52,23 +54,27 @@ class WritePathsTest {
             }
             return member.fileSystem() + (files.size() < 4 ? " reuses" : " creates");
         });
-        assertThat(outcomes).contains("ext4 reuses", "xfs creates").doesNotContain("xfs reuses");
+        assertThat(outcomes)
+                .contains("ext4 reuses", "xfs reuses", "btrfs creates")
+                .doesNotContain("btrfs reuses");
     }
 
     @Test
-    void syncs_write_the_next_segment_in_pieces() throws IOException {
-        Set<Set<Long>> lengths = onManyDisks(member -> {
-            Set<Long> seen = new HashSet<>();
-            while (member.files("*.wal").size() == 1) {
-                for (Path spare : member.files("spare-*")) {
-                    seen.add(Files.size(spare));
-                }
-                member.append();
-                member.wal.sync();
-            }
-            return seen;
+    void a_full_disk_can_refuse_an_append_in_the_hole_of_a_segment() throws IOException {
+        Set<Boolean> refusedEarly = onManyDisks(member -> {
+            member.fillSegment();
+            member.disk.fill(true);
+            assertThatThrownBy(() -> {
+                        for (int i = 0; i < 1000; i++) {
+                            member.append();
+                        }
+                    })
+                    .isInstanceOf(WalSpaceExhausted.class);
+            member.wal.sync();
+            member.disk.fill(false);
+            return member.wal.remainingBytes() > 1000;
         });
-        assertThat(lengths).anySatisfy(seen -> assertThat(seen).contains(4096L, 8192L, 12_288L));
+        assertThat(refusedEarly).containsExactlyInAnyOrder(true, false);
     }
 
     @Test

@@ -1,0 +1,271 @@
+package dev.keelraft.wal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.keelraft.testkit.internal.Damage;
+import dev.keelraft.testsupport.Sampled;
+import dev.keelraft.testsupport.Seeds;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests how the last segment takes its disk space, and what happens if another program takes it first. */
+class TailSpaceTest {
+    private static final Layout LAYOUT = Layout.in(Driver.DATA);
+    private static final int PIECE_BYTES = SegmentHeader.BYTES;
+    private static final int SEGMENT_BYTES = 16 * PIECE_BYTES;
+
+    private MemoryFiles files = new MemoryFiles();
+    private Driver host = newHost(false);
+
+    @Test
+    void without_an_executor_no_write_waits_for_a_whole_segment() {
+        assertPaced();
+        assertThat(host.wal().spareStatus()).isEqualTo(SpareStatus.NONE);
+    }
+
+    @Test
+    void with_a_late_executor_no_write_waits_for_a_whole_segment() throws IOException {
+        host = newHost(true);
+        assertPaced();
+        files.runJobs();
+        assertThat(spares()).hasSize(1);
+    }
+
+    private void assertPaced() {
+        host.create();
+        while (!files.exists(LAYOUT.segment(3))) {
+            long before = files.used();
+            write();
+            assertThat(files.used() - before).isLessThanOrEqualTo(4 * PIECE_BYTES);
+        }
+    }
+
+    @Test
+    void a_log_that_releases_late_in_each_segment_creates_no_more_files() throws IOException {
+        host.create();
+        writeUntil(SEGMENT_BYTES / 4);
+        nextSegmentAndRelease();
+        List<String> operations = files.log();
+        for (int i = 0; i < 3; i++) {
+            nextSegmentAndRelease();
+        }
+        assertThat(operations).noneMatch(each -> each.matches("(create|delete) .*[.](wal|tmp)"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void large_syncs_write_each_byte_about_once(boolean hasExecutor) {
+        host = new Driver(files, Driver.smallOptions(1).withSegmentBytes(4 << 20), hasExecutor);
+        host.create();
+        files.runJobs();
+        long sectors = 0;
+        for (int index = 1; index <= 10; index++) {
+            host.entries(1, index, 1, 1 << 20);
+            sectors += index > 2 ? files.unsyncedSectors() : 0;
+            host.sync();
+            assertThat(files.runJobs()).as("the prepared file stays").isZero();
+        }
+        assertThat(sectors * MemoryFiles.SECTOR).isBetween(8L << 20, (long) (1.1 * (8 << 20)));
+        assertThat(files.used()).isLessThan((hasExecutor ? 15 : 11) << 20);
+    }
+
+    @Test
+    void a_full_disk_refuses_an_append_in_the_middle_of_a_segment_until_there_is_space() {
+        host.create();
+        files.limit(files.used());
+        writeUntilRefused();
+        assertThat(host.wal().remainingBytes()).isGreaterThan(SEGMENT_BYTES / 2);
+        files.limit(files.used() + PIECE_BYTES);
+        write();
+        assertThat(files.exists(LAYOUT.segment(2))).isFalse();
+        files.crash(new Random(1), Damage.GARBAGE);
+        host.open();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_log_that_is_full_in_the_middle_of_a_segment_releases_and_appends(boolean restarts) {
+        host.create();
+        writeUntil(SEGMENT_BYTES / 4);
+        nextSegment();
+        long last = host.now().lastIndex();
+        host.hardState(1, 1, last);
+        host.saveSnapshot(last);
+        files.limit(files.used());
+        writeUntilRefused();
+        if (restarts) {
+            files.kill();
+            host.open();
+        }
+        host.release(last);
+        files.limit(files.used());
+        assertThat(writeUntilRefused()).isGreaterThan(30);
+    }
+
+    @Test
+    void a_log_that_fills_the_disk_itself_leaves_the_rest_to_the_snapshots() {
+        files.limit(4 * SEGMENT_BYTES);
+        host.create();
+        writeUntilRefused();
+        assertThat(files.usableBytes(LAYOUT.segments())).isGreaterThan(SEGMENT_BYTES / 2);
+    }
+
+    @Test
+    void a_ready_segment_is_there_when_the_last_one_cannot_grow() {
+        host = newHost(true);
+        host.create();
+        files.runJobs();
+        files.limit(files.used());
+        assertThat(writeUntilRefused()).isGreaterThan(35);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 5, 15})
+    void without_a_next_segment_the_remaining_bytes_have_their_space(int freePieces) {
+        host = newHost(true);
+        host.create();
+        files.limit(files.used() + freePieces * PIECE_BYTES);
+        files.runJobs();
+        long remaining = host.wal().remainingBytes();
+        files.limit(files.used());
+        assertThat(writeUntilRefused()).isEqualTo(remaining / 1584).isGreaterThan(2L * freePieces);
+    }
+
+    @Test
+    void frames_are_gathered_where_blocks_may_be_shared() {
+        files.shareBlocks();
+        host = new Driver(files, Driver.smallOptions(1).withSegmentBytes(2 << 20), false);
+        host.create();
+        int operations = 0;
+        for (int sync = 0; sync < 20; sync++) {
+            operations = files.operations();
+            for (int i = 1; i <= 50; i++) {
+                host.entries(1, 50L * sync + i, 1, 100);
+            }
+            host.sync();
+        }
+        assertThat(files.operations() - operations).isLessThan(12);
+    }
+
+    @Test
+    void shared_blocks_on_a_full_disk_refuse_an_append_and_fail_no_sync() {
+        for (int free = 0; free < 8000; free += 500) {
+            files = new MemoryFiles().shareBlocks();
+            host = newHost(false);
+            host.create();
+            write();
+            files.limit(files.used() + free);
+            int accepted = 0;
+            while (accepts(100)) {
+                accepted++;
+            }
+            host.sync();
+            files.limit(Long.MAX_VALUE);
+            write();
+            files.kill();
+            host.open();
+            assertThat(host.now().lastIndex()).isEqualTo(accepted + 2);
+        }
+    }
+
+    @Test
+    @Sampled
+    void a_disk_that_is_full_at_random_times_loses_nothing_and_keeps_no_spare() {
+        Seeds.of(6, 30).forEach(seed -> {
+            Random random = Driver.numbers(seed);
+            files = seed % 3 == 0
+                    ? new MemoryFiles()
+                    : seed % 3 == 1 ? new MemoryFiles().copyOnWrite() : new MemoryFiles().shareBlocks();
+            host = newHost(seed % 2 == 0);
+            host.create();
+            for (int i = 1; i <= 80; i++) {
+                LogState before = host.now();
+                files.limit(random.nextInt(8) == 0 ? files.used() + random.nextInt(9000) : Long.MAX_VALUE);
+                try {
+                    host.entries(1, before.lastIndex() + 1, 1, 1 + random.nextInt(8000));
+                } catch (WalSpaceExhausted e) {
+                    host.refused(before);
+                }
+                host.sync();
+                files.limit(Long.MAX_VALUE);
+                if (i % 20 == 0) {
+                    releaseAll();
+                } else if (random.nextInt(20) == 0) {
+                    files.runJobs();
+                }
+            }
+            Driver crashed = host.copy();
+            crashed.files().crash(random, Damage.GARBAGE);
+            crashed.open();
+            host.close();
+            files.runJobs();
+            assertThat(spares()).isEmpty();
+        });
+    }
+
+    private Driver newHost(boolean hasExecutor) {
+        return new Driver(files, Driver.smallOptions(1).withSegmentBytes(SEGMENT_BYTES), hasExecutor)
+                .asWithLargeSegments();
+    }
+
+    private void nextSegmentAndRelease() {
+        nextSegment();
+        writeUntil(SEGMENT_BYTES / 4);
+        releaseAll();
+    }
+
+    private void nextSegment() {
+        while (host.wal().remainingBytes() < SEGMENT_BYTES / 2) {
+            write();
+        }
+    }
+
+    private void writeUntil(int remainingBytes) {
+        while (host.wal().remainingBytes() > remainingBytes) {
+            write();
+        }
+    }
+
+    private void write() {
+        host.entries(1, host.now().lastIndex() + 1, 1, 1500);
+        host.sync();
+    }
+
+    private long writeUntilRefused() {
+        long count = 0;
+        for (; accepts(1500); count++) {
+            host.sync();
+        }
+        return count;
+    }
+
+    private boolean accepts(int bytes) {
+        LogState before = host.now();
+        try {
+            host.entries(1, before.lastIndex() + 1, 1, bytes);
+            return true;
+        } catch (WalSpaceExhausted e) {
+            host.refused(before);
+            return false;
+        }
+    }
+
+    private void releaseAll() {
+        long last = host.now().lastIndex();
+        host.hardState(1, 1, last);
+        host.saveSnapshot(last);
+        host.release(last);
+    }
+
+    private List<Path> spares() throws IOException {
+        return files.list(LAYOUT.segments()).stream()
+                .filter(LAYOUT::isTemporary)
+                .map(LAYOUT.segments()::resolve)
+                .toList();
+    }
+}
