@@ -3,6 +3,7 @@ package dev.keelraft.wal.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.Readys;
+import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.testkit.Dice;
@@ -61,6 +62,8 @@ class WritePathsTest {
     @Test
     void a_full_disk_can_refuse_an_append_in_the_hole_of_a_segment() throws IOException {
         Set<Boolean> refusedEarly = onManyDisks(member -> {
+            member.wal.append(
+                    Readys.of(new HardState(1, 0, 0), Snapshot.NONE, List.of(Entry.normal(1, 1, new byte[7000]))));
             member.fillSegment();
             member.disk.fill(true);
             try {
