@@ -93,6 +93,24 @@ class BytesSentTest {
         assertThat(leader.peer(peer).maxInflightBytes()).isEqualTo(leader.config.maxInflightBytes());
     }
 
+    @ParameterizedTest
+    @CsvSource({"false, 1500", "true, 400"})
+    void after_a_full_queue_only_the_dropped_entries_are_sent_again(boolean on, long expected) {
+        TestNode leader = TestNode.of(1, 3, Deviations.with(Deviation.UNREACHABLE_PEER_IS_ASKED_FIRST, on))
+                .win();
+        leader.acknowledge(1, 2);
+        write(leader, 10).sent();
+        for (long arrived = 5; arrived <= 7; arrived++) {
+            leader.raw.reportUnreachable(2);
+            leader.acknowledge(arrived, 2);
+        }
+        if (on) {
+            leader.answerHeartbeat(2);
+            leader.reject(2, 11, 7, leader.term());
+        }
+        assertThat(bytes(leader.sent(), 2)).isEqualTo(expected);
+    }
+
     @Test
     void a_probe_keeps_the_limit_and_a_changed_limit_repeats_no_entry() {
         TestNode leader = leader();

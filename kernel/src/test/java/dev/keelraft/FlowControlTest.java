@@ -202,6 +202,7 @@ class FlowControlTest {
             assertThat(leader.peer(2).inflightBytes()).isEqualTo(16);
             leader.raw.reportUnreachable(2);
             assertThat(leader.peer(2).inflightBytes()).isZero();
+            leader.reject(2, 3, 1, leader.term());
             leader.acknowledge(2, 2);
             assertThat(leader.peer(2).inflightBytes()).isEqualTo(10);
         }
@@ -214,10 +215,10 @@ class FlowControlTest {
             leader.sent();
             leader.raw.reportUnreachable(2);
             assertThat(leader.peer(2).state()).isEqualTo(ProgressState.PROBE);
-            assertThat(leader.peer(2).next())
-                    .as("an index before the peer's known match")
-                    .isEqualTo(2);
+            assertThat(leader.peer(2).next()).isEqualTo(4);
             leader.propose("c");
+            assertThat(only(leader.appendsTo(2)).entries()).isEmpty();
+            leader.reject(2, 3, 1, leader.term());
             Body.Append probe = only(leader.appendsTo(2));
             assertThat(probe.prevIndex()).isEqualTo(1);
             assertThat(probe.entries()).hasSize(3);

@@ -74,10 +74,14 @@ class SnapshotTest {
                     .win();
             leader.acknowledge(11, 2, 3);
             leader.propose("x");
-            leader.acknowledge(12, 3);
-            leader.compact(12);
-            leader.tick(leader.config.electionTicks());
             leader.raw.reportUnreachable(2);
+            leader.propose("x");
+            leader.acknowledge(13, 3);
+            leader.compact(13);
+            leader.raw.limitInflightBytes(2, 0);
+            leader.answerHeartbeat(2);
+            leader.tick(leader.config.electionTicks());
+            leader.raw.limitInflightBytes(2, Long.MAX_VALUE);
             leader.sent();
             assertThat(leader.peer(2).recentlyActive()).isFalse();
             assertThat(leader.peer(2).paused())
@@ -87,7 +91,7 @@ class SnapshotTest {
             assertThat(leader.sent()).extracting(Message::to).containsExactly(3L);
             assertThat(leader.peer(2).state()).isEqualTo(ProgressState.PROBE);
             leader.answerHeartbeat(2);
-            assertThat(only(leader.sent(MessageType.INSTALL_SNAPSHOT)).index()).isEqualTo(12);
+            assertThat(only(leader.sent(MessageType.INSTALL_SNAPSHOT)).index()).isEqualTo(13);
         }
 
         @Test
