@@ -41,20 +41,20 @@ final class DiskSpace {
      * Returns a released or a prepared file, or else a new one.
      *
      * @param neededBytes how many of the first bytes must have their space
-     * @param prefersZeros whether to use the prepared file even if a hole would do
      * @throws WalSpaceExhausted if there is no space
      */
-    NextFile next(long fileBytes, long neededBytes, boolean prefersZeros) throws IOException {
+    NextFile next(long fileBytes, long neededBytes) throws IOException {
         // Usually the executor has done this long ago. If it is late, the steps below may need the space, or overwrite
         // a file that is still open for reads.
         deleted.close();
         reserveFile.measure();
-        boolean hasHole = neededBytes < fileBytes && isAmple(files, layout, fileBytes);
-        PreparedSegment spare = spares.take(prefersZeros || !hasHole);
+
+        PreparedSegment spare = spares.take();
         if (spare != null) {
             long bytes = Math.max(fileBytes, spare.fileBytes());
             return new NextFile(spare.path(), grown(spare, fileBytes), bytes, bytes, spare.isReused(), true);
         }
+        boolean hasHole = neededBytes < fileBytes && isAmple(files, layout, fileBytes);
         if (!hasHole) {
             spares.stop();
         }

@@ -4,14 +4,17 @@ import dev.keelraft.wal.files.FileLayer;
 import dev.keelraft.wal.files.NoSpaceException;
 import dev.keelraft.wal.files.OpenFile;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Arrays;
 
 /**
- * The file of zeros that keeps the disk space of the {@link Reserve}, also while the log is closed. On a full disk it
+ * The file that keeps the disk space of the {@link Reserve}, also while the log is closed. On a full disk it
  * becomes the next segment. No data depends on it, so it may be missing, or have any length and content.
  */
 final class ReserveFile {
     private static final long MAX_EXTRA_BYTES = 1 << 20;
+    private static final int PIECE_BYTES = 64 << 10;
 
     private final FileLayer files;
     private final Layout layout;
@@ -46,7 +49,7 @@ final class ReserveFile {
         boolean isNew = !files.exists(path);
         try (OpenFile file = isNew ? files.create(path) : files.open(path)) {
             long wanted = leastBytes + Math.min(leastBytes / 8, MAX_EXTRA_BYTES);
-            Zeros.write(file, bytes, SegmentHeader.wholePages(wanted));
+            fill(file, bytes, SegmentHeader.wholePages(wanted));
             file.force(true);
         } catch (NoSpaceException e) {
             if (isNew) {
@@ -56,6 +59,15 @@ final class ReserveFile {
         }
         files.syncDirectory(layout.segments());
         measure();
+    }
+
+    /* Not with zeros: a copy of the directory may turn those into a hole. */
+    private static void fill(OpenFile file, long from, long to) throws IOException {
+        byte[] ones = new byte[PIECE_BYTES];
+        Arrays.fill(ones, (byte) 1);
+        for (long at = from; at < to; at += PIECE_BYTES) {
+            file.write(ByteBuffer.wrap(ones, 0, (int) Math.min(PIECE_BYTES, to - at)), at);
+        }
     }
 
     /** Opens the file, which then belongs to the caller. */

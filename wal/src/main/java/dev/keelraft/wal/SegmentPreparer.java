@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps files that already have their disk space. A busy log reuses those of released segments, so that the file system
- * neither frees nor allocates blocks. The host's executor fills one with zeros, for small syncs and for a full disk. The
+ * neither frees nor allocates blocks. The host's executor fills one with zeros, which warns of a full disk early. The
  * writer never waits for it. Only the writer's thread uses this class, except for {@link #status}.
  */
 /*
@@ -44,6 +44,9 @@ final class SegmentPreparer {
 
     private final boolean reuses;
 
+    /** The end of the log at the open. A copy of the directory may have turned any zeros before it into holes. */
+    private final long openedLsn;
+
     /** The files of released segments, for the segments after the next one. The last may be an unfinished file. */
     private final Deque<PreparedSegment> kept = new ArrayDeque<>();
 
@@ -53,7 +56,14 @@ final class SegmentPreparer {
     /** The next segment. */
     private volatile @Nullable PreparedSegment current;
 
-    SegmentPreparer(FileLayer files, Layout layout, WalOptions options, boolean overwritesInPlace, int maxPieceBytes) {
+    SegmentPreparer(
+            FileLayer files,
+            Layout layout,
+            WalOptions options,
+            boolean overwritesInPlace,
+            int maxPieceBytes,
+            long openedLsn) {
+        this.openedLsn = openedLsn;
 
         this.files = files;
         this.layout = layout;
@@ -127,8 +137,10 @@ final class SegmentPreparer {
         }
         Path path = layout.spare(random.nextLong());
         try {
-            if (!released.header().reused()) {
-                Zeros.write(file, endLsn - released.startLsn(), segmentBytes); // This part may be a hole.
+            // These parts may have holes.
+            Zeros.write(file, 0, Math.min(openedLsn, endLsn) - released.startLsn());
+            if (!released.header().reused() || released.startLsn() < openedLsn) {
+                Zeros.write(file, endLsn - released.startLsn(), segmentBytes);
             }
             files.rename(released.path(), path);
         } catch (NoSpaceException e) {
@@ -145,7 +157,8 @@ final class SegmentPreparer {
     /* A new file needs a little more space than the deletion of a segment frees. So a full disk needs the old file. */
     private boolean isUseful(SegmentHeader released) {
         boolean isBusy = clock.millis() - released.createdMillis() < BUSY_MILLIS;
-        boolean isWanted = isBusy || mayLackSpace();
+        boolean needsFewZeros = Math.min(openedLsn - released.startLsn(), segmentBytes) <= PreparedSegment.PIECE_BYTES;
+        boolean isWanted = (isBusy && needsFewZeros) || mayLackSpace();
         return reuses && isWanted && kept.size() < MOST_KEPT && released.fileBytes() == segmentBytes;
     }
 
@@ -165,18 +178,15 @@ final class SegmentPreparer {
         }
     }
 
-    /** Returns a released file, or if wanted the prepared one; otherwise null. The file then belongs to the caller. */
+    /** Returns the next segment if it is ready; otherwise null. The file then belongs to the caller. */
     @Nullable
-    PreparedSegment take(boolean wantsZeros) {
-        PreparedSegment next = current;
-        if (next == null || next.file() == null) {
+    PreparedSegment take() {
+        if (!isReady()) {
             return null;
         }
-        if (next.isReused() || wantsZeros) {
-            current = null;
-            return next;
-        }
-        return kept.poll();
+        PreparedSegment next = current;
+        current = null;
+        return next;
     }
 
     /** Stops an unfinished preparation, because the writer needs its space. */

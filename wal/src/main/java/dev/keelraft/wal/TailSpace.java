@@ -16,6 +16,7 @@ final class TailSpace {
 
     private final Segments segments;
     private final int pieceBytes;
+    private final long openedLsn;
 
     /** The last segment has its space up to this position. The rest may be a hole, which reads as zeros. */
     private long claimedLsn;
@@ -34,6 +35,7 @@ final class TailSpace {
         this.pieceBytes = pieceBytes;
         this.claimedLsn = segments.writtenLsn();
         this.syncedLsn = claimedLsn;
+        this.openedLsn = claimedLsn;
     }
 
     /** Notes a new last segment, whose first bytes have their space. */
@@ -54,14 +56,10 @@ final class TailSpace {
         dirtyLsn = 0;
     }
 
-    boolean hasLargeSyncs() {
-        return syncBytes >= Math.min(LARGE_SYNC_BYTES, pieceBytes);
-    }
-
     /** Claims up to a position, or to the end of the file. On a full disk, claims what it can, and returns false. */
     boolean claim(long lsn) throws IOException {
         long needed = withinFile(lsn);
-        if (needed <= claimedLsn || claimTo(hasLargeSyncs() ? expectedEnd(needed) : needed + pieceBytes)) {
+        if (needed <= claimedLsn || claimTo(wantedEnd(needed))) {
             return true;
         }
         boolean hasSpace = true;
@@ -81,9 +79,11 @@ final class TailSpace {
         return true;
     }
 
-    /** Returns where the next sync will probably end, with the reserve after it. */
-    private long expectedEnd(long lsn) {
-        return Math.max(lsn, syncedLsn + syncBytes) + 2 * PAGE_BYTES;
+    /* A large sync claims up to its probable end. Pieces begin small, so that a restart leaves a full disk's last bytes. */
+    private long wantedEnd(long lsn) {
+        return syncBytes >= Math.min(LARGE_SYNC_BYTES, pieceBytes)
+                ? Math.max(lsn, syncedLsn + syncBytes) + 2 * PAGE_BYTES
+                : lsn + Math.min(pieceBytes, lsn - openedLsn + PAGE_BYTES);
     }
 
     /** Returns whether a frame that ends at a position has its space even if the file shares blocks with a copy. */

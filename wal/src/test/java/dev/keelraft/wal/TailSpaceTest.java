@@ -57,21 +57,18 @@ class TailSpaceTest {
         assertThat(operations).noneMatch(each -> each.matches("(create|delete) .*[.](wal|tmp)"));
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void large_syncs_write_each_byte_about_once(boolean hasExecutor) {
-        host = new Driver(files, Driver.smallOptions(1).withSegmentBytes(4 << 20), hasExecutor);
+    @Test
+    void large_syncs_write_each_byte_about_once() {
+        host = new Driver(files, Driver.smallOptions(1).withSegmentBytes(4 << 20), false);
         host.create();
-        files.runJobs();
         long sectors = 0;
         for (int index = 1; index <= 10; index++) {
             host.entries(1, index, 1, 1 << 20);
             sectors += index > 2 ? files.unsyncedSectors() : 0;
             host.sync();
-            assertThat(files.runJobs()).as("the prepared file stays").isZero();
         }
         assertThat(sectors * MemoryFiles.SECTOR).isBetween(8L << 20, (long) (1.1 * (8 << 20)));
-        assertThat(files.used()).isLessThan((hasExecutor ? 15 : 11) << 20);
+        assertThat(files.used()).isLessThan(11 << 20);
     }
 
     @Test
@@ -79,7 +76,7 @@ class TailSpaceTest {
         host.create();
         files.limit(files.used());
         writeUntilRefused();
-        assertThat(host.wal().remainingBytes()).isGreaterThan(SEGMENT_BYTES / 2);
+        assertThat(host.wal().remainingBytes()).isLessThan(1584);
         files.limit(files.used() + PIECE_BYTES);
         write();
         assertThat(files.exists(LAYOUT.segment(2))).isFalse();
@@ -117,8 +114,7 @@ class TailSpaceTest {
 
     @Test
     void a_ready_segment_is_there_when_the_last_one_cannot_grow() {
-        host = newHost(true);
-        host.create();
+        beginSparseSegmentWithLateExecutor();
         files.runJobs();
         files.limit(files.used());
         assertThat(writeUntilRefused()).isGreaterThan(35);
@@ -127,13 +123,44 @@ class TailSpaceTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 5, 15})
     void without_a_next_segment_the_remaining_bytes_have_their_space(int freePieces) {
-        host = newHost(true);
-        host.create();
+        beginSparseSegmentWithLateExecutor();
         files.limit(files.used() + freePieces * PIECE_BYTES);
         files.runJobs();
         long remaining = host.wal().remainingBytes();
         files.limit(files.used());
         assertThat(writeUntilRefused()).isEqualTo(remaining / 1584).isGreaterThan(2L * freePieces);
+    }
+
+    @Test
+    void with_an_executor_the_log_owns_two_segments_and_continues_on_a_full_disk() {
+        host = newHost(true);
+        host.create();
+        files.runJobs();
+        files.limit(files.used() + 2 * PIECE_BYTES);
+        for (int i = 0; i < 5; i++) {
+            nextSegmentAndRelease();
+            files.runJobs();
+        }
+        assertThat(files.exists(LAYOUT.segment(5))).isTrue();
+    }
+
+    @Test
+    void a_restart_takes_little_space() {
+        host = new Driver(files, Driver.smallOptions(1).withSegmentBytes(2 << 20), false);
+        host.create();
+        host.close();
+        host.open();
+        assertThat(files.used()).isLessThan(64 << 10);
+    }
+
+    @Test
+    void the_reserve_has_no_zeros_that_a_copy_could_drop() {
+        host.create();
+        for (long group = 1; group < 10; group++) {
+            host.group(group);
+            write();
+        }
+        assertThat(files.content(LAYOUT.reserve())).isNotEmpty().doesNotContain(0);
     }
 
     @Test
@@ -211,6 +238,13 @@ class TailSpaceTest {
     private Driver newHost(boolean hasExecutor) {
         return new Driver(files, Driver.smallOptions(1).withSegmentBytes(SEGMENT_BYTES), hasExecutor)
                 .asWithLargeSegments();
+    }
+
+    private void beginSparseSegmentWithLateExecutor() {
+        host = newHost(true);
+        host.create();
+        writeUntil(SEGMENT_BYTES / 4);
+        nextSegment();
     }
 
     private void nextSegmentAndRelease() {

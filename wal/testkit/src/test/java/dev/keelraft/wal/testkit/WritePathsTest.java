@@ -1,6 +1,7 @@
 package dev.keelraft.wal.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.Readys;
 import dev.keelraft.model.Entry;
@@ -66,16 +67,16 @@ class WritePathsTest {
                     Readys.of(new HardState(1, 0, 0), Snapshot.NONE, List.of(Entry.normal(1, 1, new byte[7000]))));
             member.fillSegment();
             member.disk.fill(true);
-            try {
-                for (int i = 0; i < 200; i++) {
-                    member.append();
-                }
-                return false;
-            } catch (WalSpaceExhausted e) {
-                member.wal.sync();
-                member.disk.fill(false);
-                return member.wal.remainingBytes() > 1000;
-            }
+            long before = member.wal.remainingBytes();
+            long term = member.term;
+            assertThatThrownBy(() -> {
+                        for (int i = 0; i < 1000; i++) {
+                            member.append();
+                        }
+                    })
+                    .isInstanceOf(WalSpaceExhausted.class);
+            member.wal.sync();
+            return 88 * (member.term - term) < before - 1000;
         });
         assertThat(refusedEarly).containsExactlyInAnyOrder(true, false);
     }
