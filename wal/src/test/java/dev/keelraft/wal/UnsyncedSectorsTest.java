@@ -124,7 +124,7 @@ class UnsyncedSectorsTest {
     /* Cuts the power after everything is written and before anything is forced. */
     private static void cutPower(Driver host) {
         Path tail = new Forger(host.files()).tail();
-        forceSpares(host.files(), tail.getParent());
+        forceSpares(host.files(), Layout.in(Driver.DATA).segments());
         host.files().powerOffAt(host.files().operations() + 2, new Random(-1));
         try {
             host.sync();
