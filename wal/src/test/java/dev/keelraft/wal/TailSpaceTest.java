@@ -124,7 +124,7 @@ class TailSpaceTest {
     @ValueSource(ints = {0, 5, 15})
     void without_a_next_segment_the_remaining_bytes_have_their_space(int freePieces) {
         beginSparseSegmentWithLateExecutor();
-        files.limit(files.used() + freePieces * PIECE_BYTES);
+        files.limit(files.used() + (long) freePieces * PIECE_BYTES);
         files.runJobs();
         long remaining = host.wal().remainingBytes();
         files.limit(files.used());

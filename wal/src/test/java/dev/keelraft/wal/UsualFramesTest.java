@@ -83,7 +83,8 @@ class UsualFramesTest {
         ByteBuffer file = ByteBuffer.allocate(WalOptions.MIN_SEGMENT_BYTES).order(ByteOrder.LITTLE_ENDIAN);
         HEADER.writeTo(file, checksum);
         MemoryFiles files = new MemoryFiles();
-        files.put(PATH, file.put(frame.array()).array());
+        file.put(frame.duplicate().clear());
+        files.put(PATH, file.array());
         SegmentReader reader = new SegmentReader(PATH, files.openToRead(PATH), SCRATCH);
         assertThat(reader.loneFrame(SegmentHeader.BYTES)).isTrue();
         return reader;

@@ -83,7 +83,7 @@ class UsualHostsOnWalTest {
         }
         ChangeType type = random.nextBoolean() ? ChangeType.ADD_LEARNER : ChangeType.REMOVE;
         return ConfChange.of(
-                Transition.values()[random.nextInt(Transition.values().length)],
+                List.of(Transition.values()).get(random.nextInt(Transition.values().length)),
                 List.of(new Change(type, random.nextInt(2, 6), random.nextInt(3))),
                 random.nextInt(4) == 0 ? DATA : new byte[0]);
     }
