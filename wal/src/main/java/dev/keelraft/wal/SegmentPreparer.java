@@ -36,12 +36,10 @@ final class SegmentPreparer {
 
     private final FileLayer files;
     private final Layout layout;
-
     private final Optional<Executor> preparer;
     private final int segmentBytes;
     private final RandomGenerator random;
     private final InstantSource clock;
-
     private final boolean reuses;
 
     /** The end of the log at the open. A copy of the directory may have turned any zeros before it into holes. */
@@ -64,7 +62,6 @@ final class SegmentPreparer {
             int maxPieceBytes,
             long openedLsn) {
         this.openedLsn = openedLsn;
-
         this.files = files;
         this.layout = layout;
         this.preparer = options.preparer();

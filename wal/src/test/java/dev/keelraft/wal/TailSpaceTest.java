@@ -145,6 +145,24 @@ class TailSpaceTest {
     }
 
     @Test
+    void a_reused_file_has_no_hole() {
+        host.create();
+        write();
+        host.entries(1, 2, 1, SEGMENT_BYTES);
+        releaseAll();
+        files.limit(files.used());
+        assertThat(writeUntilRefused()).isGreaterThan(30);
+    }
+
+    @Test
+    void a_release_lets_the_executor_finish_a_file_that_it_has_begun() throws IOException {
+        beginSparseSegmentWithLateExecutor();
+        files.before("force spare", this::releaseAll);
+        files.runJobs();
+        assertThat(spares()).hasSize(2);
+    }
+
+    @Test
     void a_restart_takes_little_space() {
         host = new Driver(files, Driver.smallOptions(1).withSegmentBytes(2 << 20), false);
         host.create();
