@@ -287,7 +287,8 @@ class OnDiskTest {
     /* The commit index of the last command need not be in the log. Then the log refuses a checkpoint of it. */
     @Test
     void a_store_that_is_ahead_of_the_stored_commit_index_does_not_keep_the_log_of_all_groups() throws IOException {
-        VirtualHosts hosts = new VirtualHosts(1, options -> options.snapshotLogBytes(SHORT_LOG));
+        // With this seed the follower has ext4, where a kill loses the frames that wait for a sync.
+        VirtualHosts hosts = new VirtualHosts(2, options -> options.snapshotLogBytes(SHORT_LOG));
         Map<Long, String> all = VirtualHosts.upTo(3);
         ScriptedStore.Script script = new ScriptedStore.Script();
         Map<Long, RaftGroup<ScriptedStore>> quiet = new TreeMap<>();
