@@ -27,12 +27,12 @@ public record WalIdentity(long clusterId, long memberId) {
 
     /* The generated method makes a new JVM load and generate 90 classes. */
     @Override
-    public boolean equals(Object other) {
+    public final boolean equals(Object other) {
         return other instanceof WalIdentity that && clusterId == that.clusterId && memberId == that.memberId;
     }
 
     @Override
-    public int hashCode() {
+    public final int hashCode() {
         return 31 * Long.hashCode(clusterId) + Long.hashCode(memberId);
     }
 }
