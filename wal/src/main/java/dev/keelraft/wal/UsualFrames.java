@@ -1,7 +1,7 @@
 package dev.keelraft.wal;
 
 /**
- * A short way for the replay of nearly all frames: those that only add commands in the last term of a group, and raise its
+ * A fast path for the replay of nearly all frames: those that only add commands in the last term of a group, and raise its
  * commit index. It refuses nothing. {@link Replay} judges each frame that it does not take.
  */
 final class UsualFrames {

@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Compares the short way of a replay with the whole decoder, on frames with correct checksums. */
+/** Compares the fast path of a replay with the whole decoder, on frames with correct checksums. */
 class UsualFramesTest {
     private static final SegmentHeader HEADER = new SegmentHeader(
             new Id(1, 2), new WalIdentity(1, 1), 1, 77, 0, WalOptions.MIN_SEGMENT_BYTES, 0, 0, 1, 0, 0, true, false);
