@@ -18,6 +18,8 @@
     <keel.test25.skip>false</keel.test25.skip>
     <keel.test.forks>2</keel.test.forks>
     <keel.long.jvm>${keel.jvm.optimizing}</keel.long.jvm>
+    <keel.coverage.lines>0.98</keel.coverage.lines>
+    <mutationThreshold>90</mutationThreshold>
   </properties>
 
   <build>
@@ -252,6 +254,7 @@
       -->
       <id>bench</id>
       <properties>
+        <keel.more.sources>src/bench/java</keel.more.sources>
         <jmh.version>1.37</jmh.version>
         <bench.main>org.openjdk.jmh.Main</bench.main>
         <bench.args>-prof gc</bench.args>
@@ -282,24 +285,6 @@
         <directory>${project.basedir}/target/bench</directory>
         <plugins>
           <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>build-helper-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>bench-sources</id>
-                <phase>generate-test-sources</phase>
-                <goals>
-                  <goal>add-test-source</goal>
-                </goals>
-                <configuration>
-                  <sources>
-                    <source>src/bench/java</source>
-                  </sources>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
             <artifactId>maven-compiler-plugin</artifactId>
             <executions>
               <execution>
@@ -328,101 +313,6 @@
               <classpathScope>test</classpathScope>
               <commandlineArgs>-cp %classpath ${bench.main} ${bench.args}</commandlineArgs>
             </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <!-- What the tests reach: target/site/jacoco/index.html. -->
-      <id>coverage</id>
-      <properties>
-        <keel.coverage.lines>0.98</keel.coverage.lines>
-        <!-- Of two JVMs at once, the last one would overwrite what the other one has reached. -->
-        <keel.test.forks>1</keel.test.forks>
-        <keel.tests.excluded>faults</keel.tests.excluded>
-        <keel.long>true</keel.long>
-        <keel.test.jvm/>
-      </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.jacoco</groupId>
-            <artifactId>jacoco-maven-plugin</artifactId>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <!-- Which faults in the kernel the tests would not notice: target/pit-reports/index.html. On JDK 17 only. -->
-      <id>mutation</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.pitest</groupId>
-            <artifactId>pitest-maven</artifactId>
-            <dependencies>
-              <dependency>
-                <groupId>org.pitest</groupId>
-                <artifactId>pitest-junit5-plugin</artifactId>
-                <version>1.2.3</version>
-              </dependency>
-            </dependencies>
-            <configuration>
-              <targetClasses>
-                <param>dev.keelraft.*</param>
-              </targetClasses>
-              <targetTests>
-                <param>dev.keelraft.*Test</param>
-              </targetTests>
-              <excludedTestClasses>
-                <!-- Looks at byte code, not at behaviour. -->
-                <param>dev.keelraft.ArchitectureTest</param>
-                <!-- ConformanceSampleTest runs some of its scripts. -->
-                <param>dev.keelraft.ConformanceTest</param>
-                <!-- A fault that no other test notices would wait for each of these: they take seconds. -->
-                <param>dev.keelraft.AllocationTest</param>
-                <param>dev.keelraft.CrashWalkTest</param>
-                <param>dev.keelraft.LinearizabilityTest</param>
-                <param>dev.keelraft.RaftLogWalkTest</param>
-                <param>dev.keelraft.RecordedAfreshTest</param>
-                <param>dev.keelraft.Simulation*Test</param>
-                <param>dev.keelraft.StepFuzzTest</param>
-                <param>dev.keelraft.mutants.*</param>
-              </excludedTestClasses>
-              <features>
-                <!-- All of them would take hours. -->
-                <feature>+CLASSLIMIT(limit[20])</feature>
-              </features>
-              <mutators>
-                <mutator>DEFAULTS</mutator>
-              </mutators>
-              <jvmArgs>
-                <jvmArg>-ea</jvmArg>
-                <!-- Each fault gets a JVM of a few seconds: the better compiler does not pay there. -->
-                <jvmArg>-XX:TieredStopAtLevel=1</jvmArg>
-                <jvmArg>-XX:+UseSerialGC</jvmArg>
-                <!-- That a test fails is enough here. -->
-                <jvmArg>-Djqwik.shrinking.default=OFF</jvmArg>
-              </jvmArgs>
-              <threads>2</threads>
-              <timeoutFactor>1.5</timeoutFactor>
-              <timeoutConstant>3000</timeoutConstant>
-              <outputFormats>
-                <outputFormat>HTML</outputFormat>
-                <outputFormat>XML</outputFormat>
-              </outputFormats>
-              <timestampedReports>false</timestampedReports>
-              <mutationThreshold>90</mutationThreshold>
-            </configuration>
-            <executions>
-              <execution>
-                <id>mutate</id>
-                <phase>verify</phase>
-                <goals>
-                  <goal>mutationCoverage</goal>
-                </goals>
-              </execution>
-            </executions>
           </plugin>
         </plugins>
       </build>

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Lets the validator of etcd's robustness tests judge real processes under faults. Runs with {@code -Probustness}. The
+ * Lets the validator of etcd's robustness tests judge real processes under faults. Runs with {@code -Dkeel.robustness}. The
  * system properties {@code keel.seed}, {@code keel.robustness.runs} and {@code keel.robustness.seconds} choose the runs.
  * The seed decides on the faults; etcd's traffic draws numbers of its own.
  */
@@ -47,7 +47,7 @@ class RobustnessTest {
 
     @BeforeAll
     static void buildJudge() throws Exception {
-        assumeTrue(Boolean.getBoolean("keel.robustness"), "skipped: runs with -Probustness");
+        assumeTrue(Boolean.getBoolean("keel.robustness"), "skipped: runs with -Dkeel.robustness");
         assumeTrue(Ports.areKnown(), "skipped: only Linux tells which process has a port");
         assumeTrue(
                 Stream.of(System.getenv("PATH").split(File.pathSeparator))

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kubernetes on this server, with {@code -Pkubernetes}. */
+/** Kubernetes on this server, with {@code -Dkeel.kubernetes}. */
 @Timeout(3600)
 class KubernetesTest {
     private static final String MAPS = "/api/v1/namespaces/default/configmaps";
@@ -28,8 +28,8 @@ class KubernetesTest {
     private Path directory = Path.of("");
 
     @BeforeEach
-    void needsItsProfile() {
-        assumeTrue(Boolean.getBoolean("keel.kubernetes"), "skipped: runs with -Pkubernetes");
+    void needsItsOption() {
+        assumeTrue(Boolean.getBoolean("keel.kubernetes"), "skipped: runs with -Dkeel.kubernetes");
     }
 
     private static void need(String program) {
