@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Addresses that are wrong, old or new. */
+@LongRun
 class AddressesTest {
     @AutoClose
     private final TcpMembers members;
@@ -40,7 +41,6 @@ class AddressesTest {
     }
 
     @Test
-    @LongRun
     void all_members_move_at_once_and_afterwards_the_old_list_does_no_harm() throws IOException {
         Map<Long, String> old = members.upTo(3);
         members.startThree().forEach(TcpMembers::write);
@@ -70,7 +70,6 @@ class AddressesTest {
     }
 
     @Test
-    @LongRun
     void an_unusable_address_in_the_log_ends_no_group_and_its_member_can_be_removed() throws IOException {
         RaftGroup<Scripted> group = members.open(1, unchecked(1), TcpMembers.options())
                 .group(GROUP, new Scripted.Script()::machine, members.upTo(2));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.keelraft.host.fixtures.NoTransport;
 import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.fixtures.RealFiles;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** How waiters and commands share a loop thread. The clock is virtual, and only queries and commands advance it. */
 @ExtendWith(QuietHosts.class)
+@LongRun
 class BusyWaitersTest {
     private static final long SECOND = 1_000_000;
     private static final int WAITERS = 10_000;

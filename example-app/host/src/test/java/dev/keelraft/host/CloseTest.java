@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** When {@link RaftHost#close} returns, threads, port and directory are free, whichever thread has called it. */
+@LongRun
 class CloseTest {
     private static final TransportHandler NO_HANDLER = (TransportHandler) Proxy.newProxyInstance(
             CloseTest.class.getClassLoader(),
@@ -168,7 +169,6 @@ class CloseTest {
     }
 
     @Test
-    @LongRun
     void while_a_command_sleeps() throws IOException {
         RaftGroup<Scripted> group = start();
         CompletableFuture<Boolean> sleeps = new CompletableFuture<>();

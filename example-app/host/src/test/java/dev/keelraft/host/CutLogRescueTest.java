@@ -7,6 +7,7 @@ import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.fixtures.Scripted;
 import dev.keelraft.host.fixtures.ScriptedStore;
 import dev.keelraft.host.fixtures.TcpMembers;
+import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.wal.WalInspection;
 import dev.keelraft.wal.WalMustRejoin;
 import dev.keelraft.wal.WalRepair;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Rescues a damaged last copy with two groups: group 1 has its state on the heap, and group 2 on disk. */
 @ExtendWith(QuietHosts.class)
+@LongRun
 class CutLogRescueTest {
     private static final int COMMANDS = 40;
     private static final long NO_SNAPSHOTS = Long.MAX_VALUE;

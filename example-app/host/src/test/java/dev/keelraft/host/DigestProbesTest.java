@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Digests and versions, in whole hosts with their threads. */
 @ExtendWith(QuietHosts.class)
+@LongRun
 class DigestProbesTest {
     private final Set<String> alarms = ConcurrentHashMap.newKeySet();
     private final AtomicInteger digests = new AtomicInteger();
@@ -83,7 +84,6 @@ class DigestProbesTest {
     }
 
     @Test
-    @LongRun
     void a_member_that_differs_is_named_by_all_others_and_names_them() throws IOException {
         RaftGroup<VersionedCounter> first = start(1, 1);
         start(2, 1);
@@ -98,7 +98,6 @@ class DigestProbesTest {
     }
 
     @Test
-    @LongRun
     void the_version_rises_step_by_step_when_the_last_member_has_the_code_and_old_code_is_refused_then()
             throws IOException {
         RaftGroup<VersionedCounter> first = start(1, 4);

@@ -9,6 +9,7 @@ import dev.keelraft.host.fixtures.TcpMembers;
 import dev.keelraft.host.fixtures.VirtualMembers;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.wal.WalOptions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 @ExtendWith(QuietHosts.class)
+@LongRun
 class HealthTest {
     private final List<String> heard = new ArrayList<>();
     private final VirtualMembers members = new VirtualMembers(options -> options.listener(new HostListener() {

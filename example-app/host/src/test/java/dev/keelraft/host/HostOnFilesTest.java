@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A host with real files, whose groups have one member each. */
 @ExtendWith(QuietHosts.class)
+@LongRun
 class HostOnFilesTest {
     private static final int GROUPS = 3;
 
@@ -65,7 +66,6 @@ class HostOnFilesTest {
     }
 
     @Test
-    @LongRun
     void each_group_takes_snapshots_of_its_own_and_continues_from_them() throws IOException {
         HostOptions options = quick().snapshotLogBytes(4000).build();
         List<Map<String, Long>> before = new ArrayList<>();

@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The example of locks: its rules, and real processes. keel-simulator's tests run it in virtual time. */
+@LongRun
 class LocksTest {
     private static final long CLUSTER = 5;
     private static final Duration LEASE = Duration.ofSeconds(4);
@@ -134,7 +135,6 @@ class LocksTest {
     }
 
     @Test
-    @LongRun
     void the_lease_of_a_killed_leader_lasts_its_time_and_then_all_waiters_get_the_lock_in_order() throws Exception {
         addresses = FreePorts.find(6).stream().map(port -> "127.0.0.1:" + port).toList();
         for (int member = 0; member < 3; member++) {
@@ -172,7 +172,6 @@ class LocksTest {
     }
 
     @Test
-    @LongRun
     void a_lease_gives_up_its_place_when_interrupted_and_ends_without_a_group() throws Exception {
         String address = "127.0.0.1:" + FreePorts.find(1).get(0);
         try (LocalNetwork network = new LocalNetwork();
@@ -200,7 +199,6 @@ class LocksTest {
     }
 
     @Test
-    @LongRun
     void a_lease_ends_when_another_cluster_has_the_address_as_after_a_restore() throws Exception {
         String address = "127.0.0.1:" + FreePorts.find(1).get(0);
         try (LocalNetwork network = new LocalNetwork();
@@ -249,7 +247,6 @@ class LocksTest {
     }
 
     @Test
-    @LongRun
     void tokens_rise_through_a_rescue_that_uses_indexes_again() throws IOException {
         String lost = "";
         try (LocalNetwork network = new LocalNetwork();

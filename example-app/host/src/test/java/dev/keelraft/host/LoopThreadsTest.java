@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Hosts whose groups run on several threads. {@code QuiescenceOnThreadsTest} tests what these say to other processes.
  */
 @ExtendWith(QuietHosts.class)
+@LongRun
 class LoopThreadsTest {
     private static final int THREADS = 4;
     private static final Duration TICK = Duration.ofMillis(20);
@@ -151,7 +152,6 @@ class LoopThreadsTest {
     }
 
     @Test
-    @LongRun
     void groups_are_spread_over_the_threads_and_each_stays_on_its_own() throws IOException {
         RaftHost host = open(1, THREADS);
         Map<Long, String> threadOf = new HashMap<>();
@@ -168,7 +168,6 @@ class LoopThreadsTest {
     }
 
     @Test
-    @LongRun
     void a_host_with_one_group_starts_no_more_threads_than_with_one_for_all() throws IOException {
         int fewest = threadsForOneGroup(open(1, 1), 100);
         for (long member = 2; member < 10; member++) {
@@ -188,7 +187,6 @@ class LoopThreadsTest {
     }
 
     @Test
-    @LongRun
     void all_threads_share_one_log_which_a_restart_reads() throws IOException {
         Map<Long, RaftGroup<Store>> groups = new HashMap<>();
         RaftHost first = open(1, THREADS);
@@ -210,7 +208,6 @@ class LoopThreadsTest {
     }
 
     @Test
-    @LongRun
     void a_failure_of_the_log_ends_the_groups_of_all_threads_and_is_reported_once() throws IOException {
         Needs.posixFiles();
         RaftHost host = open(1, THREADS);

@@ -6,6 +6,7 @@ import dev.keelraft.host.fixtures.NoTransport;
 import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.fixtures.Store;
 import dev.keelraft.model.Message;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * nothing.
  */
 @ExtendWith(QuietHosts.class)
+@LongRun
 class ManyBootstrapsTest {
     private static final int GROUPS = 2000;
     private static final Duration TICK = Duration.ofMillis(100);

@@ -12,6 +12,7 @@ import dev.keelraft.host.fixtures.VirtualMembers;
 import dev.keelraft.host.internal.loop.ScheduledGroup;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.file.Path;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Messages name the true cause, with its values. */
 @ExtendWith(QuietHosts.class)
+@LongRun
 class MessagesTest {
     @Test
     void a_command_that_ends_a_group_is_named_by_its_index(@TempDir Path directory) throws IOException {

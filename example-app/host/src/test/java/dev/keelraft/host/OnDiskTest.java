@@ -52,6 +52,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** States on the disk, in whole hosts with their threads. */
 @ExtendWith(QuietHosts.class)
+@LongRun
 class OnDiskTest {
     /** About 25 commands. */
     private static final int SHORT_LOG = 1_000;
@@ -188,7 +189,6 @@ class OnDiskTest {
     }
 
     @Test
-    @LongRun
     void a_member_gets_one_snapshot_however_long_that_takes_and_however_far_the_log_grows() throws IOException {
         RaftGroup<ScriptedStore> first = start(1, 1, SHORT_LOG);
         int commands = writeUntilReleased(first, 1);
@@ -218,7 +218,6 @@ class OnDiskTest {
     }
 
     @Test
-    @LongRun
     void a_member_whose_store_is_deleted_gets_the_state_from_the_leader_and_keeps_it() throws IOException {
         start(1, 3, SHORT_LOG);
         start(2, 3, SHORT_LOG);
@@ -236,7 +235,6 @@ class OnDiskTest {
     }
 
     @Test
-    @LongRun
     void two_members_without_a_state_serve_nobody_until_the_third_comes() throws IOException {
         start(1, 3, SHORT_LOG);
         RaftGroup<ScriptedStore> second = start(2, 3, SHORT_LOG);
@@ -265,7 +263,6 @@ class OnDiskTest {
     }
 
     @Test
-    @LongRun
     void a_member_gets_its_state_back_without_a_client_also_if_the_group_rests() throws IOException {
         List<RaftGroup<ScriptedStore>> groups = new ArrayList<>();
         for (long member = 1; member <= 3; member++) {
@@ -345,7 +342,6 @@ class OnDiskTest {
     }
 
     @Test
-    @LongRun
     void the_last_member_with_a_state_cannot_be_removed() throws IOException {
         RaftGroup<ScriptedStore> first = start(1, 2, SHORT_LOG);
         writeUntilReleased(start(2, 2, SHORT_LOG), 2);
@@ -379,7 +375,6 @@ class OnDiskTest {
     }
 
     @Test
-    @LongRun
     void the_only_member_does_not_start_without_its_store() throws IOException {
         writeUntilReleased(start(1, 1, SHORT_LOG), 1);
         members.host(1).close();
@@ -389,7 +384,6 @@ class OnDiskTest {
     }
 
     @Test
-    @LongRun
     void the_store_of_another_member_or_of_an_earlier_log_is_refused() throws IOException {
         start(1, 2, SHORT_LOG);
         write(start(2, 2, SHORT_LOG), 1);
@@ -405,7 +399,6 @@ class OnDiskTest {
     }
 
     @Test
-    @LongRun
     void a_store_that_is_ahead_of_an_old_copy_of_the_log_is_refused() throws IOException {
         write(start(1, 1, Long.MAX_VALUE), 1);
         members.host(1).close();
@@ -426,7 +419,6 @@ class OnDiskTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"apply", "commit", "sync"})
-    @LongRun
     void a_failure_of_the_store_ends_its_group_which_starts_again_with_each_command_once(String call)
             throws IOException {
         RaftGroup<ScriptedStore> group = start(1, 1, SHORT_LOG);
@@ -460,7 +452,6 @@ class OnDiskTest {
     }
 
     @Test
-    @LongRun
     void a_sole_voter_refuses_a_store_whose_sync_has_failed_until_the_operator_takes_the_risk() throws IOException {
         RaftGroup<ScriptedStore> group = start(1, 1, SHORT_LOG);
         int commands = writeUntilReleased(group, 1);
@@ -488,7 +479,6 @@ class OnDiskTest {
     }
 
     @Test
-    @LongRun
     void a_store_whose_sync_has_failed_is_replaced_by_the_state_of_the_leader() throws IOException {
         RaftGroup<ScriptedStore> first = start(1, 3, SHORT_LOG);
         start(2, 3, SHORT_LOG);
@@ -506,7 +496,6 @@ class OnDiskTest {
     }
 
     @Test
-    @LongRun
     void a_sync_that_the_close_of_the_host_interrupts_damages_nothing() throws IOException {
         RaftGroup<ScriptedStore> group = start(1, 1, SHORT_LOG);
         int commands = writeUntilReleased(group, 1);
@@ -573,7 +562,6 @@ class OnDiskTest {
     }
 
     @Test
-    @LongRun
     void a_group_moves_from_the_heap_to_the_disk_and_the_way_back_is_named() throws IOException {
         AtomicInteger snapshots = new AtomicInteger();
         HostOptions.Builder options = TcpMembers.options()

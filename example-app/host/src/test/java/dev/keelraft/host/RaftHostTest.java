@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Whole hosts, with their threads and real files, in one JVM. */
+@LongRun
 class RaftHostTest {
     private static final long CLUSTER = SingleMember.CLUSTER;
     private static final long GROUP = 9;
@@ -116,7 +117,6 @@ class RaftHostTest {
     }
 
     @Test
-    @LongRun
     void every_member_takes_commands_and_reads_what_all_have_written() throws IOException {
         startThree();
         assertThat(say(on(1), "one ")).isEqualTo("4");
@@ -129,7 +129,6 @@ class RaftHostTest {
 
     /* An election time-out has more time than the test waits. */
     @Test
-    @LongRun
     void new_groups_have_their_leaders_at_once_and_each_founder_leads_some() throws Exception {
         List<RaftGroup<Words>> some = new ArrayList<>();
         for (long member : THREE.keySet()) {
@@ -156,7 +155,6 @@ class RaftHostTest {
     }
 
     @Test
-    @LongRun
     void a_new_member_gets_the_state_and_a_vote_and_a_removed_leader_ends() throws Exception {
         startThree();
         for (int i = 0; i < 100; i++) {
@@ -177,7 +175,6 @@ class RaftHostTest {
     }
 
     @Test
-    @LongRun
     void a_member_moves_to_another_process_with_one_call_also_if_it_leads() throws Exception {
         startThree();
         say(on(1), "x");
@@ -194,7 +191,6 @@ class RaftHostTest {
     }
 
     @Test
-    @LongRun
     void suggested_steps_move_a_member_away_from_a_process_that_is_to_be_empty() throws Exception {
         startThree();
         say(on(1), "x");
@@ -228,7 +224,6 @@ class RaftHostTest {
     }
 
     @Test
-    @LongRun
     void a_removal_that_would_leave_no_running_majority_is_refused() throws Exception {
         startThree();
         say(on(1), "x");
@@ -255,7 +250,6 @@ class RaftHostTest {
     }
 
     @Test
-    @LongRun
     void a_command_of_a_client_is_executed_once_at_whichever_members_it_is_repeated() throws IOException {
         startThree();
         long session = on(1).openSession().join();
@@ -269,7 +263,6 @@ class RaftHostTest {
     }
 
     @Test
-    @LongRun
     void the_others_notice_a_member_that_comes_back_with_an_empty_disk() throws Exception {
         startThree();
         say(on(1), "x");
@@ -298,7 +291,6 @@ class RaftHostTest {
     }
 
     @Test
-    @LongRun
     void a_group_whose_state_machine_cannot_be_split_says_so_and_goes_on() throws IOException {
         RaftGroup<Words> group = open(1).group(GROUP, Words::new, Map.of(1L, "a"));
         assertThatThrownBy(() -> group.split(GROUP + 1, new byte[0]).join())
@@ -307,7 +299,6 @@ class RaftHostTest {
     }
 
     @Test
-    @LongRun
     void a_group_that_was_deleted_is_gone_and_the_member_can_join_it_again() throws Exception {
         startThree();
         say(on(1), "one ");
@@ -336,7 +327,6 @@ class RaftHostTest {
     }
 
     @Test
-    @LongRun
     void a_group_that_is_rarely_written_does_not_keep_the_log_of_the_others() throws Exception {
         Path data = Files.createDirectories(directory.resolve("m1"));
         WalOptions small = WalOptions.defaults().onItsOwnThread().withSegmentBytes(64 << 10);

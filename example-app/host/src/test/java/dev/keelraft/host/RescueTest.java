@@ -47,6 +47,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Rescues, in virtual time where the story needs it, and with real directories for the API. */
 @ExtendWith(QuietHosts.class)
+@LongRun
 class RescueTest {
     private static LogEnds report(VirtualHosts members, long member) {
         return LogEnds.parse(members.withLog(member, wal -> LogEnds.of(wal).toString()));
@@ -523,7 +524,6 @@ class RescueTest {
     }
 
     @Test
-    @LongRun
     void one_plan_rescues_all_groups_of_a_directory(@TempDir Path directory) throws IOException {
         try (TcpMembers members = new TcpMembers(directory)) {
             List<RaftGroup<Scripted>> groups =

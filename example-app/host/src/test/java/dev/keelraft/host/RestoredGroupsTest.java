@@ -157,6 +157,7 @@ class RestoredGroupsTest {
     }
 
     @Test
+    @LongRun
     void each_second_has_an_id_that_its_founders_accept_and_recognize() throws IOException {
         NewCluster cluster = new NewCluster(backups(List.of(List.of(1L))), upTo(3));
         for (int day = 0; day < 20_000; day += 7) {

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Splits groups of three whole hosts. {@link SimulationTest} splits groups under all faults. */
+@LongRun
 class SplitTest {
     private static final long OLD = 9;
     private static final long NEW = 10;
@@ -109,7 +110,6 @@ class SplitTest {
     }
 
     @Test
-    @LongRun
     void both_groups_go_on_with_their_parts_also_after_a_restart() throws IOException {
         for (String key : new String[] {"apple", "kiwi", "lemon", "plum"}) {
             put(on(1, OLD), key);
@@ -131,7 +131,6 @@ class SplitTest {
     }
 
     @Test
-    @LongRun
     void a_split_takes_the_part_as_it_was_at_the_call_and_never_goes_to_an_id_that_is_used() {
         for (String key : new String[] {"apple", "kiwi", "lemon"}) {
             put(on(1, OLD), key);
@@ -153,7 +152,6 @@ class SplitTest {
 
     /* An election time-out has more time than the test waits. */
     @Test
-    @LongRun
     void who_leads_the_old_group_leads_the_new_one_at_once() throws IOException {
         for (long member : THREE.keySet()) {
             crash(member);
@@ -166,7 +164,6 @@ class SplitTest {
     }
 
     @Test
-    @LongRun
     void a_command_that_is_repeated_at_the_new_group_is_not_executed_again() {
         long session = TcpMembers.done(() -> on(1, OLD).openSession());
         byte[] first = TcpMembers.done(() -> on(1, OLD).propose(session, 1, Store.put("plum", 1)));
@@ -193,7 +190,6 @@ class SplitTest {
     }
 
     @Test
-    @LongRun
     void a_member_that_has_missed_the_split_gets_the_new_group_from_the_others() throws IOException {
         put(on(1, OLD), "plum");
         long away = leader(OLD) % 3 + 1;
@@ -231,7 +227,6 @@ class SplitTest {
     }
 
     @Test
-    @LongRun
     void a_split_that_the_state_machine_refuses_begins_no_group() {
         put(on(1, OLD), "apple");
         assertThat(split(on(1, OLD))).isFalse();

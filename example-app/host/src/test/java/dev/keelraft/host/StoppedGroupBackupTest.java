@@ -10,6 +10,7 @@ import dev.keelraft.host.fixtures.ScriptedStore;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.host.internal.disk.StoreDirectories;
 import dev.keelraft.host.internal.state.NewCluster;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The backup of a group that one of many concurrent commands has stopped. Each command is answered with a count. */
 @ExtendWith(QuietHosts.class)
+@LongRun
 class StoppedGroupBackupTest {
     private static final int COMMANDS = 10;
     private static final byte FAILS = 1;

@@ -9,6 +9,7 @@ import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.fixtures.Scripted;
 import dev.keelraft.host.fixtures.SingleMember;
 import dev.keelraft.host.fixtures.Store;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Hosts without threads, whose work is done on the thread of the test. */
 @ExtendWith(QuietHosts.class)
+@LongRun
 class TurnedByHandTest {
     private static final long GROUP = 3;
 

@@ -45,6 +45,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * The table in the description of {@link RaftHost}, for what needs real threads. {@code CarelessUserTest} has the rest.
  */
+@LongRun
 class UserCodeTest {
     private final Scripted.Script script = new Scripted.Script();
     private final CompletableFuture<Boolean> release = new CompletableFuture<>();
@@ -102,7 +103,6 @@ class UserCodeTest {
     }
 
     @Test
-    @LongRun
     void a_stuck_thread_is_reported_with_its_stack_and_all_requests_get_an_answer() throws Exception {
         RaftGroup<Scripted> group = alone(options().requestTimeout(Duration.ofMillis(500)));
         write(group);
@@ -124,7 +124,6 @@ class UserCodeTest {
     }
 
     @Test
-    @LongRun
     void a_stage_that_blocks_keeps_no_other_late_answer_back() throws Exception {
         RaftGroup<Scripted> group = alone(options().requestTimeout(Duration.ofMillis(300)));
         write(group);
@@ -163,7 +162,6 @@ class UserCodeTest {
     }
 
     @Test
-    @LongRun
     void a_writer_that_does_not_return_costs_only_the_snapshots_of_its_group() throws Exception {
         script.afterWriting = out -> neverReturn();
         RaftGroup<Scripted> group = alone(options());
@@ -207,7 +205,6 @@ class UserCodeTest {
     }
 
     @Test
-    @LongRun
     void a_restore_that_does_not_return_costs_only_its_group() throws Exception {
         Map<Long, RaftGroup<Scripted>> leaders = new TreeMap<>();
         RaftHost first = members.open(1, options());
@@ -294,7 +291,6 @@ class UserCodeTest {
 
     @ParameterizedTest
     @MethodSource("brokenFactories")
-    @LongRun
     void a_broken_thread_factory_is_replaced(ThreadFactory factory) throws Exception {
         TcpOptions tcp = TcpOptions.builder().threads(factory).build();
         Transport transport = new TcpTransport(TcpMembers.CLUSTER, 1, members.address(1), tcp);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.fixtures.NoTransport;
 import dev.keelraft.host.fixtures.ScriptedStore;
+import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.testsupport.WindowsRules;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a host on real files that refuse what Windows refuses. */
+@LongRun
 class WindowsRulesTest {
     private static final long CLUSTER = 7;
     private static final Map<Long, String> FOUNDERS = Map.of(1L, "member-1:1");

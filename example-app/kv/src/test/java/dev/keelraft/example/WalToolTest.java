@@ -43,6 +43,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Help;
 
 /** Tests the commands of {@code keel-kv wal} on real files. */
+@LongRun
 class WalToolTest {
     private static final WalIdentity IDENTITY = new WalIdentity(-1, 7);
     private static final WalOptions OPTIONS = WalOptions.defaults().withSegmentBytes(WalOptions.MIN_SEGMENT_BYTES);
@@ -340,7 +341,6 @@ class WalToolTest {
     // ---------------------------------------------------------------- beside a writer, and without rights
 
     @Test
-    @LongRun
     void the_tool_does_not_disturb_the_lock_of_a_writer_in_this_process_or_another() throws Exception {
         try (Wal wal = create()) {
             for (String command : List.of("inspect", "dump", "verify", "upgrade")) {
@@ -364,7 +364,6 @@ class WalToolTest {
     }
 
     @Test
-    @LongRun
     void a_directory_that_may_only_be_read_is_read(@TempDir Path classes) throws Exception {
         assumeTrue("root".equals(System.getProperty("user.name")), "only root can become another user");
         assumeTrue(Files.isExecutable(Path.of("/usr/bin/setpriv")), "needs setpriv");

@@ -90,6 +90,7 @@ class BankSimulationTest {
     }
 
     @Test
+    @LongRun
     void files_that_no_crash_leaves_together_give_no_alarm() {
         assertPasses(
                 new Seeds(1, 1), GroupSimulation.onDisk(WithCheckpoints::new).commands(BankSimulationTest::command));

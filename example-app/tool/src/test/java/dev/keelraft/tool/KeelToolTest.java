@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The tool against a host in this process, with right and wrong arguments. */
+@LongRun
 class KeelToolTest {
     private static final long CLUSTER = (1L << 60) + 1;
 
@@ -222,7 +223,6 @@ class KeelToolTest {
     }
 
     @Test
-    @LongRun
     void beyond_loopback_the_port_needs_tls_and_the_tool_a_trusted_certificate() throws Exception {
         RaftHost host = start(Bank::new, "open a 5 Ada");
         assertThatThrownBy(() -> AdminPort.open(host, "0.0.0.0:0")).hasMessageContaining("only on a loopback address");

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The tool passes over members that fail in any way, and ends by its deadline. */
+@LongRun
 class NextMemberTest {
     @TempDir
     Path directory;
@@ -70,7 +71,6 @@ class NextMemberTest {
     }
 
     @Test
-    @LongRun
     void a_refusal_of_the_group_is_final_and_a_failure_of_a_member_is_not() throws IOException {
         String sound = member();
 

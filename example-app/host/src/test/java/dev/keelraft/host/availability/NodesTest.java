@@ -10,6 +10,7 @@ import dev.keelraft.host.fixtures.Fleet.Pod;
 import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.testkit.Dice;
+import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.testsupport.Sampled;
 import dev.keelraft.testsupport.Seeds;
 import java.io.IOException;
@@ -104,6 +105,7 @@ class NodesTest {
     }
 
     @Test
+    @LongRun
     void a_cluster_outgrows_its_initial_members_only_with_a_longer_list() {
         List<Pod> pods = fleet.start(6);
         Pod seventh = fleet.add(6);
@@ -128,6 +130,7 @@ class NodesTest {
     }
 
     @Test
+    @LongRun
     void processes_that_start_together_do_not_pass_the_limit_as_learners() {
         fleet.start(3);
         List<Pod> added = IntStream.range(3, 8).mapToObj(fleet::add).toList();
@@ -143,6 +146,7 @@ class NodesTest {
     }
 
     @Test
+    @LongRun
     void a_cluster_moves_to_new_initial_members_without_a_second_bootstrap() {
         List<Pod> old = fleet.start(3);
         List<Pod> next = IntStream.range(3, 6).mapToObj(fleet::add).toList();
@@ -213,6 +217,7 @@ class NodesTest {
     }
 
     @Test
+    @LongRun
     void a_cluster_that_is_declared_to_exist_outgrows_its_list_and_never_bootstraps_again() {
         List<Pod> pods = fleet.start(3);
         fleet.clusterExists = true;

@@ -5,6 +5,7 @@ import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.fixtures.Scripted;
 import dev.keelraft.host.fixtures.TcpMembers;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A leader is closed, with real threads and sockets. */
 @ExtendWith(QuietHosts.class)
+@LongRun
 class PlannedStopTest {
     @Test
     void the_requests_that_wait_at_any_member_get_their_results(@TempDir Path directory) throws IOException {

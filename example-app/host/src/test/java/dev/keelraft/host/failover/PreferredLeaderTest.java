@@ -8,6 +8,7 @@ import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
+import dev.keelraft.testsupport.LongRun;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Members with priorities. */
 @ExtendWith(QuietHosts.class)
+@LongRun
 class PreferredLeaderTest {
     private static final long SETTLED_MILLIS = 5_000;
     private static final long MINUTES = 120_000;

@@ -10,6 +10,7 @@ import dev.keelraft.host.fixtures.Fleet.Pod;
 import dev.keelraft.host.fixtures.LogLines;
 import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.internal.node.Node;
+import dev.keelraft.testsupport.LongRun;
 import java.util.List;
 import java.util.logging.Level;
 import java.util.stream.IntStream;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** When a node takes the address or the vote of a member, and when it waits for the operator. */
 @ExtendWith(QuietHosts.class)
+@LongRun
 class ReplacementsTest {
     private final Fleet fleet = new Fleet(1);
 

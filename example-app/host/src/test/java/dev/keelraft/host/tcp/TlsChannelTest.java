@@ -2,6 +2,7 @@ package dev.keelraft.host.tcp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.ByteBuffer;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** TLS over channels that split records at any byte, in both directions. */
+@LongRun
 class TlsChannelTest {
     @TempDir
     static Path directory;

@@ -22,6 +22,7 @@ import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.Test;
 
+@LongRun
 class BenchTest {
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
@@ -46,7 +47,6 @@ class BenchTest {
     }
 
     @Test
-    @LongRun
     void a_server_is_measured() throws IOException, InterruptedException {
         TestServer server = new TestServer();
         String url = server.url();
@@ -98,7 +98,6 @@ class BenchTest {
     }
 
     @Test
-    @LongRun
     void gets_are_measured_too() throws IOException, InterruptedException {
         TestServer server = new TestServer();
         try {

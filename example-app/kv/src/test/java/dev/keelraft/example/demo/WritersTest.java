@@ -18,6 +18,7 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
 /** Tests the writers and the final reads over real connections, with correct and with faulty groups. */
+@LongRun
 class WritersTest {
     private static final int WRITES = 300;
 
@@ -61,7 +62,6 @@ class WritersTest {
     }
 
     @Test
-    @LongRun
     void a_write_whose_answer_is_lost_is_repeated_and_found_done()
             throws IOException, DemoFailedException, InterruptedException {
         Run run = run(Fault.ANSWER_LOST);
@@ -95,7 +95,6 @@ class WritersTest {
     }
 
     @Test
-    @LongRun
     void a_group_that_executes_a_request_twice_is_found_out()
             throws IOException, DemoFailedException, InterruptedException {
         Run run = run(Fault.EXECUTED_TWICE);

@@ -46,6 +46,7 @@ import dev.keelraft.example.kv.wire.Command;
 import dev.keelraft.example.kv.wire.Refusal;
 import dev.keelraft.example.kv.wire.Result;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import io.grpc.CallOptions;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
@@ -516,6 +517,7 @@ class EtcdServicesTest {
     }
 
     @Test
+    @LongRun
     void a_request_has_as_long_as_its_client_says_and_no_longer_than_the_server_does() {
         RangeRequest request = get("a").build();
         Deadline earliest = Deadline.after(7, TimeUnit.SECONDS);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import dev.keelraft.example.kv.EtcdError;
 import dev.keelraft.example.kv.RequestValidator;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KV;
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests the server with jetcd, the etcd client for Java. */
+@LongRun
 class JetcdTest {
     private final TestServer server;
     private final Client client;

@@ -3,6 +3,7 @@ package dev.keelraft.example.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.keelraft.testsupport.LongRun;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.Election;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests locks and elections with jetcd, which leaves the work to the server. */
+@LongRun
 class JetcdTurnsTest {
     private static final ByteSequence NAME = bytes("job");
 

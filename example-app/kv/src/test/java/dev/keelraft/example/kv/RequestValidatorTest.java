@@ -10,6 +10,7 @@ import dev.keelraft.example.etcd.wire.DeleteRangeRequest;
 import dev.keelraft.example.etcd.wire.PutRequest;
 import dev.keelraft.example.etcd.wire.RangeRequest;
 import dev.keelraft.example.etcd.wire.TxnRequest;
+import dev.keelraft.testsupport.LongRun;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.time.Duration;
@@ -89,6 +90,7 @@ class RequestValidatorTest {
 
     /** The request has the maximum number of puts and deletions. Comparing all pairs would take most of a minute. */
     @Test
+    @LongRun
     void to_check_does_not_take_quadratic_time() throws RefusedException {
         int[] keys = {0};
         TxnRequest request = tree(3, keys);

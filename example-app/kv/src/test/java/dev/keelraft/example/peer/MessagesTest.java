@@ -28,6 +28,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
+@LongRun
 class MessagesTest {
     private final Recorder hostA = new Recorder();
     private final Recorder hostB = new Recorder();
@@ -318,7 +319,6 @@ class MessagesTest {
     }
 
     @Test
-    @LongRun
     void a_peer_that_restarts_is_reached_again() throws Exception {
         try (TestNet net = new TestNet()) {
             Peer a = TestNet.peer(TestNet.A, TestNet.freePort());

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.example.net.EndpointResolver;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.testsupport.Needs;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
  * Tests members whose addresses change, and members with several URLs. A map of the test resolves names; all addresses
  * are loopback.
  */
+@LongRun
 class PeerAddressesTest {
     private final Map<String, List<String>> names = new ConcurrentHashMap<>();
     private final Recorder hostA = new Recorder();

@@ -2,11 +2,13 @@ package dev.keelraft.example.peer;
 
 import dev.keelraft.host.Transport;
 import dev.keelraft.host.TransportContract;
+import dev.keelraft.testsupport.LongRun;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 
+@LongRun
 class PeerTransportTest extends TransportContract {
     private static final Duration KEEPALIVE_TIMEOUT = Duration.ofSeconds(2);
 

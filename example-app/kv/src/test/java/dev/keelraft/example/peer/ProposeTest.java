@@ -7,6 +7,7 @@ import dev.keelraft.ProposalResult;
 import dev.keelraft.ProposalResult.Outcome;
 import dev.keelraft.example.peer.wire.ProposeResponse;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.List;
@@ -14,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
+@LongRun
 class ProposeTest {
     private final Recorder hostA = new Recorder();
     private final Recorder hostB = new Recorder();

@@ -38,6 +38,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@LongRun
 class SnapshotTest {
     private static final int MEGABYTES_5 = 5_000_011;
 
@@ -281,7 +282,6 @@ class SnapshotTest {
     }
 
     @Test
-    @LongRun
     void a_receiver_that_stalls_is_given_up_and_a_second_snapshot_is_refused_at_once() throws Exception {
         optionsA = TestNet.STALL_TIMEOUT;
         optionsB = TestNet.STALL_TIMEOUT;
@@ -330,7 +330,6 @@ class SnapshotTest {
     }
 
     @Test
-    @LongRun
     void a_file_that_shrinks_is_not_sent_as_a_whole() throws Exception {
         optionsB = TestNet.STALL_TIMEOUT;
         try (TestNet net = new TestNet()) {
@@ -455,7 +454,6 @@ class SnapshotTest {
     }
 
     @Test
-    @LongRun
     void a_sender_that_stalls_is_given_up() throws Exception {
         optionsA = TestNet.STALL_TIMEOUT;
         Status status = frames(false, head(TestNet.snapshot(TestNet.B, TestNet.A), 10), chunk(6));

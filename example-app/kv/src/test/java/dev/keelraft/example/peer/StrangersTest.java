@@ -10,12 +10,14 @@ import dev.keelraft.model.EntryType;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** A caller that is no member. */
+@LongRun
 class StrangersTest {
     private long nanos = -5;
 

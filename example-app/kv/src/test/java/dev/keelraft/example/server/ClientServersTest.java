@@ -7,6 +7,7 @@ import dev.keelraft.example.etcd.EtcdServices;
 import dev.keelraft.example.etcd.Retention;
 import dev.keelraft.example.peer.ConnectionLimit;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
+@LongRun
 class ClientServersTest {
     private final PeriodicTasks tasks = new PeriodicTasks(Thread::new, Throwable::printStackTrace);
     private final ClientServers servers = new ClientServers(Duration.ofSeconds(10), "test", tasks);

@@ -3,6 +3,7 @@ package dev.keelraft.example.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -68,6 +69,7 @@ class EtcdSettingsTest {
         "auth-token,jwt",
         "discovery-srv,a"
     })
+    @LongRun
     void a_setting_that_is_not_offered_stops_the_start_in_each_form(String name, String value) throws IOException {
         String refusal = "--" + name + " (" + EtcdVariables.nameOf(name) + ") is not offered";
         Path file = Files.writeString(directory.resolve("etcd.yml"), name + ": " + value);

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests complete members in one JVM, over the loopback interface, on real files. */
+@LongRun
 class KeelServerTest {
     private static final long NO_SNAPSHOT = 64L << 20;
 
@@ -72,7 +73,6 @@ class KeelServerTest {
     }
 
     @Test
-    @LongRun
     void the_others_go_on_without_the_leader_and_it_catches_up_when_it_comes_back() throws Exception {
         try (TestCluster cluster = cluster(3, NO_SNAPSHOT).startAll()) {
             int leader = cluster.awaitLeader();
@@ -117,7 +117,6 @@ class KeelServerTest {
     }
 
     @Test
-    @LongRun
     void a_follower_that_missed_more_than_the_log_has_comes_back_through_a_snapshot() throws Exception {
         ByteString value = ByteString.copyFrom(new byte[4096]);
         try (TestCluster cluster = cluster(3, 64 << 10).startAll()) {
@@ -157,7 +156,6 @@ class KeelServerTest {
     }
 
     @Test
-    @LongRun
     void old_snapshots_and_old_segments_go() throws Exception {
         ByteString value = ByteString.copyFrom(new byte[64 << 10]);
         try (TestCluster cluster = cluster(1, 1 << 20).startAll();
@@ -179,7 +177,6 @@ class KeelServerTest {
     }
 
     @Test
-    @LongRun
     void all_are_stopped_and_started_and_every_acknowledged_write_is_there() throws Exception {
         try (TestCluster cluster = cluster(3, 32 << 10).startAll()) {
             for (int round = 0; round < 3; round++) {
@@ -208,7 +205,6 @@ class KeelServerTest {
      * attempt has succeeded.
      */
     @Test
-    @LongRun
     void no_write_is_lost_or_doubled_while_leaders_come_and_go() throws Exception {
         try (TestCluster cluster = cluster(3, NO_SNAPSHOT).startAll()) {
             cluster.awaitLeader();
@@ -246,7 +242,6 @@ class KeelServerTest {
      * log: only one copy has an effect.
      */
     @Test
-    @LongRun
     void a_write_counts_once_though_every_second_answer_to_a_forwarded_proposal_is_lost() throws Exception {
         int puts = 60;
         try (TestCluster cluster =
@@ -271,7 +266,6 @@ class KeelServerTest {
     }
 
     @Test
-    @LongRun
     void without_a_majority_requests_end_in_time_and_say_what_is_known() throws Exception {
         try (TestCluster cluster = cluster(3, NO_SNAPSHOT).startAll()) {
             int leader = cluster.awaitLeader();
@@ -299,7 +293,6 @@ class KeelServerTest {
     }
 
     @Test
-    @LongRun
     void the_largest_write_fits_and_a_larger_one_is_refused() throws Exception {
         try (TestCluster cluster = cluster(3, NO_SNAPSHOT).startAll()) {
             for (int member = 1; member <= 3; member++) {
@@ -332,7 +325,6 @@ class KeelServerTest {
     }
 
     @Test
-    @LongRun
     void a_stopped_member_leaves_no_thread_and_no_open_port() throws Exception {
         Set<Thread> before = keelThreads();
         TestCluster cluster = cluster(3, NO_SNAPSHOT).startAll();

@@ -11,12 +11,14 @@ import dev.keelraft.example.kv.SnapshotFormat.Position;
 import dev.keelraft.example.kv.wire.Command;
 import dev.keelraft.example.kv.wire.MemberAttributes;
 import dev.keelraft.example.kv.wire.Registration;
+import dev.keelraft.testsupport.LongRun;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
 /** How long a member keeps the past. */
+@LongRun
 class MemberMemoryTest {
     private static final ByteString MEGABYTE = ByteString.copyFrom(new byte[1_000_000]);
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.example.server.ServerOptions.ClusterState;
+import dev.keelraft.testsupport.LongRun;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -145,6 +146,7 @@ class ServerCommandTest {
                 "--election-timeout=50001 | --election-timeout 50001 | for example 1000",
                 "--snapshot-log-bytes=1 | --snapshot-log-bytes 1 | for example 67108864",
             })
+    @LongRun
     void a_wrong_flag_is_named_with_what_would_be_right(String flag, String wrong, String right) {
         assertThatThrownBy(() -> options(flag))
                 .isInstanceOf(ParameterException.class)

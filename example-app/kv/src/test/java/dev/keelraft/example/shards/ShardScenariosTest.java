@@ -20,6 +20,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests what clients see while groups join, leave and stop, in virtual time on a network without faults. */
+@LongRun
 class ShardScenariosTest {
     private final SimulatedGroups groups = new SimulatedGroups(1, 0);
 
@@ -215,7 +216,6 @@ class ShardScenariosTest {
 
     /** The groups restart between all steps, so also between sending a shard and deleting it. */
     @Test
-    @LongRun
     void what_has_moved_is_deleted_where_it_was() {
         groups.restartAtEachStep();
         groups.digits(1_000);

@@ -132,6 +132,7 @@ class SimulationOfShardsTest {
     }
 
     @Test
+    @LongRun
     void a_seed_repeats_its_run() {
         assertThat(new Run(7).run().newest()).isEqualTo(new Run(7).run().newest());
         assertThat(new Run(7).run()).hasToString(new Run(7).run().toString());

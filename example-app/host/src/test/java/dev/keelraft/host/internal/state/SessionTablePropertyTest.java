@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.keelraft.host.CommandName;
 import dev.keelraft.host.Outcome.Kind;
 import dev.keelraft.host.internal.state.SessionTable.Verdict;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -155,6 +156,7 @@ class SessionTablePropertyTest {
 
     @Property
     @StatisticsReport(StatisticsReportMode.OFF)
+    @LongRun
     void every_command_is_executed_once_at_most_and_otherwise_answered_as_the_model_says(
             @ForAll long seed, @ForAll @IntRange(min = 1, max = 400) int steps) throws IOException {
         new Run().run(seed, steps);
