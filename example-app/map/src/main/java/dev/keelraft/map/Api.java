@@ -24,6 +24,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
+import java.util.stream.Collectors;
 
 /** Serves clients and other members over HTTP, with one thread for each request. All callers are trusted. */
 final class Api implements AutoCloseable {
@@ -79,8 +80,13 @@ final class Api implements AutoCloseable {
         try (exchange) {
             Answer answer = answer(exchange);
             exchange.getResponseHeaders().set(CLUSTER_HEADER, cluster);
-            exchange.sendResponseHeaders(answer.status(), answer.body().length == 0 ? -1 : answer.body().length);
-            if (answer.body().length > 0) {
+            int length = answer.body().length;
+            if (exchange.getRequestMethod().equals("HEAD")) {
+                exchange.getResponseHeaders().set("Content-Length", Integer.toString(length));
+                length = 0;
+            }
+            exchange.sendResponseHeaders(answer.status(), length == 0 ? -1 : length);
+            if (length > 0) {
                 exchange.getResponseBody().write(answer.body());
             }
         }
@@ -119,31 +125,39 @@ final class Api implements AutoCloseable {
     /** Limits the clients, so that they cannot crowd out the members. Forwards a change to the leader, once. */
     private Answer serveClient(HttpExchange exchange, boolean isForwarded) throws IOException {
         URI uri = exchange.getRequestURI();
-        require(uri.getRawQuery() == null, "unexpected query in " + uri + ": write %3F for a ? in a key");
+        String path = escape(uri.getRawPath());
+        require(uri.getRawQuery() == null, "unexpected query after " + path + ": write %3F for a ? in a key");
         byte[] body = body(exchange, MAX_VALUE_BYTES);
         if (!clients.tryAcquire()) {
             throw Refusal.tryAgain("overloaded: " + MAX_CLIENTS + " requests are waiting");
         }
         try {
-            return route(exchange.getRequestMethod(), uri.getRawPath(), body);
+            return route(exchange.getRequestMethod(), path, body);
         } catch (Refusal refusal) {
             String leader = refusal.leader.filter(address -> !isForwarded).orElseThrow(() -> refusal);
-            return network.call(exchange.getRequestMethod(), leader + uri.getRawPath(), body);
+            return network.call(exchange.getRequestMethod(), leader + path, body);
         } finally {
             clients.release();
         }
+    }
+
+    /** Writes bytes outside ASCII as %XX. The JDK reads each as one char, but would forward it in another charset. */
+    private static String escape(String path) {
+        return path.chars()
+                .mapToObj(c -> c < 0x80 ? Character.toString(c) : "%%%02X".formatted(c))
+                .collect(Collectors.joining());
     }
 
     private Answer route(String method, String path, byte[] body) {
         String[] steps = path.split("/", 3);
         String name = steps.length == 3 ? steps[2] : "";
         switch (method + " /" + steps[1] + (name.isEmpty() ? "" : "/*")) {
-            case "GET /keys/*" -> {
+            case "GET /keys/*", "HEAD /keys/*" -> {
                 return member.get(key(name))
                         .map(value -> new Answer(HTTP_OK, value))
                         .orElse(new Answer(HTTP_NOT_FOUND, "no such key: " + name));
             }
-            case "GET /members" -> {
+            case "GET /members", "HEAD /members" -> {
                 return new Answer(HTTP_OK, member.describeMembers());
             }
             case "PUT /keys/*" -> {

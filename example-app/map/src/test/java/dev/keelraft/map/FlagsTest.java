@@ -3,7 +3,11 @@ package dev.keelraft.map;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -31,6 +35,20 @@ class FlagsTest {
         assertThatThrownBy(() -> Flags.parse(line.split(" ")))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(message);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "absent/data, absent, does not exist",
+        "file, file, is not a directory",
+        "file/a/b, file, is not a directory"
+    })
+    void the_wrong_part_of_a_directory_is_named(String data, String part, String problem, @TempDir Path directory)
+            throws IOException {
+        Files.createFile(directory.resolve("file"));
+        assertThatThrownBy(() -> Flags.parse("--id=1", "--founders=1=7001", "--data=" + directory.resolve(data)))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContainingAll("--data", directory.resolve(part) + " " + problem);
     }
 
     @Test

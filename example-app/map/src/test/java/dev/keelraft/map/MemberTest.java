@@ -2,6 +2,7 @@ package dev.keelraft.map;
 
 import static java.net.HttpURLConnection.HTTP_GONE;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,6 +10,8 @@ import com.sun.net.httpserver.HttpServer;
 import dev.keelraft.map.Peer.State;
 import dev.keelraft.testsupport.Await;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -60,6 +63,9 @@ class MemberTest {
         for (long id = 1; id <= 2; id++) {
             assertThat(ask(id, "PUT /keys/k", "from " + id)).isEqualTo("204 ");
             assertThat(ask(3 - id, "GET /keys/k", "")).isEqualTo("200 from " + id);
+            assertThat(askRaw(id, "PUT /keys/Zürich", "raw " + id)).startsWith("HTTP/1.1 204");
+            assertThat(ask(3 - id, "GET /keys/Z%C3%BCrich", "")).isEqualTo("200 raw " + id);
+            assertThat(askRaw(id, "GET /keys/Köln", "")).endsWith("no such key: K%C3%B6ln\n");
             assertThat(ask(id, "DELETE /members/9", "")).startsWith("404 9 is not a member");
         }
         assertThat(ask(1, "GET /members", "")).contains("3 " + address(3) + " EXPECTED");
@@ -88,6 +94,18 @@ class MemberTest {
         assertThat(ask(1, "PUT /members/1", address(2))).startsWith("409 member 1 is already a voter");
         assertThat(ask(1, "DELETE /members/1", "")).startsWith("409 member 1 is the last voter");
         keys.forEach(key -> assertThat(ask(1, "GET /keys/" + key, "")).isEqualTo("200 " + key));
+    }
+
+    @Test
+    void head_gets_the_status_and_the_length_of_get() {
+        start(1, 1);
+        ask(1, "PUT /keys/k", "value");
+        assertThat(askRaw(1, "HEAD /keys/k", ""))
+                .startsWith("HTTP/1.1 200")
+                .containsIgnoringCase("Content-Length: 5\r\n")
+                .endsWith("\r\n\r\n");
+        assertThat(ask(1, "HEAD /keys/absent", "")).isEqualTo("404 ");
+        assertThat(ask(1, "HEAD /members", "")).isEqualTo("200 ");
     }
 
     @Test
@@ -166,9 +184,17 @@ class MemberTest {
         start(1, 1, 2).close();
         Files.move(directory.resolve("1"), directory.resolve("2"));
         Member member = start(2, 1, 2);
-        assertThatThrownBy(member::close).hasMessageContainingAll("member 1", "member 2", "--founders");
+        assertThatThrownBy(member::close).hasMessageContaining("first started with --id 1, not 2");
         assertThatThrownBy(() -> member.get(new byte[1])).hasMessageContaining("stopped");
         Api.bind(address(2)).stop(0);
+    }
+
+    @Test
+    void a_member_with_corrected_founders_is_told_to_use_an_empty_directory() {
+        start(1, 1, 3).close();
+        servers.put(1L, Api.bind(address(1)));
+        assertThatThrownBy(start(1, 1, 2)::close)
+                .hasMessageContainingAll("other --founders", "If the first start was wrong", "empty directory");
     }
 
     private Member start(long id, long... founders) {
@@ -195,6 +221,21 @@ class MemberTest {
                 PAUSE,
                 () -> Optional.of(send(id, request, body).join())
                         .filter(answer -> !answer.startsWith("503") && !answer.startsWith("504")));
+    }
+
+    /** Returns the whole final answer to a request in UTF-8. The JDK's client would escape the path. */
+    private String askRaw(long id, String line, String body) {
+        String request = line + " HTTP/1.0\r\nContent-Length: " + body.length() + "\r\n\r\n" + body;
+        return Await.value(line, PAUSE, () -> {
+            try (Socket socket = new Socket()) {
+                socket.connect(server(id).getAddress());
+                socket.getOutputStream().write(request.getBytes(UTF_8));
+                return Optional.of(new String(socket.getInputStream().readAllBytes(), UTF_8))
+                        .filter(answer -> !answer.matches("(?s)HTTP/1.1 50[34].*"));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        });
     }
 
     private CompletableFuture<String> send(long id, String line, String body) {
