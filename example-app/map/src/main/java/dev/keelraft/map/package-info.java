@@ -4,6 +4,7 @@
  * <ol>
  *   <li>{@code Replica}: the Ready loop, restarts and snapshots. It has no thread, clock or socket, so a test can drive it.
  *   <li>{@code Requests}: when a write is acknowledged, and when a read is linearizable.
+ *   <li>{@code Compaction}: when a snapshot is due, and how long entries stay for a slow member.
  *   <li>{@code Roster}: the addresses, and how members are added and removed.
  *   <li>{@code Member}: the thread, the inbox and the clock.
  *   <li>{@code Store}, {@code Api} and {@code Network}: the state machine and HTTP. Replace them with your own.

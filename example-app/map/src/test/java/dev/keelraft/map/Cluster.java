@@ -26,6 +26,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 
 /** Runs replicas on one thread, with simulated disks and a simulated network. A seed decides everything. */
 final class Cluster {
@@ -41,6 +42,7 @@ final class Cluster {
     private final Map<Long, VolatileDisk> disks = new TreeMap<>();
     private final Map<Long, Running> running = new TreeMap<>();
     private final List<Sent> network = new ArrayList<>();
+    private final List<Sent> delayed = new ArrayList<>();
     private final Map<Long, Integer> moves = new TreeMap<>();
 
     /** The members that have learned of their removal. They do not start again. */
@@ -51,6 +53,9 @@ final class Cluster {
 
     /** The share of packets that are refused, and of those that are lost, repeated and reordered. */
     int faultPercent;
+
+    /** Chooses the packets that wait for {@link #deliverDelayed}. */
+    Predicate<Packet> isDelayed = packet -> false;
 
     int installedSnapshots;
     int startsFromSnapshot;
@@ -72,7 +77,8 @@ final class Cluster {
         SortedMap<Long, String> founders = new TreeMap<>();
         VOTERS.forEach(founder -> founders.put(founder, "host" + founder + ":0"));
         Flags flags = new Flags(id, Path.of("unused"), address(id), founders);
-        Replica.Transport transport = (address, packet) -> !isFault() && network.add(new Sent(address, packet));
+        Replica.Transport transport = (address, packet) ->
+                !isFault() && (isDelayed.test(packet) ? delayed : network).add(new Sent(address, packet));
         try {
             Replica replica =
                     new Replica(flags, new Random(random.nextLong()), wal, transport, entriesPerSnapshot, line -> {});
@@ -230,6 +236,13 @@ final class Cluster {
             int position = isFault() ? random.nextInt(network.size()) : 0;
             deliver(isFault() ? network.get(position) : network.remove(position));
             afterEachPacket.run();
+        }
+    }
+
+    /** Delivers the oldest delayed packet, if there is one. */
+    void deliverDelayed() {
+        if (!delayed.isEmpty()) {
+            deliver(delayed.remove(0));
         }
     }
 
