@@ -11,6 +11,7 @@ import dev.keelraft.model.MessageType;
 import dev.keelraft.model.Snapshot;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -51,6 +52,8 @@ final class TestHost implements TransportHandler {
     final List<Long> unreachable = new CopyOnWriteArrayList<>();
     final List<Boolean> snapshots = new CopyOnWriteArrayList<>();
     final List<Sink> sinks = new CopyOnWriteArrayList<>();
+    final List<String> senders = new CopyOnWriteArrayList<>();
+    volatile String greeting = "";
     volatile boolean admitsAll;
     volatile Runnable beforeChunk = () -> {};
     volatile Consumer<Message> beforeReceiving = message -> {};
@@ -64,6 +67,17 @@ final class TestHost implements TransportHandler {
     public boolean received(long group, Message message) {
         beforeReceiving.accept(message);
         return received.add(message);
+    }
+
+    @Override
+    public byte[] greeting() {
+        return greeting.getBytes(StandardCharsets.UTF_8);
+    }
+
+    @Override
+    public boolean received(long group, Message message, byte[] sender) {
+        senders.add(new String(sender, StandardCharsets.UTF_8));
+        return received(group, message);
     }
 
     @Override

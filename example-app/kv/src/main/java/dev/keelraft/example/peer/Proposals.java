@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,13 +39,17 @@ final class Proposals {
         final byte[] data;
         final Deadline deadline;
 
+        /** Is asked on the thread of the network, because the link may reconnect while the proposal waits for that thread. */
+        final BooleanSupplier mayLeave;
+
         /** The stream that carries the proposal, if there is one. Belongs to the thread of the network. */
         @Nullable
         Stream carrier;
 
-        Command(byte[] data, Deadline deadline) {
+        Command(byte[] data, Deadline deadline, BooleanSupplier mayLeave) {
             this.data = data;
             this.deadline = deadline;
+            this.mayLeave = mayLeave;
         }
     }
 
@@ -63,10 +68,10 @@ final class Proposals {
     }
 
     /** Asks the peer to propose a command; the future always completes, at the deadline at the latest. */
-    CompletableFuture<ProposalResult> propose(byte[] data, Deadline deadline) {
+    CompletableFuture<ProposalResult> propose(byte[] data, Deadline deadline, BooleanSupplier mayLeave) {
         Duration timeout = Duration.ofNanos(deadline.timeRemaining(TimeUnit.NANOSECONDS));
-        Optional<Open<Command>> added =
-                open.add(data.length, new Command(data, deadline), timeout, Status.DEADLINE_EXCEEDED::asException);
+        Optional<Open<Command>> added = open.add(
+                data.length, new Command(data, deadline, mayLeave), timeout, Status.DEADLINE_EXCEEDED::asException);
         if (added.isEmpty()) {
             return CompletableFuture.failedFuture(Status.RESOURCE_EXHAUSTED
                     .withDescription("keel: too many proposals wait for the peer's answer, or the transport is closed")
@@ -93,6 +98,10 @@ final class Proposals {
             return;
         }
         Command proposal = added.attachment();
+        if (!proposal.mayLeave.getAsBoolean()) {
+            added.future().complete(new ProposalResult(ProposalResult.Outcome.NOT_LEADER, 0, 0, 0));
+            return;
+        }
         if (knowsNoStream) {
             proposal.carrier = null;
             ClientCall<byte[], ProposeResponse> call = channel.newCall(

@@ -85,7 +85,7 @@ class ProposalsTest {
     private static void propose(Proposals proposals, int count) {
         List<CompletableFuture<ProposalResult>> answers = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            answers.add(proposals.propose(new byte[] {1}, Deadline.after(Await.SECONDS, TimeUnit.SECONDS)));
+            answers.add(proposals.propose(new byte[] {1}, Deadline.after(Await.SECONDS, TimeUnit.SECONDS), () -> true));
         }
         assertThat(answers).allSatisfy(answer -> assertThat(answer.join()).isEqualTo(ACCEPTED));
     }
@@ -149,7 +149,7 @@ class ProposalsTest {
         Deadline deadline = Deadline.after(Await.SECONDS, TimeUnit.SECONDS);
         return CompletableFuture.supplyAsync(
                         () -> Stream.of(1, 2, 3)
-                                .map(bytes -> proposals.propose(new byte[bytes], deadline))
+                                .map(bytes -> proposals.propose(new byte[bytes], deadline, () -> true))
                                 .toList(),
                         workers.calls())
                 .join();
@@ -160,7 +160,7 @@ class ProposalsTest {
     void an_older_peer_gets_each_proposal_once() throws IOException, InterruptedException {
         Proposals proposals = to(service(false));
         Deadline deadline = Deadline.after(Await.SECONDS, TimeUnit.SECONDS);
-        CompletableFuture<ProposalResult> first = proposals.propose(new byte[] {1}, deadline);
+        CompletableFuture<ProposalResult> first = proposals.propose(new byte[] {1}, deadline, () -> true);
         CountDownLatch refused = new CountDownLatch(1);
         CountDownLatch accepted = new CountDownLatch(1);
         workers.calls().execute(() -> {
@@ -172,7 +172,7 @@ class ProposalsTest {
             }
         });
         refused.await();
-        CompletableFuture<ProposalResult> second = proposals.propose(new byte[] {2}, deadline);
+        CompletableFuture<ProposalResult> second = proposals.propose(new byte[] {2}, deadline, () -> true);
         accepted.countDown();
 
         assertThat(first.join()).isEqualTo(ACCEPTED);

@@ -24,6 +24,7 @@ final class Recorder implements TransportHandler {
     final List<Long> unreachable = new CopyOnWriteArrayList<>();
     final List<Boolean> snapshotsSent = new CopyOnWriteArrayList<>();
     final List<String> greetings = new CopyOnWriteArrayList<>();
+    final List<String> senders = new CopyOnWriteArrayList<>();
     volatile String greeting = "";
     volatile String refusedGreeting = "refused";
     volatile boolean room = true;
@@ -36,6 +37,12 @@ final class Recorder implements TransportHandler {
     @Override
     public boolean received(long group, Message message) {
         return group == PeerTransport.GROUP && room && received.add(message);
+    }
+
+    @Override
+    public boolean received(long group, Message message, byte[] sender) {
+        senders.add(new String(sender, UTF_8));
+        return received(group, message);
     }
 
     @Override

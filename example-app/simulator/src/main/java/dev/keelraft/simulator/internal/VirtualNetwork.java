@@ -263,8 +263,8 @@ public final class VirtualNetwork {
 
         private final Map<Long, Connection> connections = new TreeMap<>();
 
-        /** The process whose frames are read, for each member. Frames still arrive after their sender has ended. */
-        private final Map<Long, Port> senders = new HashMap<>();
+        /** The connection whose frames are read, for each member. Frames still arrive after their sender has ended. */
+        private final Map<Long, Connection> senders = new HashMap<>();
 
         private final Map<Long, Long> nextCallMillis = new HashMap<>();
         private boolean isRunning;
@@ -430,8 +430,9 @@ public final class VirtualNetwork {
             GreetingExchange greetings = greets
                     ? new GreetingExchange(handler(), other.self, first, isIncoming, own -> greet(other, own))
                     : null;
-            connections.put(other.self, new Connection(other, greetings));
-            senders.put(other.self, other);
+            Connection connection = new Connection(other, greetings);
+            connections.put(other.self, connection);
+            senders.put(other.self, connection);
         }
 
         private byte[] greeting() {
@@ -534,7 +535,8 @@ public final class VirtualNetwork {
                 long at = lastArrival.merge(member, through + dice.between(1, lossPermille == 0 ? 10 : 200), Math::max);
                 onItsWay.accept(at);
                 in(at - millis, () -> {
-                    if (other.isRunning && other.senders.get(self) == this) {
+                    Connection read = other.senders.get(self);
+                    if (other.isRunning && read != null && read.other == this) {
                         arrival.accept(other);
                     }
                 });
@@ -568,8 +570,31 @@ public final class VirtualNetwork {
             beforeSend.run();
             int bytes = MessageCodec.encodedBytes(message);
             if (bytes <= maxMessageBytes && !isDropped.test(message)) {
-                carry(message, bytes, other -> other.handler().received(group, message));
+                carry(message, bytes, other -> other.deliver(self, group, message));
             }
+        }
+
+        private void deliver(long sender, long group, Message message) {
+            GreetingExchange greetings = requireNonNull(senders.get(sender)).greetings;
+            if (greetings == null) {
+                handler().received(group, message);
+            } else {
+                handler().received(group, message, greetings.heard());
+            }
+        }
+
+        @Override
+        public CompletableFuture<ProposalResult> propose(
+                long group, long member, byte[] data, Duration timeout, Predicate<byte[]> isLeader) {
+            if (!greets) {
+                return Transport.super.propose(group, member, data, timeout, isLeader);
+            }
+            Connection connection = connections.get(member);
+            return connection != null
+                            && isLeader.test(
+                                    requireNonNull(connection.greetings).heard())
+                    ? propose(group, member, data, timeout)
+                    : CompletableFuture.completedFuture(new ProposalResult(ProposalResult.Outcome.NOT_LEADER, 0, 0, 0));
         }
 
         @Override

@@ -80,12 +80,11 @@ final class Forwarding implements Writes.Proposer, Reads.Question {
     }
 
     private void forward(byte[] data, Writes.Answer answer) {
-        if (!LeaderCalls.propose(context, view, data, PATIENCE, call -> track(call, answer))) {
+        if (!LeaderCalls.canPropose(context, view)) {
             answer.attempted(Writes.Attempt.NOT_ACCEPTED);
+            return;
         }
-    }
-
-    private void track(CompletableFuture<ProposalResult> call, Writes.Answer answer) {
+        CompletableFuture<ProposalResult> call = LeaderCalls.propose(context, view, data, PATIENCE);
         long number = ++lastNumber;
         forwarded = forwarded == null ? new SequenceMap<>() : forwarded;
         forwarded.put(number, new Forwarded(context.host().clock().nanos(), answer));

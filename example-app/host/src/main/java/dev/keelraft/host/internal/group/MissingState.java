@@ -44,7 +44,8 @@ final class MissingState {
             pauseTicks = context.timing().electionTicks();
             byte[] request =
                     new SnapshotRequest(context.member(), context.applied().index()).encode();
-            LeaderCalls.propose(context, view, request, context.timing().election(), call -> {});
+            var unused =
+                    LeaderCalls.propose(context, view, request, context.timing().election());
         }
     }
 

@@ -8,6 +8,7 @@ import dev.keelraft.host.RequestFailure;
 import dev.keelraft.host.fixtures.Followers;
 import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.fixtures.SingleMember;
+import dev.keelraft.host.internal.protocol.Greeting;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.Message;
@@ -67,7 +68,8 @@ class FullDisksTest {
     }
 
     private void hear(MessageType type, long term, Body body) {
-        member().onHostThread(group -> group.step(new Message(type, 8, SingleMember.ID, term, body)));
+        member().onHostThread(
+                        group -> group.step(new Message(type, 8, SingleMember.ID, term, body), Greeting.NOT_CARRIED));
     }
 
     private void lead() {

@@ -15,6 +15,7 @@ import dev.keelraft.host.fixtures.SingleMember;
 import dev.keelraft.host.internal.disk.LogThread;
 import dev.keelraft.host.internal.disk.SnapshotFiles;
 import dev.keelraft.host.internal.disk.SnapshotFilesTest;
+import dev.keelraft.host.internal.protocol.Greeting;
 import dev.keelraft.host.internal.state.Proposal;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.ConfState;
@@ -329,7 +330,8 @@ class GroupDriverTest {
         List<Long> voters = List.of(SingleMember.ID, 8L, 9L);
         SingleMember member =
                 new SingleMember(disk, snapshots, new Random(SEED), voters, network, SingleMember.PATIENT).start();
-        member.onHostThread(group -> group.step(new Message(question, 8, SingleMember.ID, term, body)));
+        member.onHostThread(
+                group -> group.step(new Message(question, 8, SingleMember.ID, term, body), Greeting.NOT_CARRIED));
         get(network.sent);
         member.kill();
         disk.crash(new Random(SEED));
@@ -392,18 +394,18 @@ class GroupDriverTest {
                 new SingleMember(disk, snapshots, new Random(SEED), voters, others, SingleMember.PATIENT).start();
         Message heartbeat =
                 new Message(MessageType.HEARTBEAT, 8, SingleMember.ID, 2, new Body.Heartbeat(0, new byte[0]));
-        member.onHostThread(group -> group.step(heartbeat));
+        member.onHostThread(group -> group.step(heartbeat, Greeting.NOT_CARRIED));
 
         CountDownLatch slow = disk.holdForces();
         List<Entry> entries = List.of(Entry.normal(2, 4, new byte[100]));
         Message append = new Message(MessageType.APPEND, 8, SingleMember.ID, 2, new Body.Append(3, 1, 3, entries));
-        member.onHostThread(group -> group.step(append));
+        member.onHostThread(group -> group.step(append, Greeting.NOT_CARRIED));
         // Its answer promises the same entry, but has nothing to store itself.
         Message empty = new Message(MessageType.APPEND, 8, SingleMember.ID, 2, new Body.Append(4, 2, 3, List.of()));
-        member.onHostThread(group -> group.step(empty));
+        member.onHostThread(group -> group.step(empty, Greeting.NOT_CARRIED));
         int answered = others.count(MessageType.HEARTBEAT_RESPONSE);
         for (int i = 0; i < 50; i++) {
-            member.onHostThread(group -> group.step(heartbeat));
+            member.onHostThread(group -> group.step(heartbeat, Greeting.NOT_CARRIED));
         }
         Await.that("answers", () -> others.count(MessageType.HEARTBEAT_RESPONSE) >= answered + 50);
         assertThat(others.count(MessageType.APPEND_RESPONSE))

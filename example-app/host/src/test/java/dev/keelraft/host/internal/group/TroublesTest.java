@@ -14,6 +14,7 @@ import dev.keelraft.host.fixtures.SingleMember;
 import dev.keelraft.host.fixtures.Store;
 import dev.keelraft.host.internal.disk.DiskSpace;
 import dev.keelraft.host.internal.member.Timing;
+import dev.keelraft.host.internal.protocol.Greeting;
 import dev.keelraft.host.internal.state.Proposal;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.Entry;
@@ -84,7 +85,8 @@ class TroublesTest {
     }
 
     private static void hear(SingleMember member, MessageType type, long from, long term, Body body) {
-        member.onHostThread(group -> group.step(new Message(type, from, SingleMember.ID, term, body)));
+        member.onHostThread(
+                group -> group.step(new Message(type, from, SingleMember.ID, term, body), Greeting.NOT_CARRIED));
     }
 
     private static void hearHeartbeat(SingleMember member, long from, long term) {
