@@ -20,7 +20,10 @@ import java.util.concurrent.ConcurrentSkipListMap;
  *
  * <p>Either address may be the old one: a list of founders often stays in a configuration long after a member has
  * moved. So neither wins by rule. The transport tries both, and the given address counts only if the member answers
- * there, and not at the stored one. Any thread may call all methods.
+ * there, and not at the stored one.
+ *
+ * <p>The address that a node declares itself counts even if the stored one still works, because its replacement is
+ * recognised by that spelling. Any thread may call all methods.
  */
 public final class MovedMembers {
     private static final Logger LOG = System.getLogger(MovedMembers.class.getName());
@@ -53,6 +56,10 @@ public final class MovedMembers {
     /** Where members that were not connected have answered a call. Such an address is used while it works, and never stored. */
     private final Map<Long, String> detours = new TreeMap<>();
 
+    /** The nodes whose given address comes from their own greeting. */
+    private final Set<Long> declared = new HashSet<>();
+
+    private boolean isNode;
     private Map<Long, String> stored = Map.of();
     private int ticks;
 
@@ -64,6 +71,7 @@ public final class MovedMembers {
 
     /** Notes the addresses that a group was started with. */
     public synchronized void given(Map<Long, String> addresses) {
+        isNode |= addresses instanceof NodeMembers;
         addresses.forEach((member, address) -> {
             if (!address.isEmpty() && !address.equals(given.put(member, address))) {
                 attempts.remove(member);
@@ -98,6 +106,9 @@ public final class MovedMembers {
 
     private void take(long member, String address) {
         told.remove(member, address);
+        if (isNode) {
+            declared.add(member);
+        }
         attempts.remove(member);
         if (!address.equals(given.put(member, address))) {
             changed.remove(member);
@@ -123,6 +134,7 @@ public final class MovedMembers {
         for (long member : stored.keySet()) {
             if (!addresses.containsKey(member)) {
                 given.remove(member);
+                declared.remove(member);
                 attempts.remove(member);
                 changed.remove(member);
             }
@@ -190,23 +202,24 @@ public final class MovedMembers {
     }
 
     private void probe(long member, String address, String known) {
+        boolean isDeclared = declared.contains(member);
         var unused = transport
                 .probe(member, address)
-                .thenCompose(isThere -> isThere
+                .thenCompose(isThere -> isThere && !isDeclared
                         ? transport.probe(member, known).thenApply(isAlsoHere -> !isAlsoHere)
-                        : CompletableFuture.completedFuture(false))
+                        : CompletableFuture.completedFuture(isThere))
                 .whenComplete((hasMoved, failure) -> probed(member, address, known, failure == null && hasMoved));
     }
 
     private synchronized void probed(long member, String address, String known, boolean hasMoved) {
         probing.remove(member);
-        if (!known.equals(doubted.get(member))) {
+        if (!known.equals(doubted.get(member)) || !address.equals(given.get(member))) {
             return;
         }
         if (hasMoved && !address.equals(moved.put(member, address))) {
             LOG.log(
                     Level.INFO,
-                    "member " + Long.toUnsignedString(member) + " answers at " + address + ", and not at " + known);
+                    "member " + Long.toUnsignedString(member) + " answers at " + address + ", which replaces " + known);
             tellTransport();
         } else if (!hasMoved && !transport.isReachable(member) && moved.remove(member) != null) {
             tellTransport();

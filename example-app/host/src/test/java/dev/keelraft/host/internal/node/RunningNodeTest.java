@@ -630,4 +630,18 @@ class RunningNodeTest {
         Query query = new Query(CLUSTER, 4, ONE, true, Sender.UNKNOWN, false, true);
         assertThat(hosts.answer(node.node().reply(query)).refusal()).endsWith("keel-tool remove 1");
     }
+
+    @ParameterizedTest
+    @CsvSource({"alias:1, alias:1", "nowhere:1, member-1:1"})
+    void a_declared_address_that_works_is_stored_even_if_the_old_one_works_too(String declared, String stored)
+            throws IOException {
+        RaftGroup<Diary> group = startWithLeader(2);
+        hosts.kill(1);
+        hosts.deployment.point("alias:1", hosts.deployment.placeOf(ONE));
+
+        hosts.start(1).join(Node.GROUP, Diary::new, Map.of(1L, declared));
+        hosts.network.run(5_000);
+
+        assertThat(group.status().members()).contains(new GroupMember(1, stored, true));
+    }
 }
