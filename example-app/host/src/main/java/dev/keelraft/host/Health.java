@@ -75,8 +75,9 @@ public record Health(
 
     /**
      * Returns why this running member refuses its clients although waiting may not help, in the words of keel-tool;
-     * otherwise an empty text. Its state {@linkplain RaftGroup#differs differs}, its directory is a copy, or it is a sole
-     * founder that an older group knows. The text is for people, and {@code equals} ignores it.
+     * otherwise an empty text. Its state {@linkplain RaftGroup#differs differs}, its directory is a copy, it is a sole
+     * founder that an older group knows, or it is a node that cannot join. The text is for people, and {@code equals}
+     * ignores it.
      *
      * @since 0.5.0
      */

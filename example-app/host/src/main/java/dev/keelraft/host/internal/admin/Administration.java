@@ -140,7 +140,7 @@ public final class Administration {
                 "condition",
                 conditionOf(group, health),
                 "reason",
-                group.trouble());
+                health.reason().isEmpty() ? group.trouble() : health.reason());
     }
 
     private static Report.Condition conditionOf(GroupHandle group, Health health) {

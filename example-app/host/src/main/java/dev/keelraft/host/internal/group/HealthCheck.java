@@ -130,15 +130,16 @@ public final class HealthCheck {
         Status kernel = context.node().status();
         long commit = Math.max(kernel.hardState().commit(), driver.reads().confirmedIndex());
         long lag = Math.max(0, commit - context.applied().index());
+        Health.State state = trouble().orElse(failure == null ? Health.State.READY : reasonOf(failure, lag));
         return new Health(
-                trouble().orElse(failure == null ? Health.State.READY : reasonOf(failure, lag)),
+                state,
                 Duration.ofNanos(view.silentTicks() * context.timing().tickNanos()),
                 lag,
                 kernel.lastIndex() - kernel.firstIndex() + 1,
                 context.applied().state().sessions(),
                 new ExplainedList<>(
                         followers().map(peer -> followerOf(peer, commit)).toList(),
-                        context.refusal().orElse("")));
+                        context.refusal().orElse(state == Health.State.JOINING ? context.joinObstacle() : "")));
     }
 
     private Optional<Health.State> trouble() {

@@ -27,6 +27,7 @@ public final class GroupContext {
     private final AppliedState applied;
     private RawNode node;
     private volatile boolean canBeClaimed;
+    private volatile String joinObstacle = "";
 
     public GroupContext(
             long group,
@@ -136,6 +137,15 @@ public final class GroupContext {
                     "this process runs on a copy of another process's directory, and takes no part: stop it");
         }
         return canBeClaimed ? host.greetings().claims().reason() : Optional.empty();
+    }
+
+    /** Returns why the group does not add this node; empty if no reason is known. Any thread. */
+    public String joinObstacle() {
+        return joinObstacle;
+    }
+
+    public void joinObstacle(String reason) {
+        joinObstacle = reason;
     }
 
     /** Returns the kernel. Do not keep it: see {@link #found}. */

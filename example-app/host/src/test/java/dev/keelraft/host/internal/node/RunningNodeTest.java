@@ -11,6 +11,7 @@ import dev.keelraft.host.GroupMember;
 import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.MemberRemovedException;
 import dev.keelraft.host.RaftGroup;
+import dev.keelraft.host.ToolRequests;
 import dev.keelraft.host.fixtures.Diary;
 import dev.keelraft.host.fixtures.LogLines;
 import dev.keelraft.host.fixtures.QuietHosts;
@@ -643,5 +644,22 @@ class RunningNodeTest {
         hosts.network.run(5_000);
 
         assertThat(group.status().members()).contains(new GroupMember(1, stored, true));
+    }
+
+    @Test
+    void the_health_of_a_process_says_why_it_cannot_join_until_it_is_added() {
+        node.at(ONE).serves(1, identity, 1, 2).refusal = "run: keel-tool remove 3";
+        node.at(ONE).isCurrent = false;
+        RaftGroup<Diary> group = node.start(FOUR, DRAWN).awaitOpen().group();
+        hosts.network.run(3_000);
+
+        assertThat(hosts.answer(group.health()).reason()).isEqualTo("run: keel-tool remove 3");
+        assertThat(hosts.answer(ToolRequests.send(hosts.host(DRAWN), "health", Node.GROUP))
+                        .get(0))
+                .containsEntry("state", "JOINING")
+                .containsEntry("reason", "run: keel-tool remove 3");
+
+        hosts.answer(hosts.group(1).add(DRAWN, FOUR));
+        assertThat(hosts.answer(group.health()).reason()).isEmpty();
     }
 }
