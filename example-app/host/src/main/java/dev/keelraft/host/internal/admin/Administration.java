@@ -60,11 +60,26 @@ public final class Administration {
                     "member " + text(member) + " has " + chosen.size() + " groups: choose one with --group");
         }
         GroupHandle group = chosen.get(0);
+        if (verb.equals("remove") && Long.parseUnsignedLong(word(request, 2)) == member) {
+            return leave(group);
+        }
         CompletableFuture<?> work = begin(verb, group, request, data);
         CompletableFuture<List<List<String>>> rows = verb.equals("backup")
                 ? work.thenApply(any -> List.of())
                 : work.thenCompose(any -> group.survey()).thenApply(survey -> members(group, survey));
         var unused = rows.whenComplete((any, failure) -> work.cancel(false));
+        return rows;
+    }
+
+    /* A removed member hears no reports, so it asks for them first. */
+    private CompletableFuture<List<List<String>>> leave(GroupHandle group) {
+        CompletableFuture<Survey> before = group.survey();
+        var removal = before.thenApply(any -> group.remove(member, timeout));
+        var rows = removal.thenCompose(work -> work).thenApply(any -> members(group, before.join()));
+        var unused = rows.whenComplete((any, failure) -> {
+            removal.cancel(false);
+            var unusedToo = removal.thenAccept(work -> work.cancel(false));
+        });
         return rows;
     }
 

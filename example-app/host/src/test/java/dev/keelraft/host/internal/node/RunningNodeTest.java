@@ -662,4 +662,16 @@ class RunningNodeTest {
         hosts.answer(hosts.group(1).add(DRAWN, FOUR));
         assertThat(hosts.answer(group.health()).reason()).isEmpty();
     }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 3})
+    void a_member_that_removes_itself_tells_the_tool_how_the_others_are(long leader) {
+        startWithLeader(leader);
+
+        assertThat(hosts.answer(ToolRequests.send(hosts.host(3), "remove", Node.GROUP, 3)))
+                .filteredOn(row -> !"3".equals(row.get("id")))
+                .extracting(row -> row.get("condition"))
+                .containsExactly("SOUND", "SOUND");
+        hosts.until(() -> idsIn(hosts.group(1)).equals(List.of(1L, 2L)));
+    }
 }
