@@ -16,9 +16,11 @@ import dev.keelraft.model.ConfState;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -122,10 +124,11 @@ public final class MemberChanges {
         private boolean hasCaughtUp;
 
         private boolean isCatchingUp;
-        /** What the leader has named when it has last refused the next step, and what the log has said. */
+        /** What the leader has named when it has last refused the next step. */
         private Optional<Hindrance> hindrance = Optional.empty();
 
-        private Optional<Hindrance> logged = Optional.empty();
+        /** What the log has said. A slow member is silent and behind in turns. */
+        private final Set<Hindrance> logged = new HashSet<>();
         /** Whether the group has had the member since the request began. */
         private boolean wasMember;
 
@@ -419,9 +422,8 @@ public final class MemberChanges {
             request.refusedTicks = Math.max(1, request.refusedTicks);
         }
         request.hindrance = Hindrance.in(result);
-        if (request.refusedTicks > answerTicks && !request.hindrance.equals(request.logged)) {
-            request.logged = request.hindrance;
-            request.hindrance.ifPresent(hindrance -> group.waitsFor(hindrance.toString()));
+        if (request.refusedTicks > answerTicks) {
+            request.hindrance.filter(request.logged::add).ifPresent(hindrance -> group.waitsFor(hindrance.toString()));
         }
         boolean isOver = !request.isPatient && !request.isInDoubt && request.refusedTicks > answerTicks;
         if (!requests.remove(request)) {

@@ -621,4 +621,19 @@ class MemberChangesTest {
         assertThat(errorOf(done)).isEqualTo(RequestFailure.NOT_READY);
         assertThatThrownBy(done::join).hasMessageEndingWith("member 3 has not caught up");
     }
+
+    @Test
+    void reasons_that_take_turns_are_logged_once_each() {
+        group.hindrance = Optional.of(new Hindrance(Hindrance.Reason.BEHIND, 3));
+        var unused = ask(3, Goal.LEARNER, "c", true);
+        pass(ANSWER_TICKS);
+
+        for (int tick = 0; tick < 6; tick++) {
+            group.hindrance =
+                    Optional.of(new Hindrance(tick % 2 == 0 ? Hindrance.Reason.SILENT : Hindrance.Reason.BEHIND, 3));
+            pass(1);
+        }
+
+        assertThat(group.logged).hasSize(2).doesNotHaveDuplicates();
+    }
 }
