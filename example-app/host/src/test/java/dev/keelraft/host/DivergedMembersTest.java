@@ -228,6 +228,7 @@ class DivergedMembersTest {
         assertThat(List.of(
                         group(wrong).propose(new byte[1]),
                         group(wrong).read(any -> 1),
+                        group(wrong).awaitChange(any -> 1, 0),
                         group(wrong).readLocal(0, any -> 1),
                         group(wrong).backup(directory.resolve("wrong")),
                         ToolRequests.backup(hosts.host(wrong), GROUP, directory.resolve("wrong"))))
@@ -277,6 +278,28 @@ class DivergedMembersTest {
         }
         assertThat(group(3).differs()).isTrue();
         assertThat(differedAtAnswers).containsOnly(false);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 3})
+    void a_wait_that_is_under_way_fails_at_once_and_only_at_that_member(long wrong) {
+        begin();
+        Duration timeout = Duration.ofHours(1);
+        CompletableFuture<Integer> refused = group(wrong).withTimeout(timeout).awaitChange(any -> 0, 0);
+        long limit = written + 1;
+        CompletableFuture<Boolean> served =
+                group(2).withTimeout(timeout).awaitChange(counter -> counter.count > limit, false);
+        pass(1);
+        assertThat(refused).isNotDone();
+
+        diverge(wrong);
+        hosts.network.run(1);
+
+        assertThat(refused).isDone();
+        assertThat(hosts.failure(refused)).isEqualTo(RequestFailure.NOT_READY);
+        assertThat(hosts.thrown(refused)).hasMessageContaining("differs");
+        write(2, 1);
+        assertThat(hosts.answer(served)).isTrue();
     }
 
     @Test
