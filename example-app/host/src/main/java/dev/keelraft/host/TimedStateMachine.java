@@ -16,9 +16,9 @@ public interface TimedStateMachine extends StateMachine {
     /**
      * Sets the time of the command, migration or split that follows. Once one of these has had a time, each later one has.
      *
-     * <p>After a restart or a snapshot, the new object gets the time of the last command again, for its queries: on the
-     * heap before {@link #restore}, and on the disk when the store has its data. So this method may change the state,
-     * for instance to keep the highest time, but in a store that repeated call must have no effect.
+     * <p>This method may change the state. A {@link DiskStateMachine} gets no other calls, so it must store a time that its
+     * queries need. A new object on the heap also gets the time of the last command before {@link #restore}, which must
+     * overwrite what that call has done to the state.
      *
      * <p>A group that still has a format of release 0.5.0 or earlier makes one call for each entry, also for entries
      * without a command, and none after a restart.

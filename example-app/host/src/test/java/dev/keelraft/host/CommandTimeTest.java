@@ -7,11 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.fixtures.Diary;
 import dev.keelraft.host.fixtures.LogLines;
+import dev.keelraft.host.fixtures.NewFilesStore;
 import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.host.internal.member.GroupContext;
 import dev.keelraft.model.MessageType;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -37,6 +39,19 @@ class CommandTimeTest {
 
     private static final class Timed extends Diary implements TimedStateMachine {
         final List<Optional<Instant>> calls = new ArrayList<>();
+
+        @Override
+        public void useTime(Optional<Instant> time) {
+            calls.add(time);
+        }
+    }
+
+    private static final class TimedStore extends NewFilesStore implements TimedStateMachine {
+        final List<Optional<Instant>> calls = new ArrayList<>();
+
+        TimedStore(Path directory) throws IOException {
+            super(directory);
+        }
 
         @Override
         public void useTime(Optional<Instant> time) {
@@ -73,6 +88,10 @@ class CommandTimeTest {
         return hosts.answer(at(id).read(state -> List.copyOf(((Timed) state).calls)));
     }
 
+    private List<Optional<Instant>> callsAt(RaftGroup<TimedStore> group) {
+        return hosts.answer(group.read(store -> List.copyOf(store.calls)));
+    }
+
     @Test
     void only_commands_get_a_time_and_a_restored_member_gets_the_last_one_again() throws IOException {
         startAll();
@@ -86,6 +105,42 @@ class CommandTimeTest {
         start(3, Timed::new);
 
         assertThat(callsAt(3)).containsExactly(calls.get(1));
+    }
+
+    @Test
+    void a_store_gets_no_call_for_a_restart_or_a_snapshot_and_the_host_keeps_its_time() throws IOException {
+        RaftGroup<TimedStore> first = hosts.start(1).groupOnDisk(GROUP, TimedStore::new, upTo(1));
+        hosts.answer(first.propose(new byte[5_000]));
+        // These entries get no time, and move the command out of the log.
+        for (int i = 0; i < 200; i++) {
+            hosts.answer(first.openSession());
+        }
+        hosts.network.run(3_000);
+        List<Optional<Instant>> before = callsAt(first);
+        hosts.close(1);
+
+        RaftGroup<TimedStore> restarted = hosts.start(1).groupOnDisk(GROUP, TimedStore::new, upTo(1));
+        assertThat(callsAt(restarted)).isEmpty();
+        hosts.close(1);
+
+        RaftGroup<?> untimed = hosts.start(1).groupOnDisk(GROUP, NewFilesStore::new, upTo(1));
+        RaftGroup<TimedStore> joined = hosts.start(2).joinOnDisk(GROUP, TimedStore::new, upTo(2));
+        hosts.answer(untimed.add(2, VirtualHosts.address(2)));
+        assertThat(callsAt(joined)).isEmpty();
+        hosts.answer(untimed.propose(new byte[1]));
+        assertThat(callsAt(joined)).hasSize(1).isEqualTo(before);
+    }
+
+    @Test
+    void a_group_without_sql_stays_readable_for_release_0_6_0() throws IOException {
+        try (LogLines log = new LogLines(GroupContext.class, Level.INFO)) {
+            startAll();
+            write(1, "a");
+            hosts.network.run(10_000);
+
+            assertThat(log.count("format 6")).isOne();
+            assertThat(log.count("format 7")).isZero();
+        }
     }
 
     @Test

@@ -99,6 +99,28 @@ class ClocksTest {
         }
     }
 
+    private static final class AddingSum extends Sum implements TimedStateMachine {
+        @Override
+        public void useTime(Optional<Instant> time) {
+            millis += time.orElseThrow().toEpochMilli();
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            millis += ByteBuffer.wrap(in.readAllBytes()).getLong();
+        }
+    }
+
+    @Test
+    void a_restore_that_keeps_the_effect_of_the_repeated_time_is_found(@TempDir Path pages) {
+        assertThatThrownBy(() -> GroupSimulation.of(AddingSum::new)
+                        .commands(random -> new byte[1])
+                        .pagesIn(pages)
+                        .run(1))
+                .isInstanceOf(AssertionError.class)
+                .hasMessageContaining("restore");
+    }
+
     @Test
     void members_and_reference_get_the_same_calls_and_only_an_upgrade_has_commands_without_a_time(@TempDir Path pages) {
         GroupSimulation<TimedSum> simulation = GroupSimulation.of(TimedSum::new)

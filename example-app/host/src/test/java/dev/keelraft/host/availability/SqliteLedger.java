@@ -26,23 +26,15 @@ final class SqliteLedger extends Ledger implements DiskStateMachine {
 
     @Override
     byte[] query() {
-        int seen = database.get("commands");
-        if (seen > 0) {
-            requirePrepared();
-        }
-        return bytesOf(seen);
-    }
-
-    private void requirePrepared() {
-        run.require(
-                database.isPrepared() || run.has(Theme.OLD_RELEASE),
-                "a store lacks its time or its gate",
-                () -> server + " in " + history);
+        return bytesOf(database.get("commands"));
     }
 
     @Override
     public byte[] apply(long index, byte[] command) {
-        requirePrepared();
+        run.require(
+                database.isPrepared() || run.has(Theme.OLD_RELEASE),
+                "a store lacks its time or its gate",
+                () -> server + " in " + history);
         count = database.add(index, !run.has(Theme.OLD_RELEASE)) - 1;
         return super.apply(index, command);
     }

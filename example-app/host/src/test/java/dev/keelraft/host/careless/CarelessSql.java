@@ -40,9 +40,7 @@ final class CarelessSql extends CarelessCounter implements DiskStateMachine {
 
     @Override
     long count() {
-        int seen = database.get("commands");
-        history.require(seen == 0 || database.isPrepared(), "a query lacks the time of the last command");
-        return seen;
+        return database.get("commands");
     }
 
     @Override

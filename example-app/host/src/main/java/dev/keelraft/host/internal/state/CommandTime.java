@@ -66,7 +66,7 @@ final class CommandTime {
         }
     }
 
-    /** Gives a new object the time that the objects of other members have. */
+    /** Gives a new object on the heap the last time. A store would keep the effect, which other members lack. */
     void remind() {
         if (last.isPresent()) {
             tell();
