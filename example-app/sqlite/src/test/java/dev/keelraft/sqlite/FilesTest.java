@@ -91,6 +91,30 @@ class FilesTest extends Stores {
         assertThat(parts(store)).doesNotContainAnyElementsOf(before);
     }
 
+    /* Members of all releases must agree on this order. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            BINARY | NOCASE      | 642531
+            NOCASE | BINARY      | 425163
+            NOCASE | RTRIM       | 452163
+            BINARY | NOCASE DESC | 531246
+            """)
+    void the_parts_follow_the_collation_of_the_key(String ofColumn, String ofKey, String order) throws Exception {
+        Store store = open("CREATE TABLE t (a COLLATE " + ofColumn + ", b, PRIMARY KEY (a COLLATE " + ofKey + """
+                , b)) WITHOUT ROWID;
+                INSERT INTO t VALUES ('a', 1), ('a ', 2), ('A', 3), ('b', 4), ('a', 5), ('C', 6)""");
+        StringBuilder seen = new StringBuilder();
+        try (StoreHooks.View view = store.hooks.view()) {
+            byte[] next = view.digest(new byte[0], 1).next();
+            while (next.length > 0 && seen.length() <= order.length()) {
+                // A position ends with the value of b.
+                seen.append(next[next.length - 1]);
+                next = view.digest(next, 1).next();
+            }
+        }
+        assertThat(seen).hasToString(order);
+    }
+
     @Test
     void the_digest_is_that_of_release_0_5_0() throws IOException {
         assertThat(
