@@ -180,8 +180,15 @@ class SqliteGroupTest {
                     .openSession());
             hosts.close(id);
         }
-        startAll(USERS);
-        run(1, "INSERT INTO users VALUES (1)");
+        try (LogLines warnings = new LogLines(SqliteStateMachine.class, Level.WARNING)) {
+            startAll(USERS);
+            run(1, "INSERT INTO users VALUES (1)");
+            run(1, "SELECT 1");
+            pass(1);
+            assertThat(warnings.count("rules of release 0.4.0", "holdBackNewFormats"))
+                    .as("once on each member")
+                    .isEqualTo(3);
+        }
         String[] schema = {USERS, UNIQUE, "UPDATE users SET mail = CURRENT_DATE"};
         start(3, schema);
         holdsBack = false;
@@ -195,6 +202,21 @@ class SqliteGroupTest {
         hosts.leaderOf(groups);
         assertThat(hosts.answer(at(1).raiseVersion(3))).isEqualTo(3);
         assertThat(ask(3, "SELECT mail FROM users")).isEqualTo("1970-01-01");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_group_never_has_the_refusals_of_format_6(boolean beginsInFormat5) throws IOException {
+        holdsBack = beginsInFormat5;
+        startAll(USERS);
+        assertThat(run(1, "SELECT mode(1)")).isEqualTo("ok");
+        holdsBack = false;
+        startAll(USERS);
+        pass(10);
+
+        assertThat(run(1, "SELECT mode(1)")).isEqualTo("ok");
+        assertThat(log.count("format 6")).isZero();
+        assertThat(log.count("format 7")).isOne();
     }
 
     @Test

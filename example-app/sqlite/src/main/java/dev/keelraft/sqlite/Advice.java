@@ -21,8 +21,12 @@ record Advice(String cause, String remedy) {
                     "error in (view|trigger)",
                     "Drop that view or trigger first and create it again afterwards, or begin the version with PRAGMA legacy_alter_table = ON"),
             new Advice(
+                    "which does not exist",
+                    "If the version renames a table to rebuild it, the references follow the new name: begin the version with PRAGMA legacy_alter_table = ON. Otherwise drop the references too"),
+            new Advice("refers to no row", "Correct or delete that row"),
+            new Advice(
                     "FOREIGN KEY constraint",
-                    "Correct the rows that refer to others first. If the version does that later, begin it with PRAGMA defer_foreign_keys = ON, which also switches RESTRICT off"),
+                    "Correct the rows that refer to others first. Or begin the version with PRAGMA foreign_keys = OFF, for no actions, or with PRAGMA defer_foreign_keys = ON, for all actions except RESTRICT"),
             new Advice("has no time", "Behind a wrapper, version 1 never has a time: move the statement to version 2"),
             new Advice("keel-sqlite manages", "Remove the statement from the version"),
             new Advice("are reserved", "Choose another name"),

@@ -6,6 +6,7 @@ import java.sql.SQLException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.sqlite.Function;
 import org.sqlite.core.Codes;
 
 /**
@@ -13,7 +14,7 @@ import org.sqlite.core.Codes;
  * members, again after each restart. So whatever else a driver has is refused, in queries too.
  */
 final class Builtins {
-    /* The driver's mode, median and quartiles recurse once for each rising value. optimize writes from a SELECT. */
+    /* This lacks each Statistic, and optimize, whose result depends on how a member has merged its index. */
     private static final String FUNCTIONS = """
             abs changes char coalesce concat concat_ws format glob hex if ifnull iif instr last_insert_rowid length like
             likelihood likely lower ltrim max min nullif octet_length printf quote replace round rtrim sign sqlite_log
@@ -46,12 +47,30 @@ final class Builtins {
     private static final Set<String> CALLS = Set.of("Function", "PureFunc", "AggStep");
     private static final Set<String> WITH_LENGTH = Set.of("replicate", "padl", "padr", "padc");
 
-    private static final Set<String> CHECKED_LATER = Set.of("rightstr", "strfilter");
-
     /** What the driver has beyond the list. The internal functions of ALTER TABLE are in neither. */
     private static final Set<String> UNLISTED = unlisted();
 
+    /** The median of newer drivers is SQLite's own, and stays. */
+    private static final List<String> REPLACED_STATISTICS =
+            Statistic.NAMES.stream().filter(UNLISTED::contains).toList();
+
+    /*
+     * The driver registers Java functions for SQLITE_UTF16, and SQLite would prefer the native ones for UTF-8. This bit
+     * turns that constant into SQLITE_ANY, which replaces a function for all encodings.
+     */
+    private static final int ALL_ENCODINGS = 1;
+
     private Builtins() {}
+
+    /** Replaces the functions of the driver that can crash. */
+    static void replace(Link link) throws SQLException {
+        for (String name : TextFunction.NAMES) {
+            Function.create(link.connection, name, new TextFunction(link, name), 2, ALL_ENCODINGS);
+        }
+        for (String name : REPLACED_STATISTICS) {
+            Function.create(link.connection, name, new Statistic(link, name), 1, ALL_ENCODINGS);
+        }
+    }
 
     private static Set<String> unlisted() {
         try (Link link = Link.inMemory()) {
@@ -70,42 +89,46 @@ final class Builtins {
     }
 
     /** Checks all calls of a query, also those in its views. */
-    static void checkCalls(Sql sql, Link link) throws SQLException {
+    static void checkCalls(Sql sql, Link link, int format) throws SQLException {
         try (PreparedStatement explain = link.connection.prepareStatement("EXPLAIN " + sql.text())) {
             for (ResultSet step = explain.executeQuery(); step.next(); ) {
-                checkStep(step.getString("opcode"), step, link);
+                checkStep(step.getString("opcode"), step, link, format);
             }
         }
     }
 
     /** Checks one row of EXPLAIN. */
-    static void checkStep(String opcode, ResultSet step, Link link) throws SQLException {
+    static void checkStep(String opcode, ResultSet step, Link link, int format) throws SQLException {
         if (CALLS.contains(opcode)) {
-            checkCall(step.getString("p4"), link);
+            checkCall(step.getString("p4"), link, format);
         } else if (opcode.equals("VOpen") || opcode.equals("VUpdate")) {
-            checkContentViews(link);
+            checkContentViews(link, format);
         }
     }
 
-    private static void checkCall(String call, Link link) throws SQLException {
+    private static void checkCall(String call, Link link, int format) throws SQLException {
         String name = call.substring(0, call.lastIndexOf('('));
         Judge.checkReserved(name);
+        if (Rule.SAFE_FUNCTIONS.holdsIn(format)
+                && (Statistic.NAMES.contains(name) || TextFunction.NAMES.contains(name))) {
+            return;
+        }
         if (UNLISTED.contains(name)) {
             throw new SQLException("the function " + name + " is not allowed: it is not known to be safe. "
                     + (name.equals("optimize")
                             ? "Use INSERT INTO t (t) VALUES ('optimize')"
                             : "Compute the value with other SQL, such as ORDER BY with LIMIT and OFFSET, or in Java"));
         }
-        if (WITH_LENGTH.contains(name) || CHECKED_LATER.contains(name)) {
+        if (TextFunction.NAMES.contains(name)) {
             // The call can be in a view or trigger that was imported, or created under earlier rules.
             for (String text : link.texts("SELECT sql FROM sqlite_schema WHERE instr(lower(sql), ?)", name)) {
-                checkArguments(Sql.first(text), Rule.NEWEST_FORMAT);
+                checkArguments(Sql.first(text), format);
             }
         }
     }
 
     /* A search index reads its content with a statement of its own, which no program shows. */
-    private static void checkContentViews(Link link) throws SQLException {
+    private static void checkContentViews(Link link, int format) throws SQLException {
         for (String text : link.texts("SELECT sql FROM sqlite_schema WHERE type = 'table' AND rootpage = 0")) {
             Sql table = Sql.first(text);
             int option = table.find("content", "=");
@@ -113,7 +136,7 @@ final class Builtins {
                     ? List.<List<String>>of()
                     : programOf(table.at(option + 2).name(), link)) {
                 if (CALLS.contains(step.get(1))) {
-                    checkCall(step.get(5), link);
+                    checkCall(step.get(5), link, format);
                 }
             }
         }
@@ -133,13 +156,16 @@ final class Builtins {
 
     /**
      * Checks the functions of the driver that leave their memory for some arguments: for a result over 4 GiB, a negative
-     * length, or invalid UTF-8. The driver cannot replace them, so those arguments must be constants.
+     * length, or invalid UTF-8. Until they are replaced, those arguments must be constants.
      */
     static void checkArguments(Sql sql, int format) throws SQLException {
+        if (Rule.SAFE_FUNCTIONS.holdsIn(format)) {
+            return;
+        }
         for (int i = 0; i < sql.tokens().size(); i++) {
             String name = sql.at(i + 1).is("(") ? sql.at(i).name() : "";
             boolean isChecked = WITH_LENGTH.contains(name)
-                    || (Rule.LISTED_FUNCTIONS.holdsIn(format) && CHECKED_LATER.contains(name));
+                    || (Rule.LISTED_FUNCTIONS.holdsIn(format) && TextFunction.NAMES.contains(name));
             if (!isChecked || sql.at(i - 1).name().matches("into|table|exists|references")) {
                 continue;
             }

@@ -46,7 +46,7 @@ final class Cells {
     }
 
     /** Throws if a text that a function has got is over the limit. */
-    static void checkArgument(DB db, Delegate function, int position) throws SQLException {
+    static void checkArgument(DB db, org.sqlite.Function function, int position) throws SQLException {
         ByteBuffer text = inPlace(ARGUMENT_IN_PLACE, db, function, position);
         int bytes = text != null
                 ? text.remaining()

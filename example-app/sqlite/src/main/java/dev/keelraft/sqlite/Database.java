@@ -4,9 +4,12 @@ import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import dev.keelraft.host.SnapshotWriter;
+import dev.keelraft.host.internal.state.TimedEntry;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -45,6 +48,8 @@ final class Database {
             DROP TABLE keel_order;
             PRAGMA writable_schema = RESET""";
 
+    private static final Logger LOG = System.getLogger(SqliteStateMachine.class.getName());
+
     private interface Step {
         void run() throws SQLException;
     }
@@ -65,6 +70,11 @@ final class Database {
     private @Nullable Commands commands;
 
     private int format = Rule.NEWEST_FORMAT;
+
+    /** The rules for {@link #query}. A wrapper can query in a command, so all connections must refuse the same calls. */
+    private volatile int queryFormat;
+
+    private boolean hasWarned;
     private boolean hasHost;
     private boolean hasGate;
     private boolean syncsEachCommit = true;
@@ -108,6 +118,7 @@ final class Database {
 
     private void useRules(boolean arePresent) throws SQLException {
         link().run("PRAGMA synchronous = " + (syncsEachCommit ? "FULL" : "NORMAL"));
+        queryFormat = Math.max(arePresent ? format : 0, Rule.LISTED_FUNCTIONS.firstFormat());
         old = arePresent ? null : new OldCommands(link());
         writer = arePresent ? new Writer(link(), format, limits, file::logBytes) : null;
         commands = writer == null ? null : new Commands(writer, new Journal(file.path));
@@ -219,7 +230,7 @@ final class Database {
                 }
                 // A snapshot is about to replace this store if its group has rules that refuse the schema.
                 int ofGroup = format;
-                format = hasHost ? Math.min(format, schema.newestFormat()) : format;
+                format = hasHost && format > TimedEntry.FORMAT ? schema.newestFormat() : format;
                 leaveOldRules();
                 for (int next = 1; next <= version; next++) {
                     migrateAlone(next, hasGate ? Optional.of(Schema.TRIAL_TIME) : time);
@@ -326,6 +337,7 @@ final class Database {
     byte[] execute(SqliteStateMachine.Query<byte[]> command, Function<Exception, byte[]> refusal) {
         return change("execute a command", () -> {
             if (old != null) {
+                warnOfOldRules();
                 return old.execute(command, refusal);
             }
             if (hasGate && schema.needsTimeAtFirst() && !hasPassedGate()) {
@@ -341,11 +353,22 @@ final class Database {
         });
     }
 
+    private void warnOfOldRules() {
+        if (!hasWarned) {
+            hasWarned = true;
+            LOG.log(
+                    Level.WARNING,
+                    "the store in " + directory + " executes commands with the SQL rules of release 0.4.0:"
+                            + " they have no time, and members can differ unnoticed. The present rules begin when all members"
+                            + " have a later release, without holdBackNewFormats");
+        }
+    }
+
     /** Runs a query outside of a read of the group. It sees what the calling thread has changed. Any thread. */
     <T> T query(SqliteStateMachine.Query<T> query) throws SQLException {
         if (changing != Thread.currentThread()) {
             try (Readers.Reader reader = file.readers.open()) {
-                return reader.query(query, Link.NEVER);
+                return reader.query(query, queryFormat, Link.NEVER);
             }
         }
         Optional<Connection> ofCommand = old != null
@@ -354,7 +377,7 @@ final class Database {
         if (ofCommand.isPresent()) {
             return query.run(ofCommand.get());
         }
-        Statements statements = new Statements(link(), sql -> Judge.ofQuery(sql, link()));
+        Statements statements = new Statements(link(), sql -> Judge.ofQuery(sql, link(), queryFormat));
         long before = link().number("PRAGMA query_only");
         link().run("PRAGMA query_only = ON");
         try {

@@ -55,7 +55,9 @@ final class Hooks extends StoreHooks {
 
     <T> T query(SqliteStateMachine.Query<T> query) throws SQLException {
         Reading reading = reading();
-        return reading == null ? database.query(query) : reading.reader.query(query, reading.isOver);
+        return reading == null
+                ? database.query(query)
+                : reading.reader.query(query, Rule.NEWEST_FORMAT, reading.isOver);
     }
 
     @Override

@@ -76,15 +76,15 @@ final class Judge {
     }
 
     /** Judges a statement of a query. Its connection refuses all writes, and its result may differ between members. */
-    static Program ofQuery(Sql sql, Link link) throws SQLException {
+    static Program ofQuery(Sql sql, Link link, int format) throws SQLException {
         if (sql.at(0).is("PRAGMA")
                 && (CHECKS.contains(sql.pragma()) || (FACTS.contains(sql.pragma()) && !sql.hasArgument()))) {
             return new Program();
         }
         checkVerb(sql);
-        Builtins.checkArguments(sql, Rule.NEWEST_FORMAT);
+        Builtins.checkArguments(sql, format);
         if (List.of("SELECT", "WITH", "VALUES").contains(sql.verb())) {
-            Builtins.checkCalls(sql, link);
+            Builtins.checkCalls(sql, link, format);
         }
         if (sql.verb().equals("EXPLAIN") && (sql.at(1).is("PRAGMA") || sql.at(3).is("PRAGMA"))) {
             throw new SQLException("EXPLAIN PRAGMA is not allowed: it can change the connection");
@@ -151,7 +151,7 @@ final class Judge {
 
     private void parse(Sql sql) throws SQLException {
         if (Rule.PARSED_STATEMENTS.holdsIn(format)) {
-            sql.parse(link);
+            sql.parse(link, format);
         }
     }
 
@@ -241,6 +241,8 @@ final class Judge {
 
         private final Map<Integer, String> virtualColumns = new HashMap<>();
 
+        private final LocaleValues locales = new LocaleValues();
+
         /** How the program names the trigger that is being read. */
         private String trigger = "";
 
@@ -258,6 +260,7 @@ final class Judge {
                     read(step);
                 }
             }
+            locales.end();
 
             program.add(
                     Effect.GENERATES_KEY,
@@ -276,8 +279,13 @@ final class Judge {
 
         private void read(ResultSet step) throws SQLException {
             String opcode = step.getString("opcode");
-            if (Rule.LISTED_FUNCTIONS.holdsIn(format)) {
-                Builtins.checkStep(opcode, step, link);
+            if (isUnseenOptimize(opcode, step)) {
+                program.effects.addAll(List.of(Effect.WRITES_VIRTUAL_TABLE, Effect.INSTRUCTS_SEARCH));
+            } else if (Rule.LISTED_FUNCTIONS.holdsIn(format)) {
+                Builtins.checkStep(opcode, step, link, format);
+            }
+            if (Rule.HIDDEN_LOCALES.holdsIn(format)) {
+                locales.read(opcode, step);
             }
             switch (opcode) {
                 // The program of a trigger has its own cursors.
@@ -346,6 +354,15 @@ final class Judge {
             }
         }
 
+        /* Only the result of that function can differ, and a migration drops the rows of a SELECT. */
+        private boolean isUnseenOptimize(String opcode, ResultSet step) throws SQLException {
+            return Rule.SAFE_FUNCTIONS.holdsIn(format)
+                    && isMigration
+                    && sql.at(0).is("SELECT")
+                    && opcode.equals("Function")
+                    && step.getString("p4").startsWith("optimize(");
+        }
+
         /*
          * A search index takes instructions through the column with its own name, and FTS5 its options through rank. Both
          * keep their options even after a rollback, and FTS3 can create a table for them.
@@ -366,7 +383,6 @@ final class Judge {
         }
 
         private void note(String call, Set<String> calls) throws SQLException {
-            // The driver cannot replace the functions of extensions.
             if (call.startsWith("fts3_tokenizer(") || call.startsWith("fts5_source_id(")) {
                 throw differs(call);
             }

@@ -21,7 +21,7 @@ import org.sqlite.core.Codes;
  * <a href="https://sqlite.org/lang_altertable.html#otheralter">SQLite's way to rebuild a table</a>.
  *
  * <p>SQLite switches foreign keys only between transactions. So a run ends early, before a version whose rows need the
- * other setting.
+ * other setting. It also ends before and after a version that needs {@link Rule#LATE_KEYS}.
  */
 final class Migration {
     /** These change no row, or do what the migration does anyway. */
@@ -48,6 +48,18 @@ final class Migration {
      * @param versions how many have run; 0 after a failure
      */
     record Result(int versions, Optional<String> failure) {}
+
+    /** How a run treats foreign keys. */
+    private enum Keys {
+        /** See {@link DeferredKeys}. */
+        IMMEDIATE,
+        /** They act, and are checked at the end. */
+        DEFERRED,
+        /** They are checked at the end: see {@link MissedActions}. */
+        OFF,
+        /** As in SQLite by default. Such a run is only for comparison. */
+        IGNORED
+    }
 
     private final Writer writer;
     private final Link link;
@@ -76,7 +88,8 @@ final class Migration {
      */
     static Result run(Writer writer, int firstVersion, List<String> texts) throws SQLException {
         writer.setMigrating(true);
-        Result result = new Migration(writer, firstVersion, texts).run();
+        Result result = new Migration(writer, firstVersion, texts)
+                .run(texts.size(), writer.follows(Rule.IMMEDIATE_KEYS) ? Keys.IMMEDIATE : Keys.DEFERRED);
         writer.setMigrating(false);
         if (result.failure.isPresent()) {
             writer.begin(true);
@@ -84,9 +97,14 @@ final class Migration {
         return result;
     }
 
-    private Result run() throws SQLException {
-        int count = texts.size();
-        Optional<Exception> failure = attempt(count, true);
+    private Result run(int versions, Keys keys) throws SQLException {
+        int count = versions;
+        Optional<Exception> failure = attempt(count, keys);
+        if (keys == Keys.IMMEDIATE
+                && writer.follows(Rule.LATE_KEYS)
+                && failure.filter(Migration::violatesKey).isPresent()) {
+            return current > 0 ? run(current, keys) : runDeferred();
+        }
         if (failure.isPresent() && (needsKeysOff || isOnlyWithKeys(failure.get()))) {
             boolean endsBefore = texts.subList(0, current).stream().anyMatch(Migration::writesRows);
             count = endsBefore
@@ -95,8 +113,34 @@ final class Migration {
                             .filter(i -> writesRows(texts.get(i)))
                             .findFirst()
                             .orElse(count);
-            failure = attempt(count, endsBefore);
+            failure = attempt(count, endsBefore ? keys : Keys.OFF);
         }
+        return resultOf(count, failure);
+    }
+
+    /** Runs the first version alone, after one of its statements has violated a key. */
+    private Result runDeferred() throws SQLException {
+        String violating = statement;
+        // A version that fails without keys counts on their actions.
+        References expected = attempt(1, Keys.IGNORED).isEmpty() ? new References(link) : null;
+        Result result = run(1, Keys.DEFERRED);
+        if (result.failure.isPresent() || expected == null) {
+            return result;
+        }
+        statement = violating;
+        return resultOf(
+                1,
+                expected.lostIn(new References(link))
+                        .map(table -> new SQLException(
+                                "FOREIGN KEY constraint failed, and an action would delete or detach rows of " + table
+                                        + " that have a parent at the end")));
+    }
+
+    private static boolean violatesKey(Exception failure) {
+        return String.valueOf(failure.getMessage()).contains("FOREIGN KEY constraint failed");
+    }
+
+    private Result resultOf(int count, Optional<Exception> failure) {
         return new Result(
                 failure.isEmpty() ? count : 0,
                 failure.map(cause -> "version " + (firstVersion + current) + " of the schema fails at " + statement
@@ -131,27 +175,36 @@ final class Migration {
         return sql.sets("foreign_keys") && !sql.switchesOn();
     }
 
-    private Optional<Exception> attempt(int count, boolean enforcesKeys) throws SQLException {
-        Optional<Exception> failure = writer.refusalOf(runAll(count, enforcesKeys), () -> runAll(count, enforcesKeys));
+    private Optional<Exception> attempt(int count, Keys keys) throws SQLException {
+        Optional<Exception> failure = writer.refusalOf(runAll(count, keys), () -> runAll(count, keys));
         if (failure.isPresent()) {
             return failure;
         }
         current = count - 1;
         statement = "its end";
-        return enforcesKeys ? writer.violatedKey() : checkKeys(link);
+        return switch (keys) {
+            case IMMEDIATE, DEFERRED -> {
+                Optional<Exception> violation = writer.violatedKey();
+                // Only the full check can name the row.
+                yield violation.isEmpty() ? violation : checkKeys(link).or(() -> violation);
+            }
+            case OFF -> checkKeys(link);
+            case IGNORED -> Optional.empty();
+        };
     }
 
     /** Returns the session of the statement that has failed, or one without a failure. */
-    private CommandSession runAll(int count, boolean enforcesKeys) throws SQLException {
+    private CommandSession runAll(int count, Keys mode) throws SQLException {
+        boolean enforcesKeys = mode == Keys.IMMEDIATE || mode == Keys.DEFERRED;
         writer.begin(enforcesKeys);
         needsKeysOff = false;
-        boolean defersAll = !enforcesKeys || !writer.follows(Rule.IMMEDIATE_KEYS);
+        boolean defersAll = mode != Keys.IMMEDIATE;
         link.run("PRAGMA defer_foreign_keys = " + defersAll);
         Budget.Limits limits = limits();
         for (current = 0; current < count; current++) {
             writer.clearCounters(false);
             DeferredKeys keys = defersAll ? null : new DeferredKeys(writer);
-            MissedActions missed = enforcesKeys ? null : new MissedActions(link);
+            MissedActions missed = mode == Keys.OFF ? new MissedActions(link) : null;
             try {
                 for (Sql sql : Sql.all(texts.get(current))) {
                     needsKeysOff = enforcesKeys && needsKeysOff(sql);
@@ -213,7 +266,7 @@ final class Migration {
         boolean isSkipped = SKIPPED.contains(sql.verb()) || SKIPPED_PRAGMAS.contains(pragma);
         try {
             if (isSkipped && writer.follows(Rule.PARSED_STATEMENTS)) {
-                sql.parse(link);
+                sql.parse(link, writer.format);
             }
             if (keys != null && sql.text().equals(END_OF_VERSION)) {
                 keys.check();
@@ -242,13 +295,15 @@ final class Migration {
 
     /** Returns the first violation of a foreign key in a database. */
     static Optional<Exception> checkKeys(Link link) throws SQLException {
-        for (Catalog.Table table : new Catalog(link).tables()) {
+        Catalog catalog = new Catalog(link);
+        for (Catalog.Table table : catalog.tables()) {
             try (PreparedStatement check = link.connection.prepareStatement(
                     "PRAGMA main.foreign_key_check(" + Sql.quoted(table.name()) + ")")) {
                 ResultSet row = check.executeQuery();
                 if (row.next()) {
                     return Optional.of(new SQLException("FOREIGN KEY constraint failed: the row " + row.getString(2)
-                            + " of " + table.name() + " refers to no row of " + row.getString(3)));
+                            + " of " + table.name() + " refers to no row of " + row.getString(3)
+                            + (catalog.named(row.getString(3)).isEmpty() ? ", which does not exist" : "")));
                 }
             } catch (SQLException e) {
                 if (e.getErrorCode() != Codes.SQLITE_ERROR) {

@@ -18,11 +18,13 @@ final class Readers {
 
         private final Statements statements;
         private long schemaVersion = -1;
+        private int format = Rule.NEWEST_FORMAT;
         private volatile boolean isInterrupted;
 
-        private Reader(Link link) {
+        private Reader(Link link) throws SQLException {
             this.link = link;
-            this.statements = new Statements(link, sql -> Judge.ofQuery(sql, link));
+            this.statements = new Statements(link, sql -> Judge.ofQuery(sql, link, format));
+            Builtins.replace(link);
         }
 
         private void begin() throws SQLException {
@@ -37,7 +39,12 @@ final class Readers {
             }
         }
 
-        <T> T query(SqliteStateMachine.Query<T> query, BooleanSupplier isOver) throws SQLException {
+        /** Runs a query that may call the functions of a format. */
+        <T> T query(SqliteStateMachine.Query<T> query, int ofRules, BooleanSupplier isOver) throws SQLException {
+            if (ofRules != format) {
+                format = ofRules;
+                statements.clear();
+            }
             return QuerySession.run(query, link, statements, () -> isInterrupted || isOver.getAsBoolean());
         }
 

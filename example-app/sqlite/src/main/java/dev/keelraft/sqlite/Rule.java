@@ -24,15 +24,27 @@ enum Rule {
     /** A statement has only the generated key of its last execution, and none after a batch. */
     OWN_KEYS(6),
     /** A snapshot can leave out the free pages. */
-    SPARSE_SNAPSHOTS(6);
+    SPARSE_SNAPSHOTS(6),
+    /** {@link Builtins#replace} makes the driver's functions safe, so only harmful calls are refused. */
+    SAFE_FUNCTIONS(7),
+    /** See {@link LocaleValues}. */
+    HIDDEN_LOCALES(7),
+    /** A mistake in a statement that is not executed counts only if it may hide another statement. */
+    HARMLESS_MISTAKES(7),
+    /** A version may violate foreign keys until its end, unless it then loses {@link References}. */
+    LATE_KEYS(7);
 
     /** The format that has all rules. A store without a host follows it. */
-    static final int NEWEST_FORMAT = ReplicatedState.HISTORY_FORMAT;
+    static final int NEWEST_FORMAT = ReplicatedState.SQL_FORMAT;
 
     private final int firstFormat;
 
     Rule(int firstFormat) {
         this.firstFormat = firstFormat;
+    }
+
+    int firstFormat() {
+        return firstFormat;
     }
 
     boolean holdsIn(int format) {

@@ -19,6 +19,7 @@ final class Schema {
     private final List<String> texts;
     private final long[] fingerprints;
     private final int oldVersions;
+    private int newestFormat = Rule.NEWEST_FORMAT;
     private boolean needsTimeAtFirst;
     private boolean needsKeysOffAtFirst;
 
@@ -35,11 +36,13 @@ final class Schema {
         try (Link memory = Link.inMemory()) {
             refusal = run(memory, Rule.NEWEST_FORMAT);
         }
-        if (refusal.isPresent()) {
+        Optional<String> failure = refusal;
+        while (failure.isPresent() && newestFormat > TimedEntry.FORMAT) {
             try (Link memory = Link.inMemory()) {
-                createIn(memory);
+                failure = run(memory, --newestFormat);
             }
         }
+        requireValid(failure);
     }
 
     /** Throws an {@link IllegalArgumentException} if the SQL fails on an empty database. */
@@ -66,13 +69,16 @@ final class Schema {
 
     /** Runs all versions on an empty database, under the newest rules that accept them. */
     void createIn(Link memory) throws SQLException {
-        Optional<String> failure = run(memory, newestFormat());
+        requireValid(run(memory, newestFormat));
+    }
+
+    private static void requireValid(Optional<String> failure) {
         if (failure.isPresent()) {
             throw new IllegalArgumentException("invalid SQL: " + failure.get());
         }
     }
 
-    /* Under earlier rules, a version that release 0.4.0 has accepted may have run, and passes. */
+    /* Under the oldest rules, a version that release 0.4.0 has accepted may have run, and passes. */
     private Optional<String> run(Link memory, int format) throws SQLException {
         memory.run(StoreFile.TABLES);
         Writer writer = new Writer(memory, format, Budget.Limits.COMMAND, () -> 0);
@@ -81,11 +87,11 @@ final class Schema {
             Optional<String> failure = Migration.run(writer, version, between(version - 1, version))
                     .failure();
             if (failure.isPresent()) {
-                return format < Rule.NEWEST_FORMAT && isOld(version) ? Optional.empty() : failure;
+                return format == TimedEntry.FORMAT && isOld(version) ? Optional.empty() : failure;
             }
             needsTimeAtFirst |= version == 1 && writer.functions.hasUsedTime();
             needsKeysOffAtFirst |= version == 1
-                    && format == Rule.NEWEST_FORMAT
+                    && Rule.NEW_FIRST_VERSION.holdsIn(format)
                     && memory.texts("PRAGMA foreign_keys").contains("0");
             memory.run("COMMIT; BEGIN");
         }
@@ -118,7 +124,7 @@ final class Schema {
 
     /** Returns the newest format whose rules accept all versions. */
     int newestFormat() {
-        return refusal.isEmpty() ? Rule.NEWEST_FORMAT : TimedEntry.FORMAT;
+        return newestFormat;
     }
 
     /** Returns the hash of the SQL up to a version. Comments and spaces do not count. */

@@ -83,12 +83,14 @@ record Sql(String text, List<Sql.Token> tokens) {
     }
 
     /** Lets SQLite parse a statement that it will not execute. A PRAGMA acts when it is parsed, so it loses its name. */
-    void parse(Link link) throws SQLException {
+    void parse(Link link, int format) throws SQLException {
         Token name = at(at(2).is(".") ? 3 : 1);
         String harmless = at(0).is("PRAGMA")
                 ? text.substring(0, name.offset) + " keel_nothing " + text.substring(name.offset + name.text.length())
                 : text;
-        link.connection.prepareStatement(harmless).close();
+        if (!Rule.HARMLESS_MISTAKES.holdsIn(format) || mayHideStatement()) {
+            link.connection.prepareStatement(harmless).close();
+        }
         if (at(0).is("VACUUM") && tokens.stream().anyMatch(token -> token.is("INTO"))) {
             throw new SQLException("VACUUM INTO is not allowed: keel-sqlite manages the files. Take a backup instead");
         }
@@ -96,6 +98,13 @@ record Sql(String text, List<Sql.Token> tokens) {
                 && !at(tokens.indexOf(name) + 2).name().matches("on|true|yes|1|off|false|no|0")) {
             throw new SQLException("this value of PRAGMA " + pragma() + " is not allowed: write ON or OFF");
         }
+    }
+
+    /* A missing semicolon hides the next statement, and a missing quote hides semicolons. */
+    private boolean mayHideStatement() {
+        String verbs = "(?i)ALTER|CREATE|DELETE|DROP|INSERT|PRAGMA|REINDEX|RELEASE|REPLACE|ROLLBACK|SAVEPOINT|UPDATE";
+        return at(0).is("QUERY")
+                || tokens.stream().skip(1).anyMatch(token -> token.text.matches(verbs) || token.text.contains(";"));
     }
 
     /** Hashes the statement without its comments and spaces. */

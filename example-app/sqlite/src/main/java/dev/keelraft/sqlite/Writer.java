@@ -46,8 +46,8 @@ final class Writer {
     final Statements statements;
     final LocalFunctions functions;
     final Budget.Limits limits;
+    final int format;
 
-    private final int format;
     private final LongSupplier logBytes;
     private @Nullable Judge judge;
     private @Nullable CommandSession session;
@@ -69,6 +69,9 @@ final class Writer {
         this.logBytes = logBytes;
         this.statements = new Statements(link, this::judge);
         this.functions = new LocalFunctions(link, follows(Rule.BOUNDED_VALUES), this::spendCall);
+        if (follows(Rule.SAFE_FUNCTIONS)) {
+            Builtins.replace(link);
+        }
         link.stopQueryingKeys();
 
         link.connection.setLimit(SQLiteLimits.SQLITE_LIMIT_LENGTH, MAX_VALUE_BYTES);

@@ -11,7 +11,8 @@
  *   a query       Hooks > Readers > QuerySession > the user's code
  *   a migration   Schema > Plan, through the log > Database > Migration > Facts
  *   the files     StoreFile commits and syncs, Pages are the snapshots, and RowDigest compares the members
- *   the rules     Rule lists what has changed since the gate, and Builtins the native code that SQL may call
+ *   the rules     Rule lists what has changed since the gate, and Builtins the native code that SQL may call.
+ *                 TextFunction and Statistic replace the native code that can crash
  *   release 0.4.0 OldCommands, OldGuard, OldRules and Dump serve a group until its gate
  */
 @NullMarked

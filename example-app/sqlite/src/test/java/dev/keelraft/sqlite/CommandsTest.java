@@ -48,7 +48,7 @@ class CommandsTest extends Stores {
             INSERT INTO days (day) VALUES (trim(' now')) -> non-deterministic use of date()
             INSERT INTO days (day) VALUES (length(?)) <- now -> changed 1
             SELECT padl(7, 3), replicate('ab', 2), rightstr(NULL, 1) -> 7|abab|null
-            SELECT rightstr('abc', -2000000000) -> use substr
+            SELECT rightstr('abc', -2000000000) -> negative length
             SELECT replicate('ab', 2147483648) -> use printf
             SELECT fts5_source_id() -> would differ
             INSERT INTO days VALUES ('n' || 'ow', 1) -> non-deterministic use of date()

@@ -68,6 +68,48 @@ class MigrationTest extends Stores {
     }
 
     @Test
+    void the_advice_for_a_version_that_renames_the_old_table_first_works() throws IOException {
+        String rebuild = """
+                ALTER TABLE customers RENAME TO old; CREATE TABLE customers (id INTEGER PRIMARY KEY, name NOT NULL);
+                INSERT INTO customers SELECT * FROM old; DROP TABLE old""";
+        String advice = "PRAGMA legacy_alter_table = ON";
+        assertThat(shop(rebuild).raise(2).orElseThrow()).contains(advice).doesNotContain("defer_foreign_keys");
+
+        Store store = shop(advice + "; " + rebuild);
+        assertThat(store.raise(2)).isEmpty();
+        store.run("DELETE FROM customers WHERE id = 1");
+        assertThat(store.ask("SELECT * FROM orders")).isEqualTo("2");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            CASCADE     | DELETE FROM pin          | migrated
+            SET NULL    | DELETE FROM pin          | migrated
+            SET DEFAULT | DELETE FROM pin          | migrated
+            CASCADE     | INSERT INTO p VALUES (1) | detach rows of c
+            SET NULL    | INSERT INTO p VALUES (1) | detach rows of c
+            SET DEFAULT | INSERT INTO p VALUES (1) | detach rows of c
+            CASCADE     | SELECT 1                 | of pin refers to no row
+            """)
+    void a_version_among_others_may_correct_a_key_later_unless_an_action_loses_rows(
+            String action, String later, String outcome) throws IOException {
+        Store store = open(
+                """
+                CREATE TABLE p (id INTEGER PRIMARY KEY); CREATE TABLE pin (p REFERENCES p);
+                CREATE TABLE grandchild (c REFERENCES c ON DELETE CASCADE);
+                CREATE TABLE c (id INTEGER PRIMARY KEY, p DEFAULT 2 REFERENCES p ON DELETE\s""" + action + ")",
+                "INSERT INTO grandchild SELECT id FROM c",
+                "DELETE FROM p WHERE id = 1; " + later,
+                "CREATE TABLE t (a)");
+        store.run("INSERT INTO p VALUES (1), (2)");
+        store.run("INSERT INTO pin VALUES (1)");
+        store.run("INSERT INTO c VALUES (1, 1)");
+
+        assertThat(store.raise(4).orElse("migrated")).contains(outcome);
+        assertThat(store.version()).isEqualTo(outcome.equals("migrated") ? 4 : 2);
+    }
+
+    @Test
     void code_with_other_sql_neither_opens_a_store_nor_takes_its_snapshot_or_plan() throws IOException {
         String edited = SHOP.replace("name", "name UNIQUE");
         Store store = shop("DELETE FROM orders");

@@ -217,6 +217,14 @@ final class Replicas implements AutoCloseable {
         if (REASON.matcher(failure).find()) {
             return;
         }
+        // A version may also violate a key until its end.
+        boolean succeeds = migratePlain(sql, script)
+                || (failure.isEmpty()
+                        && migratePlain(sql, script.replaceFirst("BEGIN;", "$0 PRAGMA defer_foreign_keys = ON;")));
+        assertThat(failure.isEmpty()).as("%s gives %s", sql, failure).isEqualTo(succeeds);
+    }
+
+    private boolean migratePlain(String sql, String script) throws SQLException {
         boolean succeeds;
         try {
             inPlain("PRAGMA writable_schema = RESET; REPLACE INTO zero VALUES (0); DELETE FROM zero WHERE 0; "
@@ -230,7 +238,7 @@ final class Replicas implements AutoCloseable {
             succeeds = false;
             inPlain("ROLLBACK");
         }
-        assertThat(failure.isEmpty()).as("%s gives %s", sql, failure).isEqualTo(succeeds);
+        return succeeds;
     }
 
     /** Compares the digests, and all rows with those of plain SQLite. */

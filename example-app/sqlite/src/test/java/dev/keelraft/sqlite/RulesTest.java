@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.keelraft.host.internal.state.StoreHooks;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.sql.PreparedStatement;
@@ -65,11 +66,66 @@ class RulesTest extends Stores {
         check("", store -> store.run(sql), before, after);
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiterString = " -> ", quoteCharacter = '~', textBlock = """
+            SELECT 'found', * FROM usual -> found|1
+            SELECT rightstr('abc', id), strfilter('a12', id), padl(1, id) FROM roles -> c|1|1,bc|2| 1
+            SELECT 'is', mode(column1) FROM (VALUES (1), (2.5), (2.5)) -> is|2.5
+            SELECT rightstr('abc', -id) FROM roles -> negative length -1
+            SELECT padc('a', id << 32) FROM roles -> a result of over
+            SELECT strfilter('aaa', x'61808080') -> invalid UTF-8
+            """)
+    void format_7_refuses_only_the_harmful_calls_of_a_function(String sql, String result) throws IOException {
+        Store store = filled(6, "");
+        assertThat(store.run(sql)).contains("is not allowed").doesNotContain(result);
+        store.hooks.useFormat(7);
+        assertThat(store.run(sql)).contains(result);
+    }
+
     @Test
-    void a_query_calls_only_listed_functions_in_any_format() throws IOException {
-        Store store = filled(5, "");
-        assertThatThrownBy(() -> store.ask("SELECT * FROM usual")).hasMessageContaining("mode is not allowed");
+    void a_read_has_the_safe_functions_at_once_and_the_query_of_a_wrapper_with_the_format() throws IOException {
+        Store store = filled(6, "");
+        String sql = "SELECT * FROM usual";
+        try (StoreHooks.View view = store.hooks.view()) {
+            assertThat(view.run(() -> store.ask(sql), Link.NEVER)).isEqualTo("1");
+        }
+        store.save();
+        assertThatThrownBy(() -> store.ask(sql)).hasMessageContaining("mode is not allowed");
+        store.hooks.useFormat(7);
+        assertThat(store.ask(sql)).isEqualTo("1");
         assertThat(store.ask("SELECT typeof(random())")).isEqualTo("integer");
+        assertThatThrownBy(() -> store.ask("SELECT fts3_tokenizer('simple')")).hasMessageContaining("is not allowed");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiterString = " -> ", quoteCharacter = '~', textBlock = """
+            BEGIN WORK; DELETE FROM rights; COMMIT WORK; ANALYZE nothing_here; PRAGMA journal_mode = DELETE -> migrated
+            BEGIN TRANSACTION DELETE FROM rights; COMMIT -> syntax error
+            PRAGMA journal_mode = 'wal; DELETE FROM rights -> unrecognized token
+            CREATE VIRTUAL TABLE f USING fts4(a); INSERT INTO f VALUES (1); SELECT optimize(f) FROM f LIMIT 1 -> migrated
+            CREATE VIRTUAL TABLE f USING fts4(a); CREATE TABLE t AS SELECT optimize(f) FROM f -> optimize is not allowed
+            DELETE FROM roles; DELETE FROM users; DELETE FROM guests; DELETE FROM rights -> migrated
+            DELETE FROM roles WHERE id = 2; DELETE FROM guests -> migrated
+            DELETE FROM rights; REPLACE INTO roles VALUES (1) -> migrated
+            UPDATE roles SET id = 7 WHERE id = 1; UPDATE users SET role = 7; UPDATE rights SET role = 7 -> migrated
+            PRAGMA foreign_keys = ON; UPDATE users SET role = 7; COMMIT; INSERT INTO roles VALUES (7) -> migrated
+            PRAGMA foreign_keys = ON; UPDATE users SET role = 7; DROP TABLE roles; CREATE TABLE roles (id PRIMARY KEY); INSERT INTO roles VALUES (1), (2), (7) -> migrated
+            REPLACE INTO roles VALUES (1) -> detach rows of rights
+            DELETE FROM roles WHERE id = 2; UPDATE guests SET role = 1; UPDATE rights SET role = 1 -> detach rows of rights
+            DELETE FROM roles; DELETE FROM guests; INSERT INTO roles VALUES (1) -> detach rows of rights
+            """)
+    void format_7_runs_a_migration_as_format_5_does_unless_that_does_harm(String sql, String result)
+            throws IOException {
+        Store old = filled(5, sql);
+        assertThat(old.raise(2)).isEmpty();
+        Store store = filled(6, sql);
+        long before = store.digest();
+        assertThat(store.raise(2)).isPresent();
+
+        store.hooks.useFormat(7);
+
+        assertThat(store.raise(2).orElse("migrated")).contains(result);
+        assertThat(store.digest()).isEqualTo(result.equals("migrated") ? old.digest() : before);
     }
 
     @ParameterizedTest
@@ -223,9 +279,11 @@ class RulesTest extends Stores {
                 .isEqualTo("0");
     }
 
-    @Test
-    void a_group_installs_snapshots_although_its_present_rules_refuse_its_first_version() throws IOException {
-        List<String> schema = List.of(SCHEMA + "; BEGIN nonsense; INSERT INTO roles VALUES (7)");
+    @ParameterizedTest
+    @ValueSource(strings = {"BEGIN nonsense", "BEGIN DROP TABLE late"})
+    void a_group_installs_snapshots_although_its_present_rules_refuse_its_first_version(String begin)
+            throws IOException {
+        List<String> schema = List.of(SCHEMA + "; " + begin + "; INSERT INTO roles VALUES (7)");
         try (Store old = new Store(root.resolve("old"), 5, schema);
                 Store added = new Store(root.resolve("added"), 6, schema)) {
             added.restore(new ByteArrayInputStream(old.bytes()));

@@ -60,7 +60,7 @@ class RunbooksTest {
                         .close())
                 .hasStackTraceContaining("'localtime' would differ");
         try (RaftNode<Scripted> node = start("node", at -> new Scripted(at, "CREATE TABLE t (a, b)"))) {
-            assertThat(run(node, "SELECT mode(a) FROM t")).contains("mode is not allowed");
+            assertThat(run(node, "SELECT rightstr(1, -1)")).contains("negative length");
         }
     }
 

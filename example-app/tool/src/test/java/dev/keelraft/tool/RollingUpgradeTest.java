@@ -163,10 +163,8 @@ class RollingUpgradeTest {
             customers.pause();
             long cluster = restore(Call::of, backup, inBackup);
 
-            if (release == Release.V0_5_0) {
-                // The restored group has no old member, so it begins the new format.
-                Await.that("the new format", () -> set.output(0).contains("all members read format 6"));
-            }
+            // The restored group has no old member, so it begins the new format.
+            Await.that("the new format", () -> set.output(0).contains("all members read format 7"));
             try (SqlClient client = new SqlClient(cluster, List.of(set.forClients(0)))) {
                 client.execute(NOTE + "CURRENT_TIMESTAMP").join();
                 inBackup = client.select(SqlClient.EVERYTHING).join();
@@ -174,6 +172,32 @@ class RollingUpgradeTest {
             // A backup job keeps its old tool.
             releasedTool.run("backup", backup, "--at", set.forOperators(0)).succeeded();
             restore(releasedTool, backup, inBackup);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"V0_5_0", "V0_6_0"})
+    void the_new_rules_begin_under_load_when_the_last_node_is_upgraded(Release release) throws IOException {
+        String withMode = NOTE + "mode(1)";
+        startMissingPods(release, 3);
+        try (Customers customers = startCustomers();
+                SqlClient client = new SqlClient(set, 0, 1, 2)) {
+            client.awaitNewRules();
+            for (int pod = 0; pod < PODS; pod++) {
+                assertThat(client.execute(withMode).join().startsWith("error")).isEqualTo(release == Release.V0_6_0);
+                SqlClient.selectEverywhere(set, "SELECT * FROM notes");
+                set.end(pod, false);
+                startMissingPods(NEW, 3);
+                checkStore(pod, customers);
+            }
+            Await.value(
+                    "the rules of format 7",
+                    Duration.ofMillis(200),
+                    () -> Optional.of(client.execute("SELECT padl(1, 0 + 1)").join())
+                            .filter("1"::equals));
+            assertThat(client.execute(withMode).join()).isEmpty();
+            customers.awaitSome();
+            checkRules(NEW, customers);
         }
     }
 

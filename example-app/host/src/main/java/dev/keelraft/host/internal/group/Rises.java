@@ -7,7 +7,6 @@ import dev.keelraft.host.internal.protocol.Report;
 import dev.keelraft.host.internal.state.AppliedState;
 import dev.keelraft.host.internal.state.PlannedRise;
 import dev.keelraft.host.internal.state.Proposal;
-import dev.keelraft.host.internal.state.ReplicatedState;
 import dev.keelraft.host.internal.state.StoreHooks;
 import dev.keelraft.host.internal.state.TimedEntry;
 import java.util.Collections;
@@ -91,8 +90,7 @@ final class Rises {
                         + " have an earlier release of Keel, hold new formats back, or do not answer");
             }
             if (isFree()) {
-                int format = agreeToNewest(reports) ? ReplicatedState.HISTORY_FORMAT : TimedEntry.FORMAT;
-                propose(Formats.announceRise(format, context, view));
+                propose(Formats.announceRise(agreedFormat(reports), context, view));
             }
             return Optional.empty();
         }
@@ -118,10 +116,10 @@ final class Rises {
                 return obstacle;
             }
         }
-        if (applied.format() == TimedEntry.FORMAT && agreeToNewest(reports)) {
+        if (applied.format() >= TimedEntry.FORMAT && applied.format() < agreedFormat(reports)) {
             // A migration that arrives together with a release gets the rules of that release.
             if (isFree()) {
-                propose(Formats.announceRise(ReplicatedState.HISTORY_FORMAT, context, view));
+                propose(Formats.announceRise(agreedFormat(reports), context, view));
             }
             return Optional.empty();
         }
@@ -146,10 +144,14 @@ final class Rises {
     }
 
     /* Except in a new cluster, a silent member may be one that a rolling upgrade has not reached. */
-    private boolean agreeToNewest(Map<Long, Report> reports) {
-        return !context.host().holdsFormatsBack()
-                && (beginsCluster() || others(id -> !reports.containsKey(id)).isEmpty())
-                && reports.values().stream().allMatch(report -> report.agreesToFormat(ReplicatedState.HISTORY_FORMAT));
+    private int agreedFormat(Map<Long, Report> reports) {
+        boolean areKnown =
+                beginsCluster() || others(id -> !reports.containsKey(id)).isEmpty();
+        int own =
+                areKnown && !context.host().holdsFormatsBack() ? applied.state().newestFormat() : TimedEntry.FORMAT;
+        return reports.values().stream()
+                .mapToInt(report -> report.holdsFormatsBack() ? TimedEntry.FORMAT : report.highestFormat())
+                .reduce(own, Math::min);
     }
 
     private Optional<Long> fingerprintOf(long member, int version, Map<Long, Report> reports) {

@@ -27,7 +27,7 @@ public record Report(
         List<Long> fingerprints)
         implements HostMessage {
     /** The highest format of entries that this release reads: see {@code kernel/docs/release.md}. */
-    public static final int HIGHEST_FORMAT = 6;
+    public static final int HIGHEST_FORMAT = 7;
 
     /** Whether the member can serve the group. */
     public enum Condition {

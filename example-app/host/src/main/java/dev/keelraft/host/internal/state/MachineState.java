@@ -377,6 +377,11 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
     }
 
     @Override
+    public final int newestFormat() {
+        return hooks == null && wrapped.isEmpty() ? HISTORY_FORMAT : SQL_FORMAT;
+    }
+
+    @Override
     public final boolean needsTime() {
         return time.isNeeded();
     }

@@ -35,6 +35,9 @@ public interface ReplicatedState {
     /** The format of release 0.6.0, from which snapshots and stores have the {@link MemberHistory}. */
     int HISTORY_FORMAT = 6;
 
+    /** The format of release 0.7.0, which only changes the rules of keel-sqlite. */
+    int SQL_FORMAT = 7;
+
     /** The two ways in which a member can send the state. */
     interface Sender {
         /** Sends the snapshot that the log refers to. */
@@ -93,6 +96,11 @@ public interface ReplicatedState {
     /** Runs a query on the last commit of a state with {@link #hooks}, concurrently with commands. Any thread. */
     default <T> T query(Query<T> query, BooleanSupplier isOver) throws RequestFailedException {
         throw new UnsupportedOperationException();
+    }
+
+    /** Returns the highest format that this state has a use for. */
+    default int newestFormat() {
+        return HISTORY_FORMAT;
     }
 
     /** Returns whether entries should have the time of their proposer. Any thread. */

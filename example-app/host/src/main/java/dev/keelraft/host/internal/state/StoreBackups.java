@@ -31,7 +31,7 @@ public final class StoreBackups {
                 empty.clients(),
                 empty.members(),
                 version,
-                ReplicatedState.HISTORY_FORMAT,
+                ReplicatedState.SQL_FORMAT,
                 0,
                 MemberHistory.NONE,
                 Optional.empty());
