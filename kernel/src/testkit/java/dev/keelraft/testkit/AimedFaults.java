@@ -286,7 +286,7 @@ final class AimedFaults {
             for (int i = 0; i < 2 * cluster.setup().clients(); i++) {
                 later(
                         dice.between(0, timeouts(1)),
-                        () -> member.call(host -> host.query(Registers.question(1), false, Host.Reply.IGNORED)));
+                        () -> cluster.serviceChecker().query(member, 1, false, Host.Reply.IGNORED));
             }
         };
     }

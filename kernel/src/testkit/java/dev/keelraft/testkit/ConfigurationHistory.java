@@ -106,7 +106,8 @@ final class ConfigurationHistory {
                 throw new Violation(
                         Rule.MEMBERSHIP,
                         "after index " + index + " node " + member.id() + " has the members " + members
-                                + ", but other nodes have " + before);
+                                + ", but other nodes have " + before,
+                        Duty.SAME_CHANGES);
             }
             return;
         }
@@ -125,7 +126,7 @@ final class ConfigurationHistory {
         }
     }
 
-    private static boolean sameMembers(ConfState one, ConfState other) {
+    static boolean sameMembers(ConfState one, ConfState other) {
         return one.voters().equals(other.voters())
                 && one.votersOutgoing().equals(other.votersOutgoing())
                 && one.learners().equals(other.learners())

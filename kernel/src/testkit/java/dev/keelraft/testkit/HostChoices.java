@@ -10,7 +10,8 @@ import java.util.List;
  *     enough applied entries
  * @param snapshotMillis how long the host writes the file of a snapshot; it continues to apply entries meanwhile
  * @param keptIntervals how many {@link Site#snapshotEntries()} the log keeps at most before the applied index, even if
- *     a member still needs more; {@link #NO_LIMIT} for a host that only compacts up to {@code safeCompactIndex()}
+ *     a member still needs more; {@link #NO_LIMIT} for a host that only compacts up to {@code safeCompactIndex()}.
+ *     Small limits test the kernel; a real host needs a limit in bytes
  * @param compactsBetweenSnapshots whether the host also compacts its log whenever {@code safeCompactIndex()} has grown,
  *     up to the newest snapshot
  * @param batchMillis how long the host collects messages, ticks and calls before it handles the next Ready

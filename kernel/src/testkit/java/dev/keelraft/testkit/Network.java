@@ -45,6 +45,8 @@ final class Network {
 
     private int slowMillis;
 
+    private int snapshotMillis;
+
     /** The active cuts, by number. */
     private final Map<Integer, Cut> cuts = new HashMap<>();
 
@@ -102,6 +104,11 @@ final class Network {
     void keepSlow(long member, int millis) {
         slowMember = member;
         slowMillis = millis;
+    }
+
+    /** Lets each snapshot travel for a time, on a connection of its own. */
+    void slowSnapshots(int millis) {
+        snapshotMillis = millis;
     }
 
     void cut(Cut cut, long millis) {
@@ -182,6 +189,10 @@ final class Network {
             cluster.trace().lost(message, cluster.trace().leaves(message, 0));
             cluster.snapshotChecker().ends(message, true);
             reportSnapshot(message, false);
+            return;
+        }
+        if (snapshotMillis > 0 && message.type() == MessageType.INSTALL_SNAPSHOT) {
+            arriveIn(snapshotMillis, message);
             return;
         }
         Link link = links.computeIfAbsent(message.from(), from -> new HashMap<>())

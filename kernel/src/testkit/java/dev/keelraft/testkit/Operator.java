@@ -349,7 +349,7 @@ final class Operator {
 
     private void askForRead(SimulatedMember member) {
         if (!member.isPaused() && member.isLeader()) {
-            member.call(host -> host.query(Registers.question(1), member.promiseTicks() > 0, Host.Reply.IGNORED));
+            cluster.serviceChecker().query(member, 1, member.promiseTicks() > 0, Host.Reply.IGNORED);
         }
     }
 

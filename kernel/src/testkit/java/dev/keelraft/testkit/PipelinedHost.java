@@ -51,13 +51,20 @@ public final class PipelinedHost extends HostLoop {
             return;
         }
         applying = true;
-        site.later(site.applyMillis(), () -> {
-            Ready ready = toApply.remove();
-            apply(ready.committedEntries());
-            node.applied(ready);
-            applying = false;
-            applyNext();
-            pump();
-        });
+        long millis = site.applyMillis();
+        if (millis == 0) {
+            applyFirst();
+        } else {
+            site.later(millis, this::applyFirst);
+        }
+    }
+
+    private void applyFirst() {
+        Ready ready = toApply.remove();
+        apply(ready.committedEntries());
+        node.applied(ready);
+        applying = false;
+        applyNext();
+        pump();
     }
 }

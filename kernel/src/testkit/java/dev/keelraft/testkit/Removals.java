@@ -56,6 +56,11 @@ final class Removals {
         spared = id;
     }
 
+    /** Returns whether a member has applied a configuration without itself. */
+    boolean isKnownTo(SimulatedMember member) {
+        return !Members.names(cluster.safetyChecker().progress(member).known().get(0), member.id());
+    }
+
     /** Returns whether a removed member still runs. */
     boolean runsOn(SimulatedMember member) {
         return cluster.safetyChecker().configurations().wasMember(member.id());

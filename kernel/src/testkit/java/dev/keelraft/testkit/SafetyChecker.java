@@ -65,6 +65,7 @@ final class SafetyChecker {
 
         private long committed;
         private long applied;
+        private long restored;
         private ConfState members = ConfState.EMPTY;
 
         /** The previous configuration: an entry that was committed under it may be observed only now. */
@@ -82,6 +83,11 @@ final class SafetyChecker {
         private long closedAt = Long.MAX_VALUE;
 
         private long closedTerm;
+
+        /** Returns the index of the last snapshot that the member has restored, or 0. */
+        long restored() {
+            return restored;
+        }
 
         long applied() {
             return applied;
@@ -479,7 +485,8 @@ final class SafetyChecker {
             if (entry.index() > decided.size()) {
                 throw new Violation(
                         Rule.STATE_MACHINE_SAFETY,
-                        "node " + member.id() + " applies " + entry + ", which is not committed");
+                        "node " + member.id() + " applies " + entry + ", which is not committed",
+                        Duty.APPLY_ONLY_COMMITTED);
             }
         }
         of.applied = entry.index();
@@ -489,6 +496,7 @@ final class SafetyChecker {
     void restored(SimulatedMember member, Snapshot snapshot) {
         Progress of = progress(member);
         of.applied = snapshot.index();
+        of.restored = snapshot.index();
         known(of, snapshot.confState());
         configurations.check(member, snapshot);
     }
@@ -510,6 +518,9 @@ final class SafetyChecker {
 
     /** Checks that all snapshots at the same index are equal. */
     void snapshot(Snapshot snapshot) {
+        if (!cluster.serviceChecker().hasRegisters()) {
+            return; // The replay compares these states, whose bytes may have any order.
+        }
         if (snapshot.index() < founders) {
             // The data may list the members. A founder knows them all at once, but one by one after a restart.
             return;
@@ -517,7 +528,9 @@ final class SafetyChecker {
         byte[] known = snapshots.putIfAbsent(snapshot.index(), snapshot.data());
         if (known != null && !Arrays.equals(known, snapshot.data())) {
             throw new Violation(
-                    Rule.STATE_MACHINE_SAFETY, "the state machines of two members differ at index " + snapshot.index());
+                    Rule.STATE_MACHINE_SAFETY,
+                    "the state machines of two members differ at index " + snapshot.index(),
+                    Duty.CAPTURE_AT_INDEX);
         }
     }
 

@@ -43,6 +43,7 @@ final class SimulatedCluster {
     private final AimedFaults aimedFaults;
     private final Rescues rescues;
     private final SlowFollowers slowFollowers;
+    private final ServiceChecker serviceChecker;
     private final Clients clients;
     private long lastId;
     private boolean disksWereExchanged;
@@ -76,6 +77,7 @@ final class SimulatedCluster {
         this.aimedFaults = new AimedFaults(this, aside.fork());
         this.rescues = new Rescues(this, aside.fork());
         this.slowFollowers = new SlowFollowers(this, aside.fork());
+        this.serviceChecker = new ServiceChecker(this, aside.fork());
     }
 
     Host.Factory hosts() {
@@ -108,6 +110,10 @@ final class SimulatedCluster {
 
     SafetyChecker safetyChecker() {
         return safetyChecker;
+    }
+
+    ServiceChecker serviceChecker() {
+        return serviceChecker;
     }
 
     CommitChecker commitChecker() {
@@ -243,8 +249,11 @@ final class SimulatedCluster {
             new AvailabilityChecker(this, dice.fork(), setup.timeoutMillis()).check();
         }
         recover();
-        clients.check();
+        Clients.check(clients.history());
         slowFollowers.checkCatchUp();
+        if (setup.clients() > 0 && memberList().stream().noneMatch(SimulatedMember::hasPlainLoop)) {
+            new HostScenarios(this).run();
+        }
     }
 
     /** Starts all members, and plans the faults and the regular checks. */

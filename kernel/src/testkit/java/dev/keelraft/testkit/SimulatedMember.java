@@ -48,6 +48,9 @@ final class SimulatedMember {
     private boolean removed;
     private boolean stopped;
 
+    /** True if the host has ignored the last request for its status. */
+    private boolean hidesNode;
+
     /** The running process. Callbacks of earlier ones are dropped. */
     private @Nullable SimulatedProcess process;
 
@@ -244,6 +247,7 @@ final class SimulatedMember {
         passesTicks = cluster.setup().variety() != Variety.FIXED && dice.nextBoolean();
         SimulatedProcess starting = new SimulatedProcess(cluster, this, dice, log, config);
         process = starting;
+        hidesNode = false;
         flowChecker = starting.flowChecker();
         cluster.situations().starts(this);
         cluster.aimedFaults().starts(this);
@@ -623,13 +627,32 @@ final class SimulatedMember {
     }
 
     Optional<Status> status() {
+        SimulatedProcess asked = process;
         Host host = host();
-        if (host == null) {
+        if (asked == null || host == null) {
             return Optional.empty();
         }
         AtomicReference<Status> status = new AtomicReference<>();
-        guarded(() -> host.tell(node -> status.set(node.status())));
+        guarded(() -> host.tell(node -> {
+            status.set(node.status());
+            asked.omissions().observe(node, cluster.queue().now());
+        }));
+        hidesNode = status.get() == null;
         return Optional.ofNullable(status.get());
+    }
+
+    /** Returns whether the process runs, but its host no longer calls its node, as after a removal. */
+    boolean hasEndedItself() {
+        return isUp() && hidesNode;
+    }
+
+    Optional<Omissions> omissions() {
+        return Optional.ofNullable(process).map(SimulatedProcess::omissions);
+    }
+
+    /** Returns after how many entries the running process was told to save a snapshot. */
+    int snapshotEntries() {
+        return Objects.requireNonNull(process).toldSnapshotEntries();
     }
 
     /** Returns a number that is the same as before only if nothing has changed since. */

@@ -9,6 +9,7 @@ import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.Snapshot;
+import dev.keelraft.testkit.Violation.Rule;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.function.Consumer;
@@ -26,7 +27,12 @@ final class SimulatedProcess implements Site {
     private final ArrayDeque<Writing> writing = new ArrayDeque<>();
     private final RaftConfig config;
     private final FlowChecker flowChecker;
+    private final Omissions omissions;
     private @Nullable Host host;
+    private boolean hasMachine;
+
+    /** What {@link #snapshotEntries} has returned last. */
+    private int toldSnapshotEntries;
 
     /** The number of writes whose completion the process has not been told yet. */
     private int unfinished;
@@ -41,11 +47,49 @@ final class SimulatedProcess implements Site {
         this.log = log;
         this.config = config;
         this.flowChecker = new FlowChecker(cluster, member, config.maxInflightBytes());
+        this.omissions = new Omissions(cluster.queue().now());
+        this.toldSnapshotEntries = cluster.setup().snapshotEntries();
     }
 
     /** Starts the host, which may throw. */
     void run() {
+        boolean isEmpty = member.expectedLog().written().lastIndex() == 0;
         host = cluster.hosts().start(this);
+        if (hasMachine && !(host instanceof HostLoop)) {
+            member.status().ifPresent(status -> checkStart(status, isEmpty));
+        }
+    }
+
+    private void checkStart(Status status, boolean wasEmpty) {
+        Snapshot stored = member.expectedLog().written().snapshot();
+        long applied = cluster.safetyChecker().progress(member).applied();
+        String starts = "node " + member.id() + " starts with ";
+        if (status.applied() > applied) {
+            throw new Violation(
+                    Rule.STATE_MACHINE_SAFETY,
+                    starts + "the applied index " + status.applied() + ", but its state is that of index " + applied,
+                    Duty.APPLY_ONCE);
+        }
+        if (wasEmpty && founders().isEmpty() && status.lastIndex() > 0) {
+            throw new Violation(Rule.MEMBERSHIP, starts + "a group of its own", Duty.JOIN);
+        }
+        if (applied == stored.index()
+                && status.applied() == applied
+                && applied > cluster.setup().members()
+                && !ConfigurationHistory.sameMembers(status.confState(), stored.confState())) {
+            throw new Violation(
+                    Rule.MEMBERSHIP,
+                    starts + status.confState() + ", but its snapshot has " + stored.confState(),
+                    Duty.RESTART_WITH_STORED_MEMBERS);
+        }
+    }
+
+    Omissions omissions() {
+        return omissions;
+    }
+
+    int toldSnapshotEntries() {
+        return toldSnapshotEntries;
     }
 
     /** Returns the host, or null before it has started. */
@@ -73,7 +117,7 @@ final class SimulatedProcess implements Site {
             if (after.hardState().term() != before.hardState().term()
                     || after.softState().role() != before.softState().role()) {
                 throw new Violation(
-                        Violation.Rule.ELECTION_SAFETY,
+                        Rule.ELECTION_SAFETY,
                         "ready() has changed the term or the role of node " + member.id() + ", from " + before + " to "
                                 + after);
             }
@@ -98,7 +142,8 @@ final class SimulatedProcess implements Site {
 
     @Override
     public StateMachine machine() {
-        return cluster.options().machines().get();
+        hasMachine = true;
+        return cluster.serviceChecker().newMachine(member.id(), () -> !isOver());
     }
 
     @Override
@@ -108,7 +153,8 @@ final class SimulatedProcess implements Site {
 
     @Override
     public int snapshotEntries() {
-        return cluster.snapshotEntries();
+        toldSnapshotEntries = cluster.snapshotEntries();
+        return toldSnapshotEntries;
     }
 
     @Override
@@ -127,6 +173,7 @@ final class SimulatedProcess implements Site {
         if (isOver()) {
             return;
         }
+        omissions.sent(message);
         member.sends(message);
         cluster.safetyChecker().leaves(member, message);
         cluster.situations().leaves(member, message);
@@ -157,6 +204,7 @@ final class SimulatedProcess implements Site {
         if (isOver()) {
             return;
         }
+        omissions.taken(ready);
         boolean empty = ready.hardState().isEmpty()
                 && ready.entries().isEmpty()
                 && ready.snapshot().isNone();
@@ -240,6 +288,7 @@ final class SimulatedProcess implements Site {
     @Override
     public void appends(Ready ready) {
         passPoint();
+        omissions.taken(ready);
         noteAppend(ready);
     }
 
@@ -327,7 +376,7 @@ final class SimulatedProcess implements Site {
         if (!writing.isEmpty()) {
             begin();
         }
-        later(0, () -> {
+        member.resume(this, () -> {
             unfinished--;
             next.then().run();
         });
@@ -358,11 +407,7 @@ final class SimulatedProcess implements Site {
 
     @Override
     public void later(long millis, Runnable then) {
-        if (millis == 0) {
-            member.resume(this, then);
-        } else {
-            cluster.queue().in(millis, () -> member.resume(this, then));
-        }
+        cluster.queue().in(millis, () -> member.resume(this, then));
     }
 
     @Override

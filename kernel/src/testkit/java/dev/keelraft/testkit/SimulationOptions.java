@@ -2,18 +2,23 @@ package dev.keelraft.testkit;
 
 import dev.keelraft.RaftConfig;
 import java.util.EnumSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
 
 /** Settings of a simulation. Immutable: each {@code with} method returns a changed copy. */
 public final class SimulationOptions implements Cloneable {
     private Supplier<Host.Factory> hosts =
             () -> site -> site.config().asyncStorageWrites() ? new PipelinedHost(site) : new SerialHost(site);
     private SimulatedDisk.Factory disks = (member, dice) -> new MemoryDisk();
-    private Supplier<StateMachine> machines = Registers::new;
+    private boolean hasOwnHosts;
+    private Optional<Supplier<StateMachine>> machines = Optional.empty();
+    private Optional<Service> service = Optional.empty();
     private Consumer<RaftConfig.Builder> configure = builder -> {};
     private Function<Dice, HostChoices> choices = HostChoices::draw;
     private Set<Fault.Kind> kinds = EnumSet.allOf(Fault.Kind.class);
@@ -67,7 +72,10 @@ public final class SimulationOptions implements Cloneable {
      * other.
      */
     public SimulationOptions withHostsOfRun(Supplier<Host.Factory> factories) {
-        return with(options -> options.hosts = factories);
+        return with(options -> {
+            options.hosts = factories;
+            options.hasOwnHosts = true;
+        });
     }
 
     /** Tests another log; the default is {@link MemoryDisk}. */
@@ -77,10 +85,55 @@ public final class SimulationOptions implements Cloneable {
 
     /**
      * Tests another state machine, which must understand the commands and questions of {@link Registers}. Each process
-     * gets its own.
+     * gets its own. For a state machine with other commands, use {@link #withService}.
      */
     public SimulationOptions withMachines(Supplier<StateMachine> factory) {
-        return with(options -> options.machines = factory);
+        return with(options -> {
+            options.machines = Optional.of(factory);
+            options.service = Optional.empty();
+        });
+    }
+
+    /**
+     * Tests a state machine with commands of its own. It needs no model: members, restored snapshots, answers and reads must
+     * agree with a replay of the committed log on another instance. A host gets its state machine from {@link Site#machine}.
+     *
+     * <p>Clients may send a command again, as after a timeout. The replay then executes it again too; use an invariant to
+     * test that this does no harm.
+     *
+     * @param machines makes a new, empty state machine. Equal states must give snapshots with the same bytes, in any order
+     * @param commands generates a command of at least one byte, only from the given random numbers
+     * @param queries generates a question for {@link StateMachine#query}. A part of the state that no answer, query or
+     *     snapshot shows is not tested
+     * @since 0.7.0
+     */
+    public SimulationOptions withService(
+            Supplier<? extends StateMachine> machines,
+            Function<RandomGenerator, byte[]> commands,
+            Function<RandomGenerator, byte[]> queries) {
+        return withService(machines, commands, queries, machine -> true);
+    }
+
+    /**
+     * Does the same as {@link #withService(Supplier, Function, Function)}, and checks a rule of the service.
+     *
+     * @param invariant must hold in the empty state, after each command, and after a restore. It may also throw an
+     *     {@code AssertionError}
+     * @since 0.7.0
+     */
+    public <M extends StateMachine> SimulationOptions withService(
+            Supplier<M> machines,
+            Function<RandomGenerator, byte[]> commands,
+            Function<RandomGenerator, byte[]> queries,
+            Predicate<? super M> invariant) {
+        Supplier<Instance> instances = () -> {
+            M machine = Objects.requireNonNull(machines.get(), "the state machine is null");
+            return new Instance(machine, () -> invariant.test(machine));
+        };
+        return with(options -> {
+            options.service = Optional.of(new Service(instances, commands, queries));
+            options.machines = Optional.empty();
+        });
     }
 
     /** Changes the drawn settings of every node. */
@@ -155,7 +208,15 @@ public final class SimulationOptions implements Cloneable {
         return disks;
     }
 
-    Supplier<StateMachine> machines() {
+    boolean hasOwnHosts() {
+        return hasOwnHosts;
+    }
+
+    Optional<Service> service() {
+        return service;
+    }
+
+    Optional<Supplier<StateMachine>> machines() {
         return machines;
     }
 

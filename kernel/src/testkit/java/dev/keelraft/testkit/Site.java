@@ -21,7 +21,10 @@ public interface Site {
     /** Returns the member's log, as earlier processes have left it. */
     HostLog log();
 
-    /** Returns an empty state machine. */
+    /**
+     * Returns an empty state machine. The simulator watches its calls, so use it only through the interface. Report each
+     * applied entry with {@link #applied} before control returns to the simulator.
+     */
     StateMachine machine();
 
     /**
@@ -117,7 +120,7 @@ public interface Site {
      */
     void undone();
 
-    /** Calls back after a time, in milliseconds. */
+    /** Calls back after a time, in milliseconds. With 0, the call comes after the inputs that are already due, as on an executor. */
     void later(long millis, Runnable then);
 
     /** Reports an applied entry. Hosts report entries of all types, in order. */

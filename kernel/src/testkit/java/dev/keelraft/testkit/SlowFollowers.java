@@ -117,7 +117,7 @@ final class SlowFollowers {
             cluster.network().lose(message -> message.to() == follower && message.type() == MessageType.APPEND, millis);
         }
         for (int number = 1; number <= commands; number++) {
-            byte[] command = Registers.command(-KEY, number, KEY, number);
+            byte[] command = cluster.serviceChecker().command(-KEY, number, KEY, number);
             leader.call(host -> host.submit(command, Host.Reply.IGNORED));
         }
         cluster.queue().runUntil(cluster.queue().now() + millis);
@@ -163,7 +163,7 @@ final class SlowFollowers {
             cluster.queue()
                     .in(
                             dice.nextInt(cluster.setup().tickMillis()),
-                            () -> leader.call(host -> host.query(Registers.question(KEY), false, Host.Reply.IGNORED)));
+                            () -> cluster.serviceChecker().query(leader, KEY, false, Host.Reply.IGNORED));
         }
     }
 

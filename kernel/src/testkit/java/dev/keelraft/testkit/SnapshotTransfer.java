@@ -43,7 +43,7 @@ final class SnapshotTransfer {
     void end(boolean arrived) {
         if (!ended) {
             ended = true;
-            process.later(0, () -> {
+            sender.resume(process, () -> {
                 outcome.accept(arrived);
                 awaitReport(0);
             });

@@ -1,9 +1,12 @@
 package dev.keelraft.testkit;
 
-/** The replicated state machine. The simulator comes with {@link Registers}. */
+/** The replicated state machine. The default is {@link Registers}; {@link SimulationOptions#withService} takes your own. */
 public interface StateMachine {
     /**
-     * Executes a command and returns its result. A repeated command returns its first result and has no further effect.
+     * Executes a command and returns its result. A client may repeat a command. {@link Registers} then returns the first
+     * result, and changes nothing.
+     *
+     * @param index the index of the command's entry
      */
     byte[] apply(long index, byte[] command);
 

@@ -7,6 +7,7 @@ public final class Violation extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     private final Rule rule;
+    private boolean namesDuty;
 
     /** The checked rules. */
     public enum Rule {
@@ -19,7 +20,7 @@ public final class Violation extends RuntimeException {
         LOG_MATCHING,
         /** Every leader of a later term has all committed entries. */
         LEADER_COMPLETENESS,
-        /** All members apply the same entry at each index, once and in order. */
+        /** All members apply the same entry at each index, once and in order. Their state machines agree with a replay of the log. */
         STATE_MACHINE_SAFETY,
         /** A committed entry is durable on a majority, and an entry of the leader's own term has committed it. */
         COMMITTED_ON_A_QUORUM,
@@ -39,7 +40,8 @@ public final class Violation extends RuntimeException {
          */
         BOUNDED_FLOW,
         /**
-         * Clients see one register for each key, and each command takes effect once. Reads are answered only by a valid
+         * Clients see one register for each key, and each command takes effect once; the answers of a user's service fit a
+         * replay of the log. Reads are answered only by a valid
          * leader, and see everything that was committed when they were requested.
          */
         LINEARIZABILITY,
@@ -56,12 +58,27 @@ public final class Violation extends RuntimeException {
     }
 
     Violation(Rule rule, String text, Duty duty) {
-        this(rule, text + ". A host must " + duty.text());
+        this(rule, text + ". " + duty.text());
+        namesDuty = true;
     }
 
     Violation(Rule rule, String text, @Nullable Throwable cause) {
         super(rule + ": " + text, cause);
         this.rule = rule;
+    }
+
+    boolean namesDuty() {
+        return namesDuty;
+    }
+
+    /** Returns this violation with its likely cause, before the lines with the members' states. */
+    Violation explained(String explanation) {
+        String text = String.valueOf(getMessage()).substring((rule + ": ").length());
+        int end = text.lines().findFirst().orElse("").length();
+        Violation explained =
+                new Violation(rule, text.substring(0, end) + ". " + explanation + text.substring(end), getCause());
+        explained.setStackTrace(getStackTrace());
+        return explained;
     }
 
     /** Returns the violated rule. */

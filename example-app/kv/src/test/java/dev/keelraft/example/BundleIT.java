@@ -44,6 +44,13 @@ class BundleIT {
     }
 
     @Test
+    void the_commands_of_the_kernels_tutorial_print_what_it_shows() throws Exception {
+        shell.run("mkdir -p wal/testkit/src; cp -R \"$CHECKOUT\"/wal/testkit/src/test wal/testkit/src");
+        assertThat(follow("kernel/docs/tutorial.md"))
+                .contains("put its whole state into a snapshot", "to repeat the run");
+    }
+
+    @Test
     void the_commands_of_the_bank_print_what_its_page_shows() throws Exception {
         build("bank");
         assertThat(follow("example-app/bank/README.md")).contains("enough_money", "NO_ANSWER", "CLEAN");

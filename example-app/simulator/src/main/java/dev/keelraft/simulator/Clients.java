@@ -3,6 +3,7 @@ package dev.keelraft.simulator;
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.RequestFailedException;
 import dev.keelraft.host.RequestFailure;
+import dev.keelraft.testkit.internal.UserBytes;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -81,7 +82,7 @@ final class Clients {
     void executed(byte[] numbered, int count, byte[] answer) {
         Execution first = executions.putIfAbsent(numberOf(numbered), new Execution(count, answer));
         if (numberOf(numbered) != 0 && first != null && first.count != count) {
-            throw new Problem("a command is executed twice", Problem.textOf(commandOf(numbered)));
+            throw new Problem("a command is executed twice", UserBytes.textOf(commandOf(numbered)));
         }
     }
 
@@ -89,7 +90,8 @@ final class Clients {
         answered++;
         Execution execution = executions.get(number);
         if (execution == null || !Arrays.equals(execution.answer, answer)) {
-            run.found(new Problem("a client gets an answer that its command has not given", Problem.textOf(answer)), 0);
+            run.found(
+                    new Problem("a client gets an answer that its command has not given", UserBytes.textOf(answer)), 0);
         }
     }
 

@@ -2,6 +2,7 @@ package dev.keelraft.simulator;
 
 import dev.keelraft.host.DiskStateMachine;
 import dev.keelraft.host.StateMachine;
+import dev.keelraft.testkit.internal.UserBytes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -88,7 +89,7 @@ final class FileChecks<M extends StateMachine> {
 
     private void check(Unhosted<M> store, Path directory, byte[] command) throws IOException {
         M machine = store.machine;
-        String of = "the effect of " + Problem.textOf(command);
+        String of = "the effect of " + UserBytes.textOf(command);
         Service.run("sync", ((DiskStateMachine) machine)::sync);
         Image before = Image.of(directory);
         apply(store, command);

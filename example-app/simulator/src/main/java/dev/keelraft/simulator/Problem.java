@@ -1,8 +1,6 @@
 package dev.keelraft.simulator;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /** A broken rule. */
@@ -47,15 +45,5 @@ final class Problem extends RuntimeException {
 
     boolean breaks(String other) {
         return rule.equals(other);
-    }
-
-    /** Returns a command or an answer as text if it is one, and otherwise in hexadecimal. */
-    static String textOf(byte[] bytes) {
-        int most = 80;
-        String text = new String(bytes, StandardCharsets.UTF_8);
-        if (text.chars().anyMatch(c -> Character.isISOControl(c) || c == 0xfffd)) {
-            text = "0x" + HexFormat.of().formatHex(bytes, 0, Math.min(bytes.length, most));
-        }
-        return text.length() > most ? '"' + text.substring(0, most) + "\"..." : '"' + text + '"';
     }
 }

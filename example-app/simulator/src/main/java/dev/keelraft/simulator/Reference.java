@@ -6,6 +6,7 @@ import dev.keelraft.host.DigestingStateMachine;
 import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.host.StateMachine;
 import dev.keelraft.host.internal.state.StoreHooks;
+import dev.keelraft.testkit.internal.UserBytes;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -167,8 +168,9 @@ final class Reference<M extends StateMachine> implements AutoCloseable {
         if (!Arrays.equals(answer, event.answer)) {
             throw new Problem(
                     "answers differ",
-                    who + " answers " + event.step.text + " with " + Problem.textOf(answer)
-                            + ", and one that has executed the same commands answers " + Problem.textOf(event.answer));
+                    who + " answers " + event.step.text + " with " + UserBytes.textOf(answer)
+                            + ", and one that has executed the same commands answers "
+                            + UserBytes.textOf(event.answer));
         }
     }
 

@@ -8,19 +8,18 @@ import dev.keelraft.host.DiskStateMachine;
 import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.host.StateMachine;
 import dev.keelraft.host.internal.state.StoreHooks;
+import dev.keelraft.testkit.internal.UserBytes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.zip.CRC32C;
 
 /**
  * The code of the user. Whatever that throws here becomes a {@link Problem}.
@@ -86,7 +85,7 @@ record Service<M extends StateMachine>(
             return answer == null ? new byte[0] : answer.clone();
         } catch (Throwable thrown) {
             throw new Problem(
-                    "apply has failed, which would stop the group", Problem.textOf(command) + ": " + thrown, thrown);
+                    "apply has failed, which would stop the group", UserBytes.textOf(command) + ": " + thrown, thrown);
         }
     }
 
@@ -135,12 +134,7 @@ record Service<M extends StateMachine>(
         if (hooks.isPresent()) {
             return Problem.unless("digest", () -> digestOf(hooks.get()));
         }
-        // A hash table may write equal contents in another order.
-        byte[] bytes = bytesOf(snapshot(machine));
-        Arrays.sort(bytes);
-        CRC32C crc = new CRC32C();
-        crc.update(bytes);
-        return "a snapshot of " + bytes.length + " bytes, with the checksum " + Long.toHexString(crc.getValue());
+        return UserBytes.stateOf(bytesOf(snapshot(machine)));
     }
 
     private static String digestOf(StoreHooks hooks) throws IOException {

@@ -3,6 +3,7 @@ package dev.keelraft.simulator;
 import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.testkit.Dice;
+import dev.keelraft.testkit.internal.UserBytes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -66,7 +67,7 @@ record Story(long seed, List<Step> steps) {
      */
     record Step(Kind kind, int place, byte[] command, int pauseMillis) {
         String text() {
-            return kind.text + (kind == Kind.COMMAND ? Problem.textOf(command) : "");
+            return kind.text + (kind == Kind.COMMAND ? UserBytes.textOf(command) : "");
         }
     }
 

@@ -4,6 +4,7 @@ import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.host.StateMachine;
 import dev.keelraft.host.TimedStateMachine;
 import dev.keelraft.host.VersionedStateMachine;
+import dev.keelraft.testkit.internal.UserBytes;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -83,7 +84,7 @@ class Watched<M extends StateMachine> implements VersionedStateMachine {
     public byte[] apply(long index, byte[] numbered) {
         byte[] answer = watch("apply", () -> {
             byte[] command = Clients.commandOf(numbered);
-            step(index, Problem.textOf(command), version, other -> run.service.apply(other, index, command));
+            step(index, UserBytes.textOf(command), version, other -> run.service.apply(other, index, command));
             byte[] own = run.service.apply(machine, index, command);
             run.reference.checkAnswer(count, own, member.toString());
             run.clients.executed(numbered, count, own);

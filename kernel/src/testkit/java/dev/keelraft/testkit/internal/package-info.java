@@ -1,5 +1,5 @@
 /**
- * The model of what a power loss leaves of files, shared by the tests of keel-wal and by keel-wal-testkit. It is not part
+ * What Keel's test tools share: the model of what a power loss leaves of files, and texts for users' data. It is not part
  * of the API, and may change in any release.
  */
 @NullMarked

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import javax.tools.ToolProvider;
 
-/** The usual mistakes of a host, as edits of the source of {@link AsyncLoop}. */
+/** The usual mistakes of a host, as edits of the source of {@link AsyncLoop} or {@link SimulatedLoop}. */
 enum Mistake {
     ACKNOWLEDGES_BEFORE_THE_SYNC(
             "and only then send messagesAfterPersist",
@@ -27,8 +27,8 @@ enum Mistake {
     APPLIES_NO_CHANGE_OF_MEMBERS("call applyConfChange", "if (entry.type().isConfChange())", "if (false)"),
     SNAPSHOT_WITH_NEWER_MEMBERS(
             "give a snapshot the members at its index",
-            "save(snapshot, file, prepared)",
-            "save(new Snapshot(snapshot.index(), snapshot.term(), node.status().confState(), snapshot.data()), file, prepared)"),
+            "save(snapshot,",
+            "save(new Snapshot(snapshot.index(), snapshot.term(), node.status().confState(), snapshot.data()),"),
     REPORTS_NO_SNAPSHOT("call reportSnapshot", "node.reportSnapshot(message.to(), arrived)", "{}"),
     SERVES_A_READ_BEFORE_ITS_INDEX(
             "serve a read only when its index is applied", "confirmed.element().index() <= appliedIndex", "true"),
@@ -45,6 +45,103 @@ enum Mistake {
             "give restart the index that the state machine has applied",
             "Applied.of(snapshot)",
             "new Applied(wal.storage().hardState().commit(), snapshot.confState())"),
+    SENDS_NO_MESSAGES("send both messages()", "ready.messages().forEach(this::send);", ""),
+    SENDS_NO_SECOND_LIST("were in messagesAfterPersist()", "ready.messagesAfterPersist().forEach(this::send);", ""),
+    ACKNOWLEDGES_BEFORE_EARLIER_READYS(
+            "and only then send messagesAfterPersist",
+            "ready.messages().forEach(this::send);",
+            "ready.messages().forEach(this::send); if (!ready.mustSync()) ready.messagesAfterPersist().forEach(this::send);"),
+    SYNCS_ONLY_FOR_THE_LAST_READY(
+            "sync the log", "batch.stream().anyMatch(Write::mustSync)", "batch.get(batch.size() - 1).mustSync()"),
+    WRITES_OUT_OF_ORDER("in order", "writing = true;", ""),
+    STORES_NO_SNAPSHOT(
+            "with its snapshot",
+            "application.appends(ready);",
+            "if (!ready.snapshot().isNone()) return; application.appends(ready);"),
+    INSTALLS_NO_SNAPSHOT("install the snapshot", "restore(ready.snapshot(), state);", ""),
+    INSTALLS_IN_THE_BACKGROUND(
+            "install the snapshot",
+            "machine.restore(state);",
+            "if (loop == null) machine.restore(state); else site.later(300, () -> machine.restore(state));"),
+    RESTORES_NO_STATE("install the snapshot", "machine.restore(state);", ""),
+    APPLIES_TWICE(
+            "apply each entry once",
+            "return isCommand ?",
+            "if (isCommand) machine.apply(entry.index(), entry.data()); return isCommand ?"),
+    SKIPS_A_COMMAND(
+            "apply each entry once",
+            "return isCommand ?",
+            "return isCommand && entry.index() % 50 == 0 ? new byte[8] : isCommand ?"),
+    APPLIES_BEFORE_THE_COMMIT(
+            "apply only committedEntries()",
+            "ready.committedEntries().forEach(this::apply);",
+            "ready.entries().forEach(this::apply);"),
+    APPLIES_EMPTY_ENTRIES("that have a payload", " && entry.payloadBytes() > 0", ""),
+    REJECTS_A_CHANGE_ALONE(
+            "alike on all members",
+            "if (entry.type().isConfChange())",
+            "if (entry.type().isConfChange() && entry.term() > 1 && node.status().id() == 2) { node.rejectConfChange(entry); application.membersChanged(entry.index(), node.status().confState()); } else if (entry.type().isConfChange())"),
+    ANSWERS_BEFORE_THE_COMMIT(
+            "answer a write only when",
+            "proposals.put(result.index(), new Proposal(result.term(), done, refused, unknown));",
+            "done.accept(new byte[8]);"),
+    ANSWERS_FOR_ANOTHER_TERM(
+            "the same index and term",
+            "failProposals(ready.softState().lead());",
+            "",
+            "proposal.term() != entry.term()",
+            "result.length == 0"),
+    LEADER_READS_WITHOUT_ASKING(
+            "call readIndex for each read",
+            "lastRead++;",
+            "lastRead++; if (raft.status().softState().role() == RaftRole.LEADER) { serve.run(); return; }"),
+    IGNORES_READ_STATES("readStates()", "ready.readStates()", "List.<ReadState>of()"),
+    IGNORES_FAILED_READS("failedReads()", "ready.failedReads()", "List.<FailedRead>of()"),
+    NEVER_CALLS_PERSISTED("persisted", "node.persisted(ready);", ""),
+    CALLS_PERSISTED_ONLY_AFTER_A_SYNC(
+            "each Ready once, in order", "node.persisted(ready);", "if (ready.mustSync()) node.persisted(ready);"),
+    NEVER_CALLS_APPLIED("call advance", "node.applied(ready);", ""),
+    NEVER_TICKS("call tick", "loop.call(RawNode::tick);", ""),
+    NEVER_CALLS_ENTRIES_FETCHED("call entriesFetched", "onLoop(node::entriesFetched)", "{}"),
+    ENCODES_A_LATER_STATE(
+            "capture the state at the index", "encoded.accept(state)", "encoded.accept(machine.snapshot())"),
+    SAVES_AN_OVERTAKEN_SNAPSHOT("Drop this snapshot", "snapshot.index() <= snapshotIndex", "false"),
+    REPORTS_NO_FAILED_SNAPSHOT(
+            "call reportSnapshot",
+            "node.reportSnapshot(message.to(), arrived)",
+            "{ if (arrived) node.reportSnapshot(message.to(), true); }"),
+    COMPACTS_PAST_A_TRANSFER(
+            "keep the entries after a snapshot",
+            "unneededIndex(position, stateBytes)",
+            "Math.max(node.safeCompactIndex(), snapshotIndex - entriesPerSnapshot)"),
+    BOOTSTRAPS_A_LATER_MEMBER(
+            "join on later ones",
+            "RawNode.join(config, wal.storage())",
+            "RawNode.bootstrap(config, wal.storage(), List.of(1L, config.id()))"),
+    BOOTSTRAPS_AT_EACH_START("restart", "!wal.storage().isNew()", "false"),
+    RESTARTS_WITH_THE_FOUNDERS(
+            "stored with the state",
+            "Applied.of(snapshot)",
+            "snapshot.isNone() || founders.isEmpty() ? Applied.of(snapshot) : new Applied(snapshot.index(), ConfState.of(founders))"),
+    /** Without {@code savedSnapshot}, the kernel cannot see this itself. */
+    RESTARTS_ITS_OWN_STORAGE_WITH_THE_FOUNDERS("give restart the members", "wal.storage(), Applied.of(snapshot)", """
+            new dev.keelraft.Storage() {
+                public dev.keelraft.model.HardState hardState() { return wal.storage().hardState(); }
+                public long firstIndex() { return wal.storage().firstIndex(); }
+                public long lastIndex() { return wal.storage().lastIndex(); }
+                public long term(long index) { return wal.storage().term(index); }
+                public List<Entry> entries(long a, long b, long max) { return wal.storage().entries(a, b, max); }
+                public Snapshot snapshot() { return wal.storage().snapshot(); }
+            }, snapshot.isNone() || founders.isEmpty() ? Applied.of(snapshot) : new Applied(snapshot.index(), ConfState.of(founders))
+            """),
+    STOPS_BEFORE_ITS_REMOVAL(
+            "until its isRemoved() is true",
+            "ready.committedEntries().forEach(this::apply);",
+            "ready.committedEntries().forEach(this::apply); for (Entry each : ready.entries()) if (each.type().isConfChange() && ConfChange.decode(each).get().changes().contains(new ConfChange.Change(ConfChange.ChangeType.REMOVE, node.status().id()))) stop();"),
+    CONTINUES_AFTER_A_FAILED_WRITE(
+            "stop the member after a failed write",
+            "unchecked(job);",
+            "try { unchecked(job); } catch (dev.keelraft.wal.WalException | UncheckedIOException ignored) {}"),
     DOES_NOT_CATCH_UP("call catchUp", "wal.storage().catchUp();", "");
 
     static final Path SOURCES = Path.of(System.getProperty("basedir", ""), "src/test/java/dev/keelraft/wal/example");
@@ -52,33 +149,46 @@ enum Mistake {
     /** Words that the message of the failure must have. */
     final String duty;
 
-    private final String right;
-    private final String wrong;
+    /** Right and wrong code, in turns. */
+    @SuppressWarnings("ImmutableEnumChecker") // The list is immutable.
+    private final List<String> edits;
 
-    Mistake(String duty, String right, String wrong) {
+    Mistake(String duty, String... edits) {
         this.duty = duty;
-        this.right = right;
-        this.wrong = wrong;
+        this.edits = List.of(edits);
     }
 
-    /** Compiles a copy of the loop with this mistake, in another package. */
-    URLClassLoader compile(Path directory) throws IOException {
-        assertThat(Files.readString(SOURCES.resolve("AsyncLoop.java"))).containsOnlyOnce(right);
+    /** Compiles a copy of the loop for each mistake, in a package with its name. */
+    static URLClassLoader compile(Path directory, Mistake... mistakes) throws IOException {
         List<String> arguments = new ArrayList<>(List.of("-proc:none", "-d", directory.toString()));
-        for (String name : List.of("AsyncLoop.java", "SimulatedLoop.java")) {
-            String source = Files.readString(SOURCES.resolve(name))
-                    .replace(Mistake.class.getPackageName(), "copy")
-                    .replace(right, wrong);
-            arguments.add(Files.writeString(directory.resolve(name), source).toString());
+        for (Mistake mistake : mistakes) {
+            arguments.addAll(mistake.write(Files.createDirectory(directory.resolve(mistake.name()))));
         }
         assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)))
                 .isZero();
         return new URLClassLoader(new URL[] {directory.toUri().toURL()}, Mistake.class.getClassLoader());
     }
 
-    /** Returns the options that simulate a compiled copy. */
-    static SimulationOptions optionsOf(ClassLoader copy) throws ReflectiveOperationException {
-        var options = copy.loadClass("copy.SimulatedLoop").getDeclaredField("OPTIONS");
+    private List<String> write(Path directory) throws IOException {
+        List<String> files = new ArrayList<>();
+        StringBuilder originals = new StringBuilder();
+        for (String name : List.of("AsyncLoop.java", "SimulatedLoop.java")) {
+            String source = Files.readString(SOURCES.resolve(name)).replace(Mistake.class.getPackageName(), name());
+            originals.append(source);
+            for (int i = 0; i < edits.size(); i += 2) {
+                source = source.replace(edits.get(i), edits.get(i + 1));
+            }
+            files.add(Files.writeString(directory.resolve(name), source).toString());
+        }
+        for (int i = 0; i < edits.size(); i += 2) {
+            assertThat(originals).containsOnlyOnce(edits.get(i));
+        }
+        return files;
+    }
+
+    /** Returns the options that simulate the compiled copy. */
+    SimulationOptions options(ClassLoader copies) throws ReflectiveOperationException {
+        var options = copies.loadClass(name() + ".SimulatedLoop").getDeclaredField("OPTIONS");
         options.setAccessible(true);
         return (SimulationOptions) options.get(null);
     }

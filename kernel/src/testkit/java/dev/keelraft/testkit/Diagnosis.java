@@ -1,0 +1,34 @@
+package dev.keelraft.testkit;
+
+import dev.keelraft.testkit.Violation.Rule;
+import java.util.Optional;
+
+/** Adds the likely cause to a violation that shows only a symptom of a user's mistake. */
+final class Diagnosis {
+    private Diagnosis() {}
+
+    static Violation explain(SimulatedCluster cluster, Violation found) {
+        if (cluster.options().machines().isPresent()
+                && (found.rule() == Rule.LINEARIZABILITY || found.rule() == Rule.NO_FAILURE)) {
+            return found.explained(
+                    "A state machine of withMachines must behave as Registers does; for other commands, use withService");
+        }
+        if (!cluster.options().hasOwnHosts() || found.rule() != Rule.LIVENESS || found.namesDuty()) {
+            return found;
+        }
+        for (SimulatedMember member : cluster.memberList()) {
+            Optional<String> omitted = member.omissions().flatMap(Omissions::describe);
+            if (omitted.isPresent()) {
+                return found.explained("The host of node " + member.id() + " " + omitted.get());
+            }
+        }
+        for (SimulatedMember member : cluster.memberList()) {
+            if (member.hasEndedItself() && !cluster.removals().isKnownTo(member)) {
+                return found.explained("The host of node " + member.id() + " has stopped. "
+                        + Duty.RUN_UNTIL_REMOVED.text() + ". " + Duty.DRIVE_NODE.text());
+            }
+        }
+        return found.explained(
+                (cluster.clients().areForgotten() ? Duty.ANSWER_READS.text() + ". " : "") + Duty.DRIVE_NODE.text());
+    }
+}

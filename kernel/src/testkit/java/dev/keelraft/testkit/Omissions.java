@@ -1,0 +1,74 @@
+package dev.keelraft.testkit;
+
+import dev.keelraft.RawNode;
+import dev.keelraft.Ready;
+import dev.keelraft.model.Message;
+import dev.keelraft.model.MessageType;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Notes what one process has left undone. That is no violation, because messages may be lost and disks may be slow. But
+ * it explains why a healthy group makes no progress.
+ */
+final class Omissions {
+    /** So many messages of one type may still wait for the disk. */
+    private static final int MAX_WAITING_MESSAGES = 5;
+
+    /** After the faults, a host confirms all its Readys at some moment within this time. */
+    private static final int CONFIRM_TIMEOUT_MILLIS = 8_000;
+
+    private static final class Count {
+        private long early;
+        private long afterPersist;
+        private long sent;
+    }
+
+    private final Map<MessageType, Count> counts = new EnumMap<>(MessageType.class);
+    private long confirmedAt;
+    private long observedAt;
+
+    Omissions(long now) {
+        confirmedAt = now;
+    }
+
+    void taken(Ready ready) {
+        ready.messages().forEach(message -> count(message).early++);
+        ready.messagesAfterPersist().forEach(message -> count(message).afterPersist++);
+    }
+
+    void sent(Message message) {
+        count(message).sent++;
+    }
+
+    private Count count(Message message) {
+        return counts.computeIfAbsent(message.type(), type -> new Count());
+    }
+
+    void observe(RawNode node, long now) {
+        observedAt = now;
+        if (node.readysOut() == 0) {
+            confirmedAt = now;
+        }
+    }
+
+    /** Returns what the host has omitted, with its duty. */
+    Optional<String> describe() {
+        if (observedAt - confirmedAt > CONFIRM_TIMEOUT_MILLIS) {
+            return Optional.of(
+                    "has had a Ready out for " + (observedAt - confirmedAt) + " ms. " + Duty.CONFIRM_READYS.text());
+        }
+        for (Map.Entry<MessageType, Count> each : counts.entrySet()) {
+            Count count = each.getValue();
+            long due = count.early + count.afterPersist;
+            if (count.sent == 0 || due - count.sent > MAX_WAITING_MESSAGES) {
+                return Optional.of("has sent " + count.sent + " of " + due + " messages of the type " + each.getKey()
+                        + ", which were in "
+                        + (count.afterPersist > count.early ? "messagesAfterPersist()" : "messages()") + ". "
+                        + Duty.SEND_BOTH_LISTS.text());
+            }
+        }
+        return Optional.empty();
+    }
+}
