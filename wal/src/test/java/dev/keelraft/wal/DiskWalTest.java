@@ -601,6 +601,13 @@ class DiskWalTest {
     }
 
     @Test
+    void a_missing_parent_is_named(@TempDir Path root) {
+        assertThatThrownBy(() -> Wal.create(root.resolve("missing/data"), Driver.IDENTITY, WalOptions.defaults()))
+                .isInstanceOf(WalFailed.class)
+                .hasMessageContaining("Create or mount the parent");
+    }
+
+    @Test
     void where_files_have_no_permissions_and_no_keys_their_directory_and_their_path_do() throws IOException {
         URI zip = URI.create("jar:" + data.resolve("files.zip").toUri());
         try (FileSystem system = FileSystems.newFileSystem(zip, Map.of("create", "true"))) {
