@@ -3,7 +3,9 @@ package dev.keelraft.sqlite;
 import static java.util.Objects.requireNonNullElse;
 
 import java.sql.SQLException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +25,10 @@ final class Statistic extends Function.Aggregate {
     private final Link link;
     private final int quarters;
 
-    /** Null before the first value, so that no clones share it. */
+    /** The clones whose group of rows has ended. All clones share this queue. */
+    private final Deque<Statistic> idle = new ArrayDeque<>();
+
+    /** Null before the first value. */
     private @Nullable Frequencies values;
 
     /** Whether the first value was a REAL. Then the result is a REAL too. */
@@ -36,6 +41,22 @@ final class Statistic extends Function.Aggregate {
     Statistic(Link link, String name) {
         this.link = link;
         this.quarters = NAMES.indexOf(name);
+    }
+
+    /* The driver keeps each clone reachable until the statement returns, so new ones could fill the heap. */
+    @Override
+    public Object clone() throws CloneNotSupportedException {
+        try {
+            Statistic next = idle.isEmpty() ? (Statistic) super.clone() : idle.pop();
+            next.values = null;
+            next.total = 0;
+            next.passed = 0;
+            next.highestCount = 0;
+            return next;
+        } catch (VirtualMachineError e) {
+            link.hasFailedFunction = true;
+            throw e;
+        }
     }
 
     @Override
@@ -74,16 +95,20 @@ final class Statistic extends Function.Aggregate {
     /* SQLite also calls this when a statement fails. */
     @Override
     protected void xFinal() throws SQLException {
-        if (values == null) {
-            return;
-        }
-        List<Number> found = new ArrayList<>();
         try {
-            values.drain((value, count) -> consider(value, count, found));
+            if (values != null) {
+                setResult(values);
+            }
+            idle.push(this);
         } catch (VirtualMachineError | SQLException e) {
             link.hasFailedFunction = true;
             throw e;
         }
+    }
+
+    private void setResult(Frequencies all) throws SQLException {
+        List<Number> found = new ArrayList<>();
+        all.drain((value, count) -> consider(value, count, found));
         if (found.size() == 2) {
             result((found.get(0).doubleValue() + found.get(1).doubleValue()) / 2);
         } else if (found.size() == 1) {

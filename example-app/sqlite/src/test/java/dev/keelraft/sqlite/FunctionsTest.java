@@ -74,6 +74,27 @@ class FunctionsTest extends Stores {
         }
     }
 
+    /* The driver keeps each clone reachable until the statement returns. */
+    @Test
+    void a_statistic_needs_no_new_object_for_the_next_group_of_rows() throws Exception {
+        try (Link link = Link.inMemory()) {
+            Statistic registered = new Statistic(link, "mode");
+            Statistic finished = (Statistic) registered.clone();
+            Object running = registered.clone();
+            finished.xFinal();
+
+            assertThat(registered.clone()).isSameAs(finished);
+            assertThat(registered.clone()).isNotIn(registered, finished, running);
+        }
+    }
+
+    @Test
+    void nested_statistics_count_apart() throws Exception {
+        checkSameAsDriver(open(TABLE), upTo(40) + """
+                SELECT upper_quartile(i), upper_quartile((SELECT upper_quartile(m.i * 2) FROM n m WHERE m.i < n.i - 9))
+                FROM n GROUP BY i / 7""");
+    }
+
     @ParameterizedTest
     @CsvSource(delimiterString = " -> ", quoteCharacter = '~', textBlock = """
             INSERT INTO f VALUES (@) -> true
