@@ -185,8 +185,10 @@ final class Migration {
         return switch (keys) {
             case IMMEDIATE, DEFERRED -> {
                 Optional<Exception> violation = writer.violatedKey();
-                // Only the full check can name the row.
-                yield violation.isEmpty() ? violation : checkKeys(link).or(() -> violation);
+                // Only the full check can name the row. Its other errors would start a run with keys off.
+                yield violation.isEmpty()
+                        ? violation
+                        : checkKeys(link).filter(Migration::violatesKey).or(() -> violation);
             }
             case OFF -> checkKeys(link);
             case IGNORED -> Optional.empty();

@@ -110,6 +110,21 @@ class MigrationTest extends Stores {
     }
 
     @Test
+    void an_invalid_key_of_another_table_does_not_change_how_a_violation_replays() throws IOException {
+        Store store = open(
+                "CREATE TABLE a (x REFERENCES p (name)); CREATE TABLE p (id INTEGER PRIMARY KEY, name);"
+                        + " CREATE TABLE c (p REFERENCES p)",
+                "INSERT INTO c VALUES (NULL)",
+                "INSERT INTO c VALUES (1)");
+        store.hooks.useFormat(5);
+
+        String failure = store.raise(3).orElseThrow();
+
+        assertThat(store.version()).isEqualTo(1);
+        assertThat(failure).contains("FOREIGN KEY constraint failed");
+    }
+
+    @Test
     void code_with_other_sql_neither_opens_a_store_nor_takes_its_snapshot_or_plan() throws IOException {
         String edited = SHOP.replace("name", "name UNIQUE");
         Store store = shop("DELETE FROM orders");
