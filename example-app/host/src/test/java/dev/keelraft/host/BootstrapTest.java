@@ -8,13 +8,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.host.fixtures.Scripted;
 import dev.keelraft.host.fixtures.TcpMembers;
-import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -65,20 +63,6 @@ class BootstrapTest {
     private RaftGroup<Scripted> strict(long member) throws IOException {
         return members.open(member, TcpMembers.options().requireAllFounders(true))
                 .group(GROUP, new Scripted.Script()::machine, members.upTo(3));
-    }
-
-    @Test
-    void a_host_answers_for_data_of_a_group_that_it_has_not_started() throws IOException {
-        writeAndStopThree();
-        members.open(3, TcpMembers.options());
-        RaftGroup<Scripted> first = members.start(1, members.upTo(3));
-        members.start(2, members.upTo(3));
-
-        // For longer than a founder waits for a silent member.
-        long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(2_500);
-        Await.that("twelve election time-outs", () -> System.nanoTime() - end > 0);
-
-        assertHasNoLeader(first);
     }
 
     @Test

@@ -117,6 +117,15 @@ class LostDataTest {
     }
 
     @Test
+    void a_host_answers_for_data_of_a_group_that_it_has_not_started() {
+        loseMajority();
+        hosts.close(3);
+        hosts.start(3);
+
+        assertBootstrapsNothing(List.of(start(1), start(2)));
+    }
+
+    @Test
     void founders_that_have_only_heard_that_the_group_exists_remember_it() {
         loseMajority();
         hosts.close(3);
