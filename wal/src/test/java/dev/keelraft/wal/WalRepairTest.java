@@ -19,7 +19,6 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import net.jqwik.api.Example;
-import net.jqwik.api.Tag;
 
 /**
  * Tests the result of a repair. A repair that is interrupted leaves a log that is repaired, or that can be repaired.
@@ -433,14 +432,12 @@ class WalRepairTest extends SegmentFixture {
     // ---------------------------------------------------------------- interrupted
 
     @Example
-    @Tag("exhaustive")
     @Sampled
     void a_power_loss_at_any_operation_of_a_repair_leaves_it_repeatable_or_done() {
         interrupted(true);
     }
 
     @Example
-    @Tag("exhaustive")
     @Sampled
     void a_failed_operation_of_a_repair_leaves_it_repeatable_or_done() {
         interrupted(false);

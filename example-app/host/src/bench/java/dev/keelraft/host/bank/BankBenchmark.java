@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Measures the bank in three processes: {@code large STORE MEGABYTES OWNER_BYTES}, {@code clients TURNS}, {@code waiters STORE TURNS}, or
+/** Measures the bank in three processes: {@code large STORE MEGABYTES OWNER_BYTES}, {@code clients TURNS}, or
  * {@code speed ACCOUNTS TURNS [JARS]}. The jars are those of an earlier release, for one more bank on SQLite.
  */
 public final class BankBenchmark {
@@ -43,12 +43,6 @@ public final class BankBenchmark {
                     Store.valueOf(arguments[1]),
                     Long.parseLong(arguments[2]) * 1_000_000,
                     Integer.parseInt(arguments[3]));
-        } else if (arguments[0].equals("waiters")) {
-            try (BankProcesses bank = new BankProcesses(
-                            directory, BankLoad.class, OPTIONS, Store.valueOf(arguments[1]), LOG_BYTES)
-                    .startThree()) {
-                WaitersBenchmark.run(bank, Integer.parseInt(arguments[2]));
-            }
         } else if (arguments[0].equals("clients")) {
             clients(directory, Integer.parseInt(arguments[1]));
         } else {
@@ -192,7 +186,7 @@ public final class BankBenchmark {
         }
     }
 
-    static double rateIn(String load) {
+    private static double rateIn(String load) {
         String[] words = load.split(" ", -1);
         if (!words[2].equals("0")) {
             System.out.println(words[2] + " commands have failed");

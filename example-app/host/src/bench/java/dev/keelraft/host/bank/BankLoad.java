@@ -44,7 +44,7 @@ public final class BankLoad {
         return (int) (bytes / (ACCOUNT_BYTES + ownerBytes));
     }
 
-    static String account(long number) {
+    private static String account(long number) {
         return Long.toString(FIRST_ACCOUNT + number);
     }
 
