@@ -18,7 +18,7 @@ record MutantResult(Mutant mutant, End end, long seed, double cpuSeconds, String
         BY_SIMULATION,
         /** A simulation did not end. */
         HANGS_SIMULATION,
-        /** No simulation found the fault, but a test failed or did not end. */
+        /** A test failed or did not end. */
         BY_TEST,
         /** Neither a simulation nor a test found the fault. */
         SURVIVES,

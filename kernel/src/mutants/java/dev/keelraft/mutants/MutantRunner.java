@@ -22,7 +22,7 @@ import javax.tools.ToolProvider;
 
 /**
  * Runs a mutant: compiles the sources that it changes, puts their classes first on the class path of another JVM, and
- * runs simulations there, then tests.
+ * runs the named tests there, then simulations, then all tests.
  */
 final class MutantRunner {
     /**
@@ -101,6 +101,12 @@ final class MutantRunner {
     }
 
     private MutantResult run(Mutant mutant, Path folder) throws IOException, InterruptedException {
+        if (testsToo && !mutant.tests().isEmpty()) {
+            Optional<String> named = test(".*\\.(" + String.join("|", mutant.tests()) + ")", folder);
+            if (named.isPresent()) {
+                return new MutantResult(mutant, End.BY_TEST, 0, 0, named.get());
+            }
+        }
         long survived = 0;
         if (mutant.isForSimulation() || mutant.module().equals("kernel")) {
             MutantResult found = search(mutant, folder);
@@ -112,13 +118,7 @@ final class MutantRunner {
         if (!testsToo) {
             return new MutantResult(mutant, End.SURVIVES, survived, 0, "");
         }
-        Optional<String> failed = Optional.empty();
-        if (!mutant.tests().isEmpty()) {
-            failed = test(".*\\.(" + String.join("|", mutant.tests()) + ")", folder);
-        }
-        if (failed.isEmpty()) {
-            failed = test(ALL_TESTS, folder);
-        }
+        Optional<String> failed = test(ALL_TESTS, folder);
         return failed.isPresent()
                 ? new MutantResult(mutant, End.BY_TEST, survived, 0, failed.get())
                 : new MutantResult(mutant, End.SURVIVES, survived, 0, "");
