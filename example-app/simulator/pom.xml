@@ -15,6 +15,7 @@
   <description>Tests a state machine on real hosts in virtual time, with crashes, partitions and new members.</description>
 
   <properties>
+    <keel.tests.slow>sampled</keel.tests.slow>
     <keel.mutants.skip>false</keel.mutants.skip>
   </properties>
 

@@ -16,6 +16,7 @@
 
   <properties>
     <keel.test.forks>2</keel.test.forks>
+    <keel.tests.slow>sampled</keel.tests.slow>
     <keel.mutants.skip>false</keel.mutants.skip>
   </properties>
 

@@ -17,8 +17,6 @@
   <properties>
     <keel.runnable.jar>${project.build.directory}/keel-tool.jar</keel.runnable.jar>
     <keel.runnable.main>dev.keelraft.tool.KeelTool</keel.runnable.main>
-    <!-- The tests wait for processes and timeouts. -->
-    <keel.test.forks>2</keel.test.forks>
     <surefire.runOrder>reversealphabetical</surefire.runOrder>
     <keel.mutants.skip>false</keel.mutants.skip>
   </properties>
