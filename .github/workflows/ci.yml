@@ -16,12 +16,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # A change is tested with fixed seeds. New seeds and the planted faults run every night, and on request.
+        # A change is tested with fixed seeds. New seeds, the planted faults and the coverage run every night, and on request.
         stage: >-
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
-          && '["short", "long", "javadoc", "benchmarks", "bundle", "releases"]' || '["soak", "mutants"]') }}
+          && '["short", "long", "javadoc", "benchmarks", "bundle", "releases"]' || '["soak", "mutants", "coverage"]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ (matrix.stage == 'soak' || matrix.stage == 'mutants') && 240 || 30 }}
+    timeout-minutes: ${{ (matrix.stage == 'soak' || matrix.stage == 'mutants') && 240 || 60 }}
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-java@v5
