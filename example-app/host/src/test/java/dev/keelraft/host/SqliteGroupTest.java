@@ -46,6 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the host does for keel-sqlite: the gate, the time, migrations that fail, and digests in parts. */
 @ExtendWith(QuietHosts.class)
+@LongRun
 class SqliteGroupTest {
     private static final String USERS = "CREATE TABLE users (mail)";
     private static final String UNIQUE = "CREATE UNIQUE INDEX mails ON users (mail)";
@@ -271,7 +272,6 @@ class SqliteGroupTest {
     }
 
     @Test
-    @LongRun
     void an_edit_in_the_last_part_of_an_idle_state_is_found_and_equal_parts_do_not_clear_it() throws Exception {
         startAll(USERS + "; CREATE TABLE large ("
                 + IntStream.range(0, 500).mapToObj(i -> "c" + i).collect(Collectors.joining(",")) + ")");

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.keelraft.host.SnapshotWriter;
 import dev.keelraft.host.StateMachine;
 import dev.keelraft.host.TimedStateMachine;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -55,6 +56,7 @@ class ClocksTest {
     }
 
     @Test
+    @LongRun
     void all_members_use_the_clock_of_the_proposer_and_those_clocks_differ(@TempDir Path pages) {
         GroupSimulation<Stamps> simulation =
                 GroupSimulation.of(Stamps::new).commands(random -> new byte[1]).pagesIn(pages);

@@ -10,6 +10,7 @@ import dev.keelraft.host.Restore;
 import dev.keelraft.host.tcp.FreePorts;
 import dev.keelraft.host.tcp.RaftNode;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Follows the steps of how-to/sqlite.md with a node. */
+@LongRun
 class RunbooksTest {
     private static final String TABLE = "CREATE TABLE t (a)";
 

@@ -14,6 +14,7 @@ import dev.keelraft.model.Entry;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.wal.MemoryLogDisk;
 import dev.keelraft.wal.WalIdentity;
 import java.nio.file.Path;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * segment.
  */
 @ExtendWith(QuietHosts.class)
+@LongRun
 class FullDisksTest {
     private static final long SEED = 23;
     private static final Duration DAY = Duration.ofDays(1);

@@ -21,6 +21,7 @@ import dev.keelraft.model.Entry;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.wal.MemoryLogDisk;
 import dev.keelraft.wal.WalIdentity;
 import java.nio.file.Path;
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the member's disk is full or stalls. The deadlines are a day away, so no answer here comes from a deadline.
  */
 @ExtendWith(QuietHosts.class)
+@LongRun
 class TroublesTest {
     private static final long SEED = 21;
     private static final Duration DAY = Duration.ofDays(1);
