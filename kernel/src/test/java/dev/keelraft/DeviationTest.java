@@ -42,12 +42,11 @@ class DeviationTest {
     private static final ConfState THREE = TestNode.confState(3);
     private static final Body.Append FIRST_ENTRY = new Body.Append(0, 0, 0, entries(1, 1));
 
-    @ParameterizedTest
-    @ValueSource(strings = {"^\\| `([A-Z_]+)` \\|", "^### ([A-Z_]+)$"})
-    void each_has_a_row_and_a_story_on_the_page_of_differences(String form) throws IOException {
+    @Test
+    void each_has_a_section_on_the_page_of_differences() throws IOException {
         Path module = Path.of(System.getProperty("basedir", "")).toAbsolutePath();
         String page = Files.readString(module.resolve("docs/etcd-differences.md"));
-        List<String> found = Pattern.compile(form, Pattern.MULTILINE)
+        List<String> found = Pattern.compile("^### ([A-Z_]+)$", Pattern.MULTILINE)
                 .matcher(page)
                 .results()
                 .map(name -> name.group(1))

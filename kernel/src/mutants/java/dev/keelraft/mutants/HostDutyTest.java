@@ -121,7 +121,7 @@ class HostDutyTest {
     @Test
     void each_duty_of_the_two_tables_of_ready_has_a_row() throws IOException {
         List<String> duties = new ArrayList<>();
-        duties.addAll(parts(CONTRACT, "| --- | --- | --- | --- | ---", " - ", " | | "));
+        duties.addAll(parts(CONTRACT, "| --- | --- | --- | ---", " - ", " | | "));
         duties.removeIf(text -> text.contains("optional:"));
         duties.addAll(parts(READY, "<caption>The contract of Ready</caption>", "</table>", "<tr><td>"));
         assertThat(duties).hasSizeGreaterThan(10);

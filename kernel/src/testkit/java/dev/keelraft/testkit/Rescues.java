@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Tries "Recovery from quorum loss" of {@code kernel/docs/host.md} at moments of a run. A rescue loses acknowledged
+ * Tries the steps of {@code kernel/docs/rescue.md} at moments of a run. A rescue loses acknowledged
  * writes, which all other rules forbid. So it works on copies of the survivors' logs, and the run continues unchanged.
  */
 final class Rescues {

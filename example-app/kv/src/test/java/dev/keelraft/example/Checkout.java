@@ -31,6 +31,22 @@ final class Checkout {
                 .toList();
     }
 
+    /** Returns the cells of the first table after a heading, without the table's head, backquotes and emphasis. */
+    static List<List<String>> tableOf(String page, String heading) throws IOException {
+        List<List<String>> rows = read(ROOT.resolve(page))
+                .lines()
+                .dropWhile(line -> !line.endsWith("# " + heading))
+                .dropWhile(line -> !line.startsWith("|"))
+                .takeWhile(line -> line.startsWith("|"))
+                .skip(2)
+                .map(line -> List.of(line.replaceAll("^\\| *|[`*]", "").split(" *\\| *", -1)))
+                .toList();
+        if (rows.isEmpty()) {
+            throw new IllegalArgumentException(page + " has no table under the heading " + heading);
+        }
+        return rows;
+    }
+
     static String read(Path file) throws IOException {
         return Files.readString(file).replace("\r\n", "\n");
     }

@@ -8,11 +8,21 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares each tutorial with its project. {@link BundleIT} follows the pages. */
 class TutorialTest {
+    @Test
+    void the_readme_quotes_the_property_of_the_kernels_tutorial() throws IOException {
+        String source = Checkout.read(Checkout.ROOT.resolve("kernel/tutorial/src/test/java/tickets/TicketsTest.java"));
+        assertThat(Checkout.blocksOf("README.md"))
+                .filteredOn(block -> block.content().contains("@Property"))
+                .isNotEmpty()
+                .allSatisfy(block -> assertThat(source).containsIgnoringWhitespaces(block.content()));
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"kernel", "example-app/host"})
     void the_page_shows_each_file_of_the_project(String module) throws IOException {

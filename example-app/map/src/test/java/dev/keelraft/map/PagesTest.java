@@ -19,7 +19,7 @@ class PagesTest {
     @CsvSource({
         "kernel/docs/host.md, node.hasReady(), main, Replica",
         "kernel/docs/host.md, readInBackground, test, Cluster",
-        "kernel/docs/host.md, void rescue, test, ReplicaTest",
+        "kernel/docs/rescue.md, void rescue, test, ReplicaTest",
         "README.md, node.hasReady(), main, Replica"
     })
     void the_page_for_hosts_shows_this_code(String page, String words, String sources, String name) throws IOException {

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the procedures of {@code kernel/docs/host.md}, and the limits of a replica. */
+/** Tests the procedures of {@code kernel/docs/host.md} and {@code rescue.md}, and the limits of a replica. */
 class ReplicaTest {
     private final Cluster cluster = new Cluster(Runs.firstSeed(), Integer.MAX_VALUE);
 

@@ -26,7 +26,7 @@ public record Report(
         boolean raisesVersionOnRequest,
         List<Long> fingerprints)
         implements HostMessage {
-    /** The highest format of entries that this release reads: see {@code kernel/docs/release.md}. */
+    /** The highest format of entries that this release reads: see {@code docs/reference/compatibility.md}. */
     public static final int HIGHEST_FORMAT = 7;
 
     /** Whether the member can serve the group. */
