@@ -87,14 +87,24 @@ class PendingEntriesTest {
         lead();
         storage.coldUpTo = 3;
         step(MessageType.APPEND_RESPONSE, 2, new Body.AppendResponse(5, true, 0, 0));
-        assertThat(appendsTo(2))
-                .allSatisfy(append -> assertThat(append.entries()).isEmpty());
+
         assertThat(storage.asked).containsExactly(1L);
         storage.coldUpTo = 0;
         node.entriesFetched();
         assertThat(node.hasReady()).isTrue();
         run();
         assertThat(appendsTo(2)).extracting(append -> append.entries().size()).containsExactly(6);
+    }
+
+    /** The answer to an empty probe would end the probe while the fetched entries are on their way. */
+    @Test
+    void a_probe_waits_for_its_entries_so_that_they_are_sent_once() {
+        lead();
+        storage.coldUpTo = 3;
+        step(MessageType.APPEND_RESPONSE, 2, new Body.AppendResponse(5, true, 0, 0));
+        node.tick();
+        step(MessageType.HEARTBEAT_RESPONSE, 2, new Body.HeartbeatResponse(new byte[0]));
+        assertThat(appendsTo(2)).isEmpty();
     }
 
     @Test
