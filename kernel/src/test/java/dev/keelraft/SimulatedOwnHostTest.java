@@ -7,11 +7,13 @@ import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.testkit.Dice;
+import dev.keelraft.testkit.Host;
 import dev.keelraft.testkit.HostChoices;
 import dev.keelraft.testkit.HostLog;
 import dev.keelraft.testkit.MemoryDisk;
 import dev.keelraft.testkit.PipelinedHost;
 import dev.keelraft.testkit.Schedule;
+import dev.keelraft.testkit.SerialHost;
 import dev.keelraft.testkit.SimulatedDisk;
 import dev.keelraft.testkit.Simulation;
 import dev.keelraft.testkit.SimulationOptions;
@@ -22,6 +24,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -66,6 +69,30 @@ class SimulatedOwnHostTest {
                         .findFirst()
                         .orElseThrow())
                 .hasMessageContainingAll("its log still ends at", "replace all stored entries");
+    }
+
+    @Test
+    void a_host_may_put_the_calls_of_the_simulator_into_its_inbox() {
+        SimulationOptions options = SimulationOptions.defaults()
+                .withMillis(5_000)
+                .withConfig(config -> config.asyncStorageWrites(false))
+                .withHosts(SimulatedOwnHostTest::withInbox);
+        for (long seed = 1; seed <= 5; seed++) {
+            assertThat(Simulation.run(options, seed).violation()).isEmpty();
+        }
+    }
+
+    @SuppressWarnings("unchecked")
+    private static Host withInbox(Site site) {
+        Host host = new SerialHost(site);
+        return (Host) Proxy.newProxyInstance(
+                Host.class.getClassLoader(), new Class<?>[] {Host.class}, (proxy, method, args) -> {
+                    if (!method.getName().equals("tell")) {
+                        return method.invoke(host, args);
+                    }
+                    site.later(0, () -> host.tell((Consumer<RawNode>) args[0]));
+                    return null;
+                });
     }
 
     /** Returns a site that writes the log as a host does that uses {@link Site#appends}. */

@@ -5,9 +5,23 @@ import java.util.Optional;
 
 /** Adds the likely cause to a violation that shows only a symptom of a user's mistake. */
 final class Diagnosis {
-    private Diagnosis() {}
+    private boolean reportsEntries;
+    private boolean reportsMembers;
 
-    static Violation explain(SimulatedCluster cluster, Violation found) {
+    void entryReported() {
+        reportsEntries = true;
+    }
+
+    void membersReported() {
+        reportsMembers = true;
+    }
+
+    Violation explain(SimulatedCluster cluster, Violation found) {
+        if (!(reportsEntries && reportsMembers)
+                && cluster.safetyChecker().decidedIndex() > cluster.setup().members()) {
+            return found.explained("No host has called Site." + (reportsEntries ? "configured" : "applied")
+                    + ", which the simulator needs: mend that first");
+        }
         if (cluster.options().machines().isPresent()
                 && (found.rule() == Rule.LINEARIZABILITY || found.rule() == Rule.NO_FAILURE)) {
             return found.explained(

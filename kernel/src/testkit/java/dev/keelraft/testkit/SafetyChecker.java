@@ -1,6 +1,7 @@
 package dev.keelraft.testkit;
 
 import dev.keelraft.Ready;
+import dev.keelraft.Status;
 import dev.keelraft.Storage;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.ConfChange;
@@ -17,6 +18,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -209,8 +211,11 @@ final class SafetyChecker {
 
     /* To a member that loses its vote, a leader sends a lower commit index than its own. */
     private boolean countedFurther(SimulatedMember member, long told, long term) {
-        long counted =
-                member.status().map(status -> status.hardState().commit()).orElse(0L);
+        Optional<Status> status = member.status();
+        if (status.isEmpty()) {
+            return true; // Its host has queued the question.
+        }
+        long counted = status.get().hardState().commit();
         // The followers can be a quorum before the leader has written the entry.
         TermLog written = terms.get(term);
         return counted > told && written != null && counted >= written.first() && counted < written.end();

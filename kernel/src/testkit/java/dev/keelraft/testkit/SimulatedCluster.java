@@ -29,6 +29,7 @@ final class SimulatedCluster {
     private final Schedule schedule;
     private final EventQueue queue = new EventQueue();
     private final Coverage coverage = new Coverage();
+    private final Diagnosis diagnosis = new Diagnosis();
     private final Trace trace;
     private final Network network;
     private final SafetyChecker safetyChecker;
@@ -98,6 +99,10 @@ final class SimulatedCluster {
 
     Coverage coverage() {
         return coverage;
+    }
+
+    Diagnosis diagnosis() {
+        return diagnosis;
     }
 
     Trace trace() {

@@ -12,6 +12,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +51,9 @@ final class SimulatedMember {
 
     /** True if the host has ignored the last request for its status. */
     private boolean hidesNode;
+
+    /** True if a host of this member has put {@link Host#tell} into its inbox. The checkers cannot wait for that. */
+    private boolean queuesCalls;
 
     /** The running process. Callbacks of earlier ones are dropped. */
     private @Nullable SimulatedProcess process;
@@ -633,17 +637,24 @@ final class SimulatedMember {
             return Optional.empty();
         }
         AtomicReference<Status> status = new AtomicReference<>();
+        AtomicBoolean hasReturned = new AtomicBoolean();
         guarded(() -> host.tell(node -> {
-            status.set(node.status());
-            asked.omissions().observe(node, cluster.queue().now());
+            queuesCalls |= hasReturned.get();
+            hidesNode = false;
+            status.set(asked.statusOf(node));
         }));
+        hasReturned.set(true);
         hidesNode = status.get() == null;
+        // During the faults, ticks may wait in the inbox for long, so that the node would look late.
+        if (hidesNode && queuesCalls && process == asked && cluster.isHealed()) {
+            guarded(() -> status.set(asked.statusOfLastNode()));
+        }
         return Optional.ofNullable(status.get());
     }
 
     /** Returns whether the process runs, but its host no longer calls its node, as after a removal. */
     boolean hasEndedItself() {
-        return isUp() && hidesNode;
+        return isUp() && hidesNode && (!queuesCalls || cluster.removals().isKnownTo(this));
     }
 
     Optional<Omissions> omissions() {

@@ -29,6 +29,7 @@ final class SimulatedProcess implements Site {
     private final FlowChecker flowChecker;
     private final Omissions omissions;
     private @Nullable Host host;
+    private @Nullable RawNode lastNode;
     private boolean hasMachine;
 
     /** What {@link #snapshotEntries} has returned last. */
@@ -82,6 +83,17 @@ final class SimulatedProcess implements Site {
                     starts + status.confState() + ", but its snapshot has " + stored.confState(),
                     Duty.RESTART_WITH_STORED_MEMBERS);
         }
+    }
+
+    Status statusOf(RawNode node) {
+        lastNode = node;
+        omissions.observe(node, cluster.queue().now());
+        return node.status();
+    }
+
+    @Nullable
+    Status statusOfLastNode() {
+        return lastNode == null ? null : statusOf(lastNode);
     }
 
     Omissions omissions() {
@@ -413,6 +425,7 @@ final class SimulatedProcess implements Site {
     @Override
     public void applied(Entry entry) {
         if (!isOver()) {
+            cluster.diagnosis().entryReported();
             cluster.safetyChecker().applied(member, entry);
         }
     }
@@ -420,6 +433,7 @@ final class SimulatedProcess implements Site {
     @Override
     public void configured(long index, ConfState members) {
         if (!isOver()) {
+            cluster.diagnosis().membersReported();
             cluster.situations().configured(member, members);
             cluster.safetyChecker().configured(member, index, members);
         }

@@ -74,7 +74,7 @@ public final class Violation extends RuntimeException {
     /** Returns this violation with its likely cause, before the lines with the members' states. */
     Violation explained(String explanation) {
         String text = String.valueOf(getMessage()).substring((rule + ": ").length());
-        int end = text.lines().findFirst().orElse("").length();
+        int end = (text + System.lineSeparator()).indexOf(System.lineSeparator());
         Violation explained =
                 new Violation(rule, text.substring(0, end) + ". " + explanation + text.substring(end), getCause());
         explained.setStackTrace(getStackTrace());

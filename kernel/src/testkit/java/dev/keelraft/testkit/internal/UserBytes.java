@@ -2,8 +2,7 @@ package dev.keelraft.testkit.internal;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.HexFormat;
-import java.util.zip.CRC32C;
+import java.util.zip.CRC32;
 
 /** Describes the commands, answers and snapshots of a user's state machine, for the testkit and for keel-simulator. */
 public final class UserBytes {
@@ -15,7 +14,11 @@ public final class UserBytes {
     public static String textOf(byte[] bytes) {
         String text = new String(bytes, StandardCharsets.UTF_8);
         if (text.chars().anyMatch(c -> Character.isISOControl(c) || c == 0xfffd)) {
-            text = "0x" + HexFormat.of().formatHex(bytes, 0, Math.min(bytes.length, MAX_SHOWN));
+            StringBuilder hex = new StringBuilder("0x");
+            for (int i = 0; i < Math.min(bytes.length, MAX_SHOWN); i++) {
+                hex.append(Character.forDigit(bytes[i] >> 4 & 15, 16)).append(Character.forDigit(bytes[i] & 15, 16));
+            }
+            text = hex.toString();
         }
         return text.length() > MAX_SHOWN ? '"' + text.substring(0, MAX_SHOWN) + "\"..." : '"' + text + '"';
     }
@@ -27,9 +30,9 @@ public final class UserBytes {
         return "a snapshot of " + sorted.length + " bytes, with the checksum " + Long.toHexString(checksum(sorted));
     }
 
-    /** Returns the CRC-32C of some bytes. */
+    /** Returns the CRC-32 of some bytes. The playground's compiler lacks {@code CRC32C} and {@code HexFormat}. */
     public static long checksum(byte[] bytes) {
-        CRC32C crc = new CRC32C();
+        CRC32 crc = new CRC32();
         crc.update(bytes);
         return crc.getValue();
     }

@@ -95,6 +95,17 @@ enum Mistake {
             "call readIndex for each read",
             "lastRead++;",
             "lastRead++; if (raft.status().softState().role() == RaftRole.LEADER) { serve.run(); return; }"),
+    SERVES_A_READ_WITH_AN_EARLIER_ONE(
+            "call readIndex for each read",
+            "lastRead++;",
+            "Read open = reads.get(lastRead); if (open != null) { reads.put(lastRead, new Read("
+                    + "() -> { open.serve().run(); serve.run(); }, open.failed().andThen(failed))); return; } lastRead++;"),
+    COUNTS_NO_EMPTY_ENTRY(
+            "when its index is applied",
+            "appliedIndex = entry.index();",
+            "if (entry.payloadBytes() > 0) appliedIndex = entry.index();"),
+    REPORTS_NO_ENTRY("Site.applied", "site.applied(entry);", ""),
+    REPORTS_NO_MEMBERS("Site.configured", "site.configured(index, members);", ""),
     IGNORES_READ_STATES("readStates()", "ready.readStates()", "List.<ReadState>of()"),
     IGNORES_FAILED_READS("failedReads()", "ready.failedReads()", "List.<FailedRead>of()"),
     NEVER_CALLS_PERSISTED("persisted", "node.persisted(ready);", ""),
