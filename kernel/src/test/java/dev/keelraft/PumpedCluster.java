@@ -50,17 +50,9 @@ final class PumpedCluster {
         }
     }
 
-    /** Returns the settings of the workload. Limits that other libraries do not have are off. */
+    /** Returns the settings of the workload, which are the defaults. */
     static RaftConfig.Builder config(long id) {
-        return RaftConfig.builder(id, new Random(id))
-                .electionTicks(10)
-                .heartbeatTicks(1)
-                .checkQuorum(true)
-                .preVote(true)
-                .maxMessageBytes(1 << 20)
-                .maxInflightMessages(256)
-                .maxInflightBytes(RaftConfig.NO_LIMIT)
-                .maxUncommittedBytes(RaftConfig.NO_LIMIT);
+        return RaftConfig.builder(id, new Random(id));
     }
 
     /** Returns a log that begins after a snapshot at index 1 of term 1. */
