@@ -72,6 +72,7 @@ public final class Administration {
     }
 
     /* A removed member hears no reports, so it asks for them first. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The inner future is composed below, and kept for cancelling.
     private CompletableFuture<List<List<String>>> leave(GroupHandle group) {
         CompletableFuture<Survey> before = group.survey();
         var removal = before.thenApply(any -> group.remove(member, timeout));
