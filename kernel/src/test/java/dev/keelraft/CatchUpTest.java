@@ -314,6 +314,14 @@ class CatchUpTest {
         assertThat(node.storage.hardState().catchUpIndex()).isEqualTo(COMMIT);
     }
 
+    @Test
+    void a_mark_is_at_most_2_to_the_32_entries_after_the_commit_index() {
+        long index = COMMIT + (1L << 32);
+        long mark = 0xb7e151628aed2a6bL + index;
+        assertThat(new HardState(TERM, mark, COMMIT).catchUpIndex()).isEqualTo(index);
+        assertThat(new HardState(TERM, mark, COMMIT - 1).catchUpIndex()).isZero();
+    }
+
     @ParameterizedTest
     @ValueSource(longs = {0, 1, -1, Long.MAX_VALUE, Long.MIN_VALUE, 0xb7e151628aed2a6aL})
     void a_vote_is_no_mark(long vote) {

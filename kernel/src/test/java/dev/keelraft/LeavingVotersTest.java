@@ -407,6 +407,26 @@ class LeavingVotersTest {
         }
     }
 
+    @Test
+    void the_last_append_to_a_removed_member_ends_with_its_removal() {
+        TestNode leader = leader(3);
+        leader.acknowledge(leader.propose(remove(3)).index(), 2);
+        leader.sent();
+        leader.acknowledge(3, 2);
+        assertThat(leader.appendsTo(3))
+                .containsExactly(new Body.Append(1, 2, 2, leader.storage.entries(2, 3, RaftConfig.NO_LIMIT)));
+    }
+
+    @Test
+    void a_removed_member_with_the_limit_0_is_still_told_the_commit() {
+        TestNode leader = leader(3);
+        leader.propose(remove(3));
+        leader.raw.limitInflightBytes(3, 0);
+        leader.acknowledge(2, 3, 2);
+        leader.acknowledge(3, 2);
+        assertThat(toldCommit(leader.sent(), 3)).isEqualTo(2);
+    }
+
     /** The other members have elected a leader that does not know this member, and have committed more entries. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})

@@ -151,6 +151,19 @@ class MembershipDeviationTest {
         }
 
         @Test
+        void off_a_change_in_the_middle_of_a_proposal_makes_the_next_one_lose_its_effect() {
+            TestNode leader = TestNode.of(1, 3, with(Deviation.CONF_CHANGES_REFUSED_NOT_REWRITTEN, false))
+                    .win();
+            leader.acknowledge(1, 2);
+            Entry change = new Entry(0, 0, add(4).entryType(), add(4).encode());
+            Body proposal = new Body.Propose(List.of(Entry.normal(0, 0, bytes("x")), change, change));
+            leader.raw.step(new Message(MessageType.PROPOSE, 2, 1, 0, proposal));
+            assertThat(leader.raw.ready().entries())
+                    .extracting(Entry::type)
+                    .containsExactly(EntryType.NORMAL, EntryType.CONF_CHANGE_V2, EntryType.NORMAL);
+        }
+
+        @Test
         void on_it_says_no_and_why_and_nothing_enters_the_log() {
             TestNode leader = alone(true);
             assertThat(leader.raw.proposeConfChange(add(2)).isAccepted()).isTrue();

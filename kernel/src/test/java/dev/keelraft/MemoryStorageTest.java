@@ -89,6 +89,13 @@ class MemoryStorageTest {
     }
 
     @Test
+    void compacted_entries_do_not_replace_a_log_that_begins_with_their_term() {
+        MemoryStorage storage = log();
+        storage.append(entries(3, 2));
+        assertThat(terms(storage)).isEqualTo(terms(log()));
+    }
+
+    @Test
     void a_gap_is_refused() {
         MemoryStorage storage = log();
         assertThatThrownBy(() -> storage.append(entries(10, 5))).isInstanceOf(IllegalArgumentException.class);

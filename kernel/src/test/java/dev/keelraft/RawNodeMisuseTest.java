@@ -167,6 +167,7 @@ class RawNodeMisuseTest {
             // The host may apply the Ready before the Ready is persisted.
             node.applied(second);
             assertThat(node.status().applied()).isEqualTo(3);
+            assertMisuse(node, () -> node.applied(second), "no Ready is out");
         }
 
         @Test

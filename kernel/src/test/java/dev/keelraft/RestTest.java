@@ -82,6 +82,15 @@ class RestTest {
     }
 
     @Test
+    void a_follower_has_its_whole_election_timeout_after_a_rest() {
+        RawNode follower = TestNode.of(2, 3).follow(1, 1).raw;
+        int whole = follower.quietTicks();
+        follower.passTicks(whole);
+        assertThat(follower.rest()).isTrue();
+        assertThat(follower.quietTicks()).isPositive().isEqualTo(whole);
+    }
+
+    @Test
     void the_first_tick_after_a_rest_sends_heartbeats() {
         cluster.elect(1);
         calmDown();

@@ -68,6 +68,18 @@ class WrongStartTest {
     }
 
     @Test
+    void a_saved_snapshot_after_the_end_of_the_log_contradicts_no_members() {
+        Storage storage = new DelegatingStorage(leader().storage) {
+            @Override
+            public Snapshot savedSnapshot() {
+                return new Snapshot(lastIndex() + 1, 2, TestNode.confState(4), bytes("s"));
+            }
+        };
+        RawNode node = RawNode.restart(CONFIG, storage, new Applied(5, THREE));
+        assertThat(node.status().confState()).isEqualTo(THREE);
+    }
+
+    @Test
     void a_log_that_has_kept_replaced_entries_after_its_snapshot_is_refused() {
         MemoryStorage storage = new MemoryStorage(new Snapshot(4, 3, THREE, bytes("s")));
         storage.append(Snapshot.NONE, new HardState(3, 0, 4), entries(5, 2));
@@ -210,5 +222,22 @@ class WrongStartTest {
         assertThat(ready.messagesAfterPersist()).isEmpty();
         ready.committedEntries().forEach(node::applyConfChange);
         assertThatThrownBy(() -> node.step(first)).hasMessageContainingAll("[1, 4, 5]", "first voter 2");
+    }
+
+    @Test
+    void a_founder_that_restarts_accepts_at_once_an_append_that_continues_its_bootstrap() {
+        RawNode node = RawNode.restart(CONFIG, TestNode.fresh(defaults(1), 1L, 2L, 3L).storage, Applied.NOTHING);
+        node.step(new Message(MessageType.APPEND, 2, 1, 2, new Body.Append(3, 1, 3, entries(4, 2))));
+        assertThat(node.ready().entries()).isEqualTo(entries(4, 2));
+    }
+
+    @Test
+    void a_new_founder_acknowledges_its_first_voters_before_it_has_applied_them() {
+        RawNode node = RawNode.bootstrap(CONFIG, new MemoryStorage(), THREE.voters());
+        Body first = new Body.Append(0, 0, 3, FirstVoters.entries(THREE.voters()));
+        node.step(new Message(MessageType.APPEND, 2, 1, 2, first));
+        assertThat(node.ready().messagesAfterPersist())
+                .extracting(Message::body)
+                .containsExactly(Body.AppendResponse.accepted(3));
     }
 }

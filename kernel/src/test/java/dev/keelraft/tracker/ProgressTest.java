@@ -218,4 +218,13 @@ class ProgressTest {
         progress.acknowledge(12);
         assertThat(progress.canLearnCommit(10)).isTrue();
     }
+
+    @Example
+    void a_peer_that_replicates_again_awaits_no_snapshot() {
+        Progress progress = installing(3, 9);
+        progress.awaitSnapshot(100);
+        progress.becomeReplicate();
+        assertThat(progress.awaitedSnapshot()).isZero();
+        assertThat(progress.mayBeSentSnapshot(1)).isTrue();
+    }
 }
