@@ -218,6 +218,17 @@ class OnDiskTest {
     }
 
     @Test
+    void a_leader_that_cannot_write_a_snapshot_lets_another_member_send_it() throws IOException {
+        RaftGroup<ScriptedStore> first = start(1, 3, SHORT_LOG);
+        RaftGroup<ScriptedStore> second = start(2, 3, SHORT_LOG);
+        int commands = writeUntilReleased(first, 1) + writeUntilReleased(second, 2);
+        script(first.status().leader()).before.put("write", () -> {
+            throw new IllegalStateException("planned failure");
+        });
+        assertThat(read(start(3, 3, SHORT_LOG))).isEqualTo(commands);
+    }
+
+    @Test
     void a_member_whose_store_is_deleted_gets_the_state_from_the_leader_and_keeps_it() throws IOException {
         start(1, 3, SHORT_LOG);
         start(2, 3, SHORT_LOG);

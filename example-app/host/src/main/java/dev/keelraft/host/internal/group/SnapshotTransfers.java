@@ -82,6 +82,10 @@ final class SnapshotTransfers {
     private final GroupContext context;
     private final GroupView view;
     private final Snapshots snapshots;
+
+    /** Runs if a snapshot cannot be written. The log may still have space, so nothing else would replace this leader. */
+    private final Runnable whenUnwritable;
+
     private final Map<Long, Receiver> receivers = new TreeMap<>();
 
     /** The files that the transport may still be reading. */
@@ -96,10 +100,11 @@ final class SnapshotTransfers {
     /** Read by the thread that writes the file. */
     private volatile boolean hasEnded;
 
-    SnapshotTransfers(GroupContext context, GroupView view, Snapshots snapshots) {
+    SnapshotTransfers(GroupContext context, GroupView view, Snapshots snapshots, Runnable whenUnwritable) {
         this.context = context;
         this.view = view;
         this.snapshots = snapshots;
+        this.whenUnwritable = whenUnwritable;
     }
 
     /**
@@ -236,6 +241,7 @@ final class SnapshotTransfers {
 
     private void failed() {
         isWriting = false;
+        whenUnwritable.run();
         pauseTicks = PAUSE_TIMEOUTS * context.timing().electionTicks();
         receivers.values().stream()
                 .filter(receiver -> receiver.phase == Phase.AWAITS_FILE)

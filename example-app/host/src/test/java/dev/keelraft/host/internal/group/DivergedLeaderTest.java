@@ -46,7 +46,7 @@ class DivergedLeaderTest {
                 () -> 0,
                 Runnable::run,
                 member.inbox());
-        SnapshotTransfers transfers = new SnapshotTransfers(parts.context, parts.view, snapshots);
+        SnapshotTransfers transfers = new SnapshotTransfers(parts.context, parts.view, snapshots, () -> {});
         transfers.need(8);
         transfers.proceed();
         member.turn();
