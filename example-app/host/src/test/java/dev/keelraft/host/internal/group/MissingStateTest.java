@@ -178,7 +178,9 @@ class MissingStateTest {
             throw new IOException("no snapshot");
         });
         loseStore();
-        hosts.network.run(ELECTION_MILLIS);
+        // The other member cannot write a snapshot either, and returns the leadership. The leader then pauses its
+        // attempts.
+        hosts.network.run(3 * ELECTION_MILLIS);
 
         assertThat(hosts.thrown(on(leader).transferLeadership(loser))).hasMessageContaining("has lost its store");
         assertThat(hosts.thrown(on(leader).withTimeout(Duration.ofSeconds(5)).remove(other)))
