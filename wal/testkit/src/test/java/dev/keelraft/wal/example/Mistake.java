@@ -68,6 +68,13 @@ enum Mistake {
             "apply each entry once",
             "return isCommand ?",
             "if (isCommand) machine.apply(entry.index(), entry.data()); return isCommand ?"),
+    APPLIES_TWICE_FROM_A_LONGER_ENTRY(
+            "apply each entry once",
+            "loop.propose(command,",
+            "loop.propose(java.util.Arrays.copyOf(command, command.length + 1),",
+            "return isCommand ?",
+            "if (isCommand) { byte[] bare = java.util.Arrays.copyOf(entry.data(), entry.data().length - 1);"
+                    + " machine.apply(entry.index(), bare); return machine.apply(entry.index(), bare); } return isCommand ?"),
     SKIPS_A_COMMAND(
             "apply each entry once",
             "return isCommand ?",
