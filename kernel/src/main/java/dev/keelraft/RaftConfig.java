@@ -460,7 +460,7 @@ public final class RaftConfig {
 
         /**
          * Sets whether a leader sends each new commit index to its followers at once. Default: on. If this is off, the
-         * index travels with the next append or heartbeat. A single proposal then needs half as many messages, and
+         * index travels with the next append or heartbeat. A single proposal then needs a third fewer messages, and
          * followers apply it up to {@link #heartbeatTicks} later. The leader still sends the index at once to a
          * follower that has sent it a read or a proposal, and to all followers during a configuration change.
          *
