@@ -3,6 +3,7 @@ package dev.keelraft.simulator.internal;
 import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.host.RaftHost;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,7 @@ public final class Turns {
     private final VirtualNetwork network;
     private final Runnable ended;
     private @Nullable RaftHost host;
+    private CompletableFuture<?> hostEnd = new CompletableFuture<>();
     private long turnAt;
     private boolean turnsAtOnce;
     private long pausedUntil;
@@ -33,6 +35,9 @@ public final class Turns {
 
     /** Turns a host from now on, or none. */
     public void of(@Nullable RaftHost next) {
+        if (next != null && next != host) {
+            hostEnd = next.ended();
+        }
         host = next;
         turnAt = Long.MAX_VALUE;
         turnIn(0);
@@ -88,6 +93,7 @@ public final class Turns {
     /** Turns the host until it has nothing to do. Returns whether it still runs. */
     private boolean turn() {
         RaftHost turned = requireNonNull(host);
+        CompletableFuture<?> end = hostEnd;
         long pause = 0;
         // A command that takes time pauses its host from within a turn.
         for (int turns = 0; pause == 0 && (turns == 0 || network.millis() >= pausedUntil); turns++) {
@@ -97,7 +103,7 @@ public final class Turns {
             pause = turned.turn();
             Thread.interrupted();
         }
-        if (turned.ended().isDone()) {
+        if (end.isDone()) {
             ended.run();
             return false;
         }

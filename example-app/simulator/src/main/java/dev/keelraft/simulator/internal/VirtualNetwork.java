@@ -18,7 +18,6 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -61,7 +60,12 @@ public final class VirtualNetwork {
         void run() throws IOException;
     }
 
-    private record Event(long at, long number, Runnable action) {}
+    private record Event(long at, long number, Runnable action) implements Comparable<Event> {
+        @Override
+        public int compareTo(Event other) {
+            return at == other.at ? Long.compare(number, other.number) : Long.compare(at, other.at);
+        }
+    }
 
     private record Link(long from, long to) {}
 
@@ -85,8 +89,7 @@ public final class VirtualNetwork {
     private final Dice dice;
     private final int maxMessageBytes;
     private final Listener listener;
-    private final PriorityQueue<Event> events =
-            new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::number));
+    private final PriorityQueue<Event> events = new PriorityQueue<>();
 
     /** The running transports by member id: at most one of each deployment. */
     private final Map<Long, List<Port>> ports = new TreeMap<>();
