@@ -34,7 +34,11 @@ final class Offer {
         while (sent <= perMilli * (double) passed) {
             sent++;
             waiting++;
-            var unused = request.get().whenComplete((result, failure) -> ended(failure));
+            // whenComplete would build a stack trace for each refusal.
+            var unused = request.get().handle((result, failure) -> {
+                ended(failure);
+                return result;
+            });
         }
         mostWaiting = Math.max(mostWaiting, waiting);
         if (passed < millis) {

@@ -10,6 +10,8 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,8 +37,10 @@ class FramesTest {
         Buffers buffers = Buffers.forMembers();
         FrameOutput out = new FrameOutput(network, buffers);
         Random random = new Random(seed);
+        List<byte[]> sent = new ArrayList<>();
         for (int i = 0; i < 200; i++) {
             byte[] content = content(random);
+            sent.add(content);
             out.begin((byte) i, content.length).put(content);
             out.end();
             // Like a Writer, the test adds no frame to a full output. A shorter rest may stay unsent.
@@ -52,14 +56,12 @@ class FramesTest {
         }
         network.close();
         FrameInput in = new FrameInput(network, buffers);
-        random = new Random(seed);
         for (int i = 0; i < 200; i++) {
             ByteBuffer body = in.next(BYTES_MAX);
             assertThat(body.get()).isEqualTo((byte) i);
             byte[] content = new byte[body.remaining()];
             body.get(content);
-            assertThat(content).isEqualTo(content(random));
-            random.nextInt(10);
+            assertThat(content).isEqualTo(sent.get(i));
             in.release();
         }
         assertThatThrownBy(() -> in.next(BYTES_MAX)).isInstanceOf(EOFException.class);
