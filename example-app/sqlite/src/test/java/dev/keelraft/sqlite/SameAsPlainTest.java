@@ -31,6 +31,10 @@ import org.junit.jupiter.api.Test;
 
 /** The drawn SQL does on each member what it does in plain SQLite, or is refused. None of it stops a member. */
 class SameAsPlainTest {
+    /** Additions are quick steps, so they use up the budget in less time than more rows would. */
+    private static final String RUNAWAY = "WITH n(i) AS (SELECT 1 UNION ALL SELECT i" + " + 0".repeat(100)
+            + " FROM n) INSERT INTO first SELECT max(i) FROM n";
+
     /** A grammar. Each rule has one choice for each line, and {name} stands for a choice of another rule. */
     private static final Map<String, String> RULES = Map.ofEntries(
             Map.entry("table", "p\nc\n\"odd; \"\"one\"\n[random]\n`p`\nmain.'c'"),
@@ -145,7 +149,7 @@ class SameAsPlainTest {
                     ;END
                     RELEASE [keel_command]
                     PRAGMA recursive_triggers = ON
-                    WITH n(i) AS (SELECT 1 UNION ALL SELECT i FROM n) INSERT INTO first SELECT max(i) FROM n"""),
+                    """ + RUNAWAY),
             Map.entry("migration", """
                     {change}; {write}
                     {write}; {change}; {change}
