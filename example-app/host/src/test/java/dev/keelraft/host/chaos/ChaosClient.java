@@ -32,7 +32,7 @@ final class ChaosClient implements AutoCloseable {
     }
 
     String ask(String line) {
-        return Await.value("an answer to " + line, Duration.ofMillis(20), () -> attempt(line));
+        return Await.value("an answer to " + line, Duration.ofMillis(50), () -> attempt(line));
     }
 
     private Optional<String> attempt(String line) {

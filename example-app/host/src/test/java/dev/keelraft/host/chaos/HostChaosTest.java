@@ -45,7 +45,11 @@ import org.junit.jupiter.api.io.TempDir;
 class HostChaosTest {
     private static final int MEMBERS = 3;
     private static final int CLIENTS = 6;
-    private static final Duration UPGRADE_PAUSE = Duration.ofMillis(100);
+    private static final Duration UPGRADE_PAUSE = Duration.ofMillis(250);
+    private static final Duration POLL_PAUSE = Duration.ofMillis(20);
+
+    /** With these zeros before each value, 400 writes exceed the longest log that a {@link ChaosMember} keeps. */
+    private static final String PADDING = "0".repeat(250);
 
     private enum Fault {
         KILL,
@@ -85,6 +89,8 @@ class HostChaosTest {
 
     /** While a member starts with another release, the clients pause between writes, and leave it the processors. */
     private volatile boolean isUpgrading;
+
+    private volatile boolean padsValues;
 
     HostChaosTest(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws IOException {
         this.directory = directory;
@@ -179,7 +185,7 @@ class HostChaosTest {
         }
     }
 
-    /* The absent member misses so many writes that it needs a snapshot, which the other release may have to send. */
+    /* The absent member misses so many bytes that it needs a snapshot, which the other release may have to send. */
     private void upgradeAndReturn(Release old, Set<Integer> replacingSteps, List<CompletableFuture<Void>> clients)
             throws Exception {
         for (int step = 0; step < 2 * MEMBERS; step++) {
@@ -187,7 +193,10 @@ class HostChaosTest {
             awaitWrites(clients);
             awaitRemoteWrites(clients);
             requireNonNull(processes.get(member)).destroyForcibly().waitFor();
-            IntStream.range(0, 6).forEach(any -> awaitWrites(clients));
+            padsValues = true;
+            awaitWrites(clients);
+            awaitWrites(clients);
+            padsValues = false;
             releases.set(member, step < MEMBERS ? Release.THIS_BUILD : old);
             isUpgrading = true;
             if (replacingSteps.contains(step)) {
@@ -258,6 +267,7 @@ class HostChaosTest {
         Map<Integer, Long> before = Map.copyOf(finished);
         Await.that(
                 "writes of the remote clients",
+                POLL_PAUSE,
                 () -> IntStream.range(CLIENTS, clients.size())
                                 .allMatch(id -> finished.getOrDefault(id, 0L) > before.getOrDefault(id, 0L) + 1)
                         || clients.stream().anyMatch(CompletableFuture::isDone));
@@ -267,6 +277,7 @@ class HostChaosTest {
         int before = highest.get();
         Await.that(
                 "more writes",
+                POLL_PAUSE,
                 () -> highest.get() > before + 200 || clients.stream().anyMatch(CompletableFuture::isDone));
         clients.stream().filter(CompletableFuture::isDone).forEach(CompletableFuture::join);
     }
@@ -290,8 +301,9 @@ class HostChaosTest {
             String session = client.ask("session");
             for (long number = 1; !isOver; number++) {
                 long value = id * 1_000_000_000L + number;
+                String digits = (padsValues ? PADDING : "") + value;
                 int before = highest.get();
-                int place = Integer.parseInt(client.ask("add " + session + " " + number + " " + value));
+                int place = Integer.parseInt(client.ask("add " + session + " " + number + " " + digits));
                 assertThat(place).as("the place of a write").isGreaterThan(before);
                 assertThat(told.put(place, value))
                         .as("another write at %d", place)
