@@ -3,6 +3,7 @@ package dev.keelraft.tool;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import bank.BankServer;
 import dev.keelraft.host.tcp.RaftClient;
 import dev.keelraft.host.tcp.RaftNode;
 import dev.keelraft.host.tcp.RemoteGroup;
@@ -24,15 +25,21 @@ final class Customers implements AutoCloseable {
     private static final int COUNT = 4;
     private static final Executor LATER = CompletableFuture.delayedExecutor(40, TimeUnit.MILLISECONDS);
 
+    /** While the test waits for a JVM to start, the customers leave it the processors: each pauses up to this long. */
+    private static final int START_PAUSE_MILLIS = 500;
+
     private final AtomicLongArray balances = new AtomicLongArray(COUNT);
+    private final StatefulSet set;
     private final List<String> addresses;
     private List<CompletableFuture<Void>> running = List.of();
     private RaftClient client;
     private volatile boolean mustStop;
 
-    Customers(long cluster, List<String> addresses) {
-        this.addresses = addresses;
-        client = RaftClient.connect(cluster, addresses, TcpOptions.defaults());
+    /** Begins with a client that knows the addresses of so many pods. */
+    Customers(StatefulSet set, int pods) {
+        this.set = set;
+        addresses = IntStream.range(0, pods).mapToObj(set::forClients).toList();
+        client = RaftClient.connect(BankServer.CLUSTER, addresses, TcpOptions.defaults());
         for (int customer = 0; customer < COUNT; customer++) {
             assertThat(propose("open to" + customer + " 0 Ada").join()).isEqualTo("ok 0");
         }
@@ -62,6 +69,8 @@ final class Customers implements AutoCloseable {
                 .thenAccept(answer -> assertThat(answer)
                         .as("the balance of customer %d", customer)
                         .isEqualTo("ok " + balances.incrementAndGet(customer)))
+                .thenCompose(
+                        any -> set.endOfStart().completeOnTimeout(false, START_PAUSE_MILLIS, TimeUnit.MILLISECONDS))
                 .thenRunAsync(() -> transfer(customer, done), LATER)
                 .exceptionally(failure -> {
                     done.completeExceptionally(failure);
@@ -81,7 +90,10 @@ final class Customers implements AutoCloseable {
     /** Waits for this many more transfers, and throws if an answer was wrong. */
     void await(int count) {
         long wanted = transfers() + count;
-        Await.that("transfers", () -> transfers() >= wanted || running.stream().anyMatch(CompletableFuture::isDone));
+        Await.that(
+                "transfers",
+                StatefulSet.POLL_PAUSE,
+                () -> transfers() >= wanted || running.stream().anyMatch(CompletableFuture::isDone));
         running.stream().filter(CompletableFuture::isDone).forEach(CompletableFuture::join);
     }
 

@@ -1,41 +1,55 @@
 package dev.keelraft.tool;
 
-import dev.keelraft.host.fixtures.JavaProcess;
 import dev.keelraft.host.fixtures.Release;
-import dev.keelraft.testsupport.Await;
+import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
+import java.io.PrintWriter;
+import java.io.Reader;
+import java.io.StringWriter;
+import java.lang.reflect.Method;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Runs the keel-tool of an earlier release in a process, whose output goes to files in a directory. */
-record ReleasedTool(Release release, Path directory) {
-    public static void main(String[] arguments) {
-        Release.printSources();
-        KeelTool.main(arguments);
+/** Runs the keel-tool of an earlier release in its own class loader, which shares only the JDK with the tests. */
+final class ReleasedTool {
+    private final Release release;
+    private final ClassLoader loader;
+
+    ReleasedTool(Release release) throws IOException {
+        this.release = release;
+        List<URL> urls = new ArrayList<>();
+        for (Path entry : release.classPath()) {
+            urls.add(entry.toUri().toURL());
+        }
+        loader = new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
     }
 
     Call run(Object... arguments) {
-        Path out = directory.resolve("tool.out");
-        Path err = directory.resolve("tool.err");
-        List<String> words = Stream.of(arguments).map(String::valueOf).toList();
+        StringWriter out = new StringWriter();
+        StringWriter err = new StringWriter();
         try {
-            Process process = JavaProcess.of(ReleasedTool.class, release.jvmOptions(), words)
-                    .redirectOutput(out.toFile())
-                    .redirectError(err.toFile())
-                    .start();
-            try {
-                Await.that("the end of keel-tool " + words, () -> !process.isAlive());
-            } finally {
-                process.destroyForcibly();
-            }
-            Call call = new Call(process.exitValue(), Files.readString(out), Files.readString(err));
-            release.assertLoadedIn(call.err());
-            return call;
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            release.assertLoadedIn((String) method(Release.class, "sources").invoke(null));
+            Method run = method(
+                    KeelTool.class, "run", BufferedReader.class, PrintWriter.class, PrintWriter.class, String[].class);
+            int exitCode = (int) run.invoke(
+                    null,
+                    new BufferedReader(Reader.nullReader()),
+                    new PrintWriter(out),
+                    new PrintWriter(err),
+                    Stream.of(arguments).map(String::valueOf).toArray(String[]::new));
+            return new Call(exitCode, out.toString(), err.toString());
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("cannot run keel-tool " + release, e);
         }
+    }
+
+    private Method method(Class<?> type, String name, Class<?>... parameters) throws ReflectiveOperationException {
+        Method method = loader.loadClass(type.getName()).getDeclaredMethod(name, parameters);
+        method.setAccessible(true);
+        return method;
     }
 }

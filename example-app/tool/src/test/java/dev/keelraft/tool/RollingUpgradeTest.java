@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -55,7 +54,7 @@ class RollingUpgradeTest {
     RollingUpgradeTest(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws IOException {
         this.directory = directory;
         set = new StatefulSet(directory, SqlPod.class);
-        oldTool = new ReleasedTool(OLD, directory)::run;
+        oldTool = new ReleasedTool(OLD)::run;
     }
 
     @AfterEach
@@ -66,7 +65,7 @@ class RollingUpgradeTest {
     @Test
     void nodes_are_upgraded_and_replaced_in_a_mixed_group_and_lose_nothing() throws IOException {
         startMissingPods(OLD, 1);
-        try (Customers customers = startCustomers()) {
+        try (Customers customers = new Customers(set, PODS)) {
             checkRules(OLD, customers);
             customers.pause();
             String inBackup = SqlClient.selectEverywhere(set, SqlClient.EVERYTHING);
@@ -125,9 +124,9 @@ class RollingUpgradeTest {
     @EnumSource(names = {"V0_5_0", "V0_6_0"})
     void nodes_of_a_release_and_of_this_build_have_the_same_rules_snapshots_and_digests(Release release)
             throws IOException {
-        Tool releasedTool = new ReleasedTool(release, directory)::run;
+        Tool releasedTool = new ReleasedTool(release)::run;
         startMissingPods(release, 3);
-        try (Customers customers = startCustomers()) {
+        try (Customers customers = new Customers(set, PODS)) {
             try (SqlClient client = new SqlClient(set, 0)) {
                 client.awaitNewRules();
             }
@@ -180,7 +179,7 @@ class RollingUpgradeTest {
     void the_new_rules_begin_under_load_when_the_last_node_is_upgraded(Release release) throws IOException {
         String withMode = NOTE + "mode(1)";
         startMissingPods(release, 3);
-        try (Customers customers = startCustomers();
+        try (Customers customers = new Customers(set, PODS);
                 SqlClient client = new SqlClient(set, 0, 1, 2)) {
             client.awaitNewRules();
             for (int pod = 0; pod < PODS; pod++) {
@@ -211,12 +210,6 @@ class RollingUpgradeTest {
         startMissingPods(NEW, 3);
         assertThat(set.awaitReady()).doesNotContain(id);
         customers.awaitSome();
-    }
-
-    private Customers startCustomers() {
-        return new Customers(
-                BankServer.CLUSTER,
-                IntStream.range(0, PODS).mapToObj(set::forClients).toList());
     }
 
     /* Each version recovers what the other leaves in a crash. */

@@ -18,7 +18,6 @@ import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -72,9 +71,7 @@ class SqliteCrashTest {
             disks.add(new LoopDisk(set.volume(pod)));
         }
         start();
-        try (Customers customers = new Customers(
-                BankServer.CLUSTER,
-                IntStream.range(0, PODS).mapToObj(set::forClients).toList())) {
+        try (Customers customers = new Customers(set, PODS)) {
             Story story = new Story(fault, customers);
             story.afterSyncs();
             set.image = version + 2;

@@ -12,6 +12,8 @@ import dev.keelraft.host.tcp.FreePorts;
 import dev.keelraft.testsupport.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,17 +24,20 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.Collectors;
 
 /** Plays Kubernetes for the bank: pods with one command line, stable addresses, and volumes that outlive them. */
 final class StatefulSet implements AutoCloseable {
     static final int MOST = 5;
+    static final Duration POLL_PAUSE = Duration.ofMillis(50);
 
     private final Path directory;
     private final Class<?> program;
     private final List<Integer> ports = FreePorts.find(4 * MOST);
     private final Map<Integer, Process> pods = new TreeMap<>();
+    private volatile CompletableFuture<Boolean> endOfStart = CompletableFuture.completedFuture(true);
 
     /** How many versions of the schema the image of later starts has. */
     int image = 1;
@@ -76,7 +81,11 @@ final class StatefulSet implements AutoCloseable {
     }
 
     String forOperators(int pod) {
-        return "127.0.0.1:" + ports.get(3 * pod + 2);
+        return "127.0.0.1:" + adminPort(pod);
+    }
+
+    private int adminPort(int pod) {
+        return ports.get(3 * pod + 2);
     }
 
     int debuggerPort(int pod) {
@@ -142,11 +151,13 @@ final class StatefulSet implements AutoCloseable {
 
     /** Waits until the running pods are ready, and are the only members. Returns their ids, in the order of the pods. */
     List<String> awaitReady() {
+        awaitAdminPorts();
         return Await.value("the members " + running(), Duration.ofMillis(200), () -> {
             List<Call> health = running().stream()
                     .map(pod -> Call.of("health", "--json", "--at", forOperators(pod)))
+                    .takeWhile(call -> call.exitCode() == 0)
                     .toList();
-            if (health.stream().anyMatch(call -> call.exitCode() != 0)) {
+            if (health.size() < running().size()) {
                 return Optional.empty();
             }
             List<String> ids =
@@ -156,6 +167,29 @@ final class StatefulSet implements AutoCloseable {
                     .filter(any -> Set.copyOf(members.column("id")).equals(Set.copyOf(ids))
                             && !members.column("role").contains("learner"));
         });
+    }
+
+    /* A connection costs far less than a run of the tool. */
+    private void awaitAdminPorts() {
+        endOfStart = new CompletableFuture<>();
+        for (int pod : running()) {
+            Await.that("the admin port of pod " + pod, POLL_PAUSE, () -> isOpen(adminPort(pod)));
+        }
+        endOfStart.complete(true);
+    }
+
+    private static boolean isOpen(int port) {
+        try {
+            new Socket(InetAddress.getLoopbackAddress(), port).close();
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** Returns a future that is incomplete only while {@link #awaitReady} waits for a pod to open its ports. */
+    CompletableFuture<Boolean> endOfStart() {
+        return endOfStart.copy();
     }
 
     void transferLeadership(int pod) {
@@ -177,7 +211,7 @@ final class StatefulSet implements AutoCloseable {
             } else {
                 process.destroy();
             }
-            Await.that("the end of pod " + pod, () -> !process.isAlive());
+            Await.that("the end of pod " + pod, POLL_PAUSE, () -> !process.isAlive());
         }
     }
 

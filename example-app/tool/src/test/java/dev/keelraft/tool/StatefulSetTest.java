@@ -4,7 +4,6 @@ import static dev.keelraft.tool.Programs.runs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import bank.BankServer;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
@@ -13,7 +12,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,11 +26,7 @@ class StatefulSetTest {
     void a_service_is_scaled_repaired_upgraded_restored_and_rescued_and_loses_nothing() throws IOException {
         try (StatefulSet set = new StatefulSet(directory)) {
             set.scale(3);
-            try (Customers customers = new Customers(
-                    BankServer.CLUSTER,
-                    IntStream.range(0, StatefulSet.MOST)
-                            .mapToObj(set::forClients)
-                            .toList())) {
+            try (Customers customers = new Customers(set, StatefulSet.MOST)) {
                 assertThat(set.awaitReady()).containsExactlyInAnyOrder("1", "2", "3");
                 scaleUpAndDown(set);
                 customers.awaitSome();
@@ -68,9 +62,7 @@ class StatefulSetTest {
     }
 
     private static void fillAndFree(StatefulSet set, Path filler) throws IOException {
-        try (Customers customers = new Customers(
-                BankServer.CLUSTER,
-                IntStream.range(0, 3).mapToObj(set::forClients).toList())) {
+        try (Customers customers = new Customers(set, 3)) {
             set.awaitReady();
             set.transferLeadership(0);
             assertThat(runs("dd", "if=/dev/zero", "of=" + filler, "bs=1M"))
