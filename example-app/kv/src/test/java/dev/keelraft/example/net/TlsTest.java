@@ -113,6 +113,10 @@ class TlsTest {
     void a_key_belongs_to_one_certificate() throws Exception {
         for (String algorithm : new String[] {"RSA", "EC", "Ed25519"}) {
             KeyPairGenerator generator = KeyPairGenerator.getInstance(algorithm);
+            if (algorithm.equals("RSA")) {
+                // The search for the primes of a longer key takes seconds.
+                generator.initialize(1024);
+            }
             KeyPair pair = generator.generateKeyPair();
             PrivateKey key = written("PRIVATE KEY", pair.getPrivate().getEncoded());
             assertThat(PemKey.belongsTo(key, pair.getPublic())).as(algorithm).isTrue();

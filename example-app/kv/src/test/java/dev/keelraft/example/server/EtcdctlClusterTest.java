@@ -10,6 +10,7 @@ import dev.keelraft.testsupport.Needs;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -19,44 +20,48 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests three processes with etcdctl, and kills some of them. If etcdctl is not installed (Debian has it as
  * {@code etcd-client}), the test is skipped and says so.
+ *
+ * <p>The tests share the cluster. Each has its own keys, and leaves all members running.
  */
 @LongRun
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EtcdctlClusterTest {
-    @TempDir
-    private Path directory = Path.of("");
+    /** Each check starts a process. */
+    private static final Duration POLL_PAUSE = Duration.ofMillis(200);
 
     private final List<ServerProcess> members = new ArrayList<>();
     private List<URI> clients = List.of();
 
     @BeforeAll
-    static void find() throws InterruptedException {
+    void start(@TempDir Path directory) throws IOException, InterruptedException {
         Etcdctl.assumeInstalled();
-    }
-
-    @BeforeEach
-    void start() throws IOException {
         List<URI> urls = TestCluster.freeUrls(6);
         clients = urls.subList(3, 6);
         for (int member = 1; member <= 3; member++) {
             members.add(new ServerProcess(
                     directory, member, urls.subList(0, 3), clients, List.of("--snapshot-log-bytes=65536")));
         }
+    }
+
+    @BeforeEach
+    void awaitAllMembers() {
         for (int member = 1; member <= 3; member++) {
             int number = member;
-            Await.that("member " + member + " to serve", () -> isHealthy(number));
+            Await.that("member " + member + " to serve", POLL_PAUSE, () -> isHealthy(number));
         }
     }
 
-    @AfterEach
+    @AfterAll
     void stop() throws InterruptedException {
         for (ServerProcess member : members) {
             member.kill();
@@ -92,7 +97,8 @@ class EtcdctlClusterTest {
 
     /** Etcdctl makes a lock of leases, transactions and watches. The command fails if another one runs at the same time. */
     @Test
-    void a_lock_has_one_holder_at_a_time_and_is_free_when_its_holder_is_killed() throws Exception {
+    void a_lock_has_one_holder_at_a_time_and_is_free_when_its_holder_is_killed(@TempDir Path directory)
+            throws Exception {
         Needs.shell();
         Process holder = new ProcessBuilder(
                         "etcdctl",
@@ -138,7 +144,7 @@ class EtcdctlClusterTest {
 
     /** Returns the member that reports itself as the leader. */
     private int leader() {
-        return Await.value("a leader", () -> {
+        return Await.value("a leader", POLL_PAUSE, () -> {
             for (int member = 1; member <= 3; member++) {
                 try {
                     Output status = etcdctl(through(member), "", "endpoint", "status");
@@ -225,12 +231,12 @@ class EtcdctlClusterTest {
             written.add(writers.submit(() -> writeUntil(number, enough)));
         }
         int killed = leader();
-        Await.that("some writes", () -> count() > 30);
+        Await.that("some writes", POLL_PAUSE, () -> count() > 30);
         members.get(killed - 1).kill();
         long atKill = count();
-        Await.that("more writes without the old leader", () -> count() > atKill + 30);
+        Await.that("more writes without the old leader", POLL_PAUSE, () -> count() > atKill + 30);
         members.get(killed - 1).restart();
-        Await.that("the old leader to serve again", () -> isHealthy(killed));
+        Await.that("the old leader to serve again", POLL_PAUSE, () -> isHealthy(killed));
         enough.set(true);
         writers.shutdown();
         List<String> acknowledged = new ArrayList<>();
@@ -289,7 +295,7 @@ class EtcdctlClusterTest {
         }
         for (int member = 1; member <= 3; member++) {
             int number = member;
-            Await.that("member " + member + " to serve", () -> isHealthy(number));
+            Await.that("member " + member + " to serve", POLL_PAUSE, () -> isHealthy(number));
             Output found = etcdctl(through(member), "", "get", "--prefix", "k", "-w", "fields");
             assertThat(found.text().lines().filter(line -> line.startsWith("\"Version\" : ")))
                     .hasSize(60)
@@ -300,12 +306,13 @@ class EtcdctlClusterTest {
     @Test
     void a_signal_ends_a_member_in_order() throws Exception {
         Needs.signals();
+        int nextStart = members.get(0).starts() + 1;
         assertThat(members.get(0).stop())
                 .as("a service manager sees no failure")
                 .isZero();
         assertThat(members.get(0).log()).contains("m1 has stopped");
         members.get(0).restart();
-        Await.that("it to serve again", () -> isHealthy(1));
-        assertThat(members.get(0).log()).contains("start 2, 0 bytes of unfinished writes dropped");
+        Await.that("it to serve again", POLL_PAUSE, () -> isHealthy(1));
+        assertThat(members.get(0).log()).contains("start " + nextStart + ", 0 bytes of unfinished writes dropped");
     }
 }

@@ -20,6 +20,7 @@ import io.grpc.protobuf.ProtoUtils;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 @LongRun
 class HeapFullTest {
     private static final ByteString VALUE = ByteString.copyFrom(new byte[400_000]);
+    private static final Duration POLL_PAUSE = Duration.ofMillis(200);
 
     @TempDir
     private Path directory = Path.of("");
@@ -75,7 +77,10 @@ class HeapFullTest {
         ServerProcess member = start("-Xmx128m");
         ByteString large = ByteString.copyFrom(new byte[540_000]);
         try (TestClient client = new TestClient(urls.get(1))) {
-            Await.that("the member to serve", () -> errorOfPut(client, "first").isEmpty());
+            Await.that(
+                    "the member to serve",
+                    POLL_PAUSE,
+                    () -> errorOfPut(client, "first").isEmpty());
             for (int i = 0; i < 400; i++) {
                 client.put("k" + i % 90, large);
             }
@@ -87,7 +92,10 @@ class HeapFullTest {
     void a_client_that_sends_or_asks_for_more_than_the_memory_ends_no_member() throws Exception {
         ServerProcess member = start("-Xmx64m");
         try (TestClient client = new TestClient(urls.get(1))) {
-            Await.that("the member to serve", () -> errorOfPut(client, "first").isEmpty());
+            Await.that(
+                    "the member to serve",
+                    POLL_PAUSE,
+                    () -> errorOfPut(client, "first").isEmpty());
             ByteString key = ByteString.copyFromUtf8("first");
             for (Message request : List.of(
                     PutRequest.newBuilder().setKey(key).setValue(VALUE).build(),
@@ -145,7 +153,10 @@ class HeapFullTest {
     void writes_are_refused_before_the_heap_is_full_and_a_heap_that_is_too_small_ends_the_process() throws Exception {
         ServerProcess member = start("-Xmx64m");
         try (TestClient client = new TestClient(urls.get(1))) {
-            Await.that("the member to serve", () -> errorOfPut(client, "first").isEmpty());
+            Await.that(
+                    "the member to serve",
+                    POLL_PAUSE,
+                    () -> errorOfPut(client, "first").isEmpty());
             int stored = 0;
             Optional<String> error = Optional.empty();
             while (error.isEmpty()) {

@@ -26,6 +26,7 @@ import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -40,6 +41,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @LongRun
 class MemberProcessTest {
+    private static final Duration POLL_PAUSE = Duration.ofMillis(100);
+
     @TempDir
     private Path directory = Path.of("");
 
@@ -61,7 +64,7 @@ class MemberProcessTest {
                 List.of(),
                 List.of("--log-format=json"),
                 Map.of());
-        Await.that("the member leads", () -> member.log().contains("this member leads"));
+        Await.that("the member leads", POLL_PAUSE, () -> member.log().contains("this member leads"));
         assertThat(member.stop()).isZero();
         // Newer JVMs print warnings of their own.
         List<String> lines = member.log()
@@ -122,7 +125,8 @@ class MemberProcessTest {
                 List.of(),
                 Map.of());
         try {
-            Await.that("only C2 waits", () -> niceThreads(member.pid()).equals(Set.of("C2 CompilerThre")));
+            Await.that(
+                    "only C2 waits", POLL_PAUSE, () -> niceThreads(member.pid()).equals(Set.of("C2 CompilerThre")));
         } finally {
             member.kill();
         }

@@ -21,6 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @LongRun
 class MovedMemberTest {
+    private static final Duration POLL_PAUSE = Duration.ofMillis(200);
+
     @TempDir
     private Path directory = Path.of("");
 
@@ -39,13 +41,13 @@ class MovedMemberTest {
         ServerProcess first = new ServerProcess(directory, 1, peers, clients, jvm, List.of(), Map.of());
         ServerProcess second = new ServerProcess(directory, 2, peers, clients, jvm, List.of(), Map.of());
         try (EtcdClient client = new EtcdClient(clients.get(0).toString())) {
-            Await.that("a leader", () -> hasLeader(client));
+            Await.that("a leader", POLL_PAUSE, () -> hasLeader(client));
             second.kill();
-            Await.that("no leader", () -> !hasLeader(client));
+            Await.that("no leader", POLL_PAUSE, () -> !hasLeader(client));
             Files.writeString(hosts, "127.0.0.1 m1.keel.test\n127.0.0.3 m2.keel.test\n");
             second.restart();
-            Await.that("the second start", () -> second.log().split("m2 serves clients", -1).length == 3);
-            Await.that("a leader again", () -> hasLeader(client));
+            Await.that("the second start", POLL_PAUSE, () -> second.log().split("m2 serves clients", -1).length == 3);
+            Await.that("a leader again", POLL_PAUSE, () -> hasLeader(client));
         } finally {
             first.kill();
             second.kill();

@@ -17,6 +17,7 @@ final class ServerProcess {
     private final Map<String, String> environment;
     private final Path log;
     private Process process;
+    private int starts;
 
     /** Starts one of several members; the other members have the same list of peers. */
     ServerProcess(Path directory, int member, List<URI> peers, List<URI> clients, List<String> more)
@@ -71,6 +72,7 @@ final class ServerProcess {
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
         builder.environment().putAll(environment);
+        starts++;
         return builder.start();
     }
 
@@ -101,6 +103,10 @@ final class ServerProcess {
             throw new AssertionError("it does not end:\n" + log());
         }
         return process.exitValue();
+    }
+
+    int starts() {
+        return starts;
     }
 
     long pid() {
