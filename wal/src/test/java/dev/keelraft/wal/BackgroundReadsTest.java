@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.testsupport.Sampled;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -108,6 +109,23 @@ class BackgroundReadsTest {
         host.files().runJobs();
         assertThat(host.files().reads() - before).isEqualTo(2);
         assertThat(ask(host, first + 1, 101, ALL)).isNotEmpty();
+    }
+
+    @Example
+    void the_next_read_starts_when_the_first_entry_of_a_read_is_used() {
+        Driver host = opened(options(40_000), 100, 100);
+        assertThat(await(host, 1, 101, 0)).hasSize(1);
+        assertThat(host.files().runJobs()).isEqualTo(1);
+        assertThat(ask(host, 2, 101, ALL)).hasSizeGreaterThan(40);
+    }
+
+    @Example
+    void followers_at_close_positions_share_one_read() {
+        Driver host = opened(options(40_000), 20, 100);
+        assertThat(ask(host, 1, 21, ALL)).isEmpty();
+        assertThat(ask(host, 5, 21, ALL)).isEmpty();
+        assertThat(host.files().runJobs()).isEqualTo(1);
+        assertThat(ask(host, 5, 21, ALL)).hasSize(16);
     }
 
     @Example
@@ -331,6 +349,15 @@ class BackgroundReadsTest {
                 .hasMessageContaining("entry 1 cannot be read")
                 .hasCauseInstanceOf(MemoryFiles.PlannedException.class);
         assertThat(await(host, 1, 2, ALL)).isEqualTo(host.now().entries());
+    }
+
+    @Example
+    void an_error_of_the_jvm_fails_the_read_and_a_defect_does_not_blame_the_disk() throws IOException {
+        FramePlace place = new FramePlace(new Forger(opened(options(0), 1, 100).files()).openTail(), 5000, 184, 1, 2);
+        Error error = new OutOfMemoryError();
+        assertThat(place.unreadable(1, error)).isInstanceOf(WalFailed.class).hasCause(error);
+        RuntimeException defect = new IllegalStateException();
+        assertThat(place.unreadable(1, defect)).isSameAs(defect);
     }
 
     /* A bad sector in a later frame must not stop a group that never needs this frame. */

@@ -75,6 +75,28 @@ class EntryCacheTest {
         assertThat(cache.firstIndex()).as("an eighth is free").isEqualTo(18);
     }
 
+    @Example
+    void the_limit_holds_while_a_view_catches_up_and_nothing_is_written() {
+        segments.writtenLsn(100);
+        add(1, 1, 50);
+        assertThat(Footprint.of(cache).entryBytes()).isLessThanOrEqualTo(16 * BYTES);
+    }
+
+    @Example
+    void caches_that_have_become_empty_take_no_memory_and_no_share() {
+        segments.writtenLsn(100);
+        add(1, 1, 1);
+        for (int i = 0; i < 100; i++) {
+            EntryCache other = new EntryCache(budget, new FrameIndex(1));
+            budget.add(other.add(List.of(entry(1, 1))));
+            budget.settle(other);
+            other.removeThrough(1);
+        }
+        assertThat(Footprint.of(budget).otherBytes()).isLessThan(2000);
+        add(1, 2, 17);
+        assertThat(Footprint.of(cache).entryBytes()).isEqualTo(14 * BYTES);
+    }
+
     /** The ring rotates, grows while it rotates, and shrinks when it is empty. */
     @Example
     void entries_keep_their_places_while_the_ring_turns_and_grows() {

@@ -71,6 +71,39 @@ class MemoryBoundsTest {
     }
 
     @Example
+    void the_read_buffer_grows_with_the_frames_up_to_one_mebibyte() {
+        int[] lengths = {100, 600_000, 1_100_000};
+        for (int i = 0; i < lengths.length; i++) {
+            wal.append(Readys.of(
+                    new HardState(1, 0, 0), Snapshot.NONE, List.of(Entry.normal(1, i + 1, new byte[lengths[i]]))));
+        }
+        restart();
+        long before = Footprint.of(wal).directBytes();
+        assertThat(wal.storage().entries(1, 4, Long.MAX_VALUE)).hasSize(3);
+        assertThat(Footprint.of(wal).directBytes() - before).isBetween(600_000L, 1L << 20);
+    }
+
+    @Example
+    void a_trim_frees_waiting_updates_and_entries_that_were_read_from_files() {
+        wal.append(Readys.of(new HardState(1, 0, 0), Snapshot.NONE, List.of(Entry.empty(1, 1))));
+        wal.sync();
+        wal.storage().trim();
+        assertThat(Footprint.of(wal).entryBytes()).isZero();
+        assertThat(wal.storage().entries(1, 2, 0)).hasSize(1);
+        wal.storage().trim();
+        assertThat(Footprint.of(wal).entryBytes()).isZero();
+    }
+
+    @Example
+    void released_entries_leave_the_cache() {
+        Driver host = new Driver(new MemoryFiles(), OPTIONS);
+        host.create();
+        host.commit(100);
+        host.compact();
+        assertThat(Footprint.of(host.wal()).entryBytes()).isZero();
+    }
+
+    @Example
     void reads_in_the_background_share_the_cache_and_each_brings_an_entry() {
         write(2, 100);
         restart();

@@ -69,6 +69,15 @@ class ViewUpdatesTest {
     }
 
     @Test
+    void an_update_without_entries_needs_no_segment() {
+        moves.next().fill(List.of(), 5, 88);
+        moves.add(1);
+        add(100);
+        assertThat(moves.firstIndexBefore(99)).isEqualTo(Long.MAX_VALUE);
+        assertThat(moves.firstIndexBefore(101)).isEqualTo(100);
+    }
+
+    @Test
     void a_link_that_was_passed_keeps_nothing_alive() {
         ViewUpdates.ViewUpdate move = add(1);
         take(1);

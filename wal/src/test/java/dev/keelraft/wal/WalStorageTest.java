@@ -208,6 +208,20 @@ class WalStorageTest {
     }
 
     @Example
+    void a_read_of_one_entry_brings_as_much_of_its_frame_as_fits_into_the_cache() {
+        Driver host = new Driver(new MemoryFiles(), Driver.smallOptions(1).withCacheBytes(4000));
+        host.create();
+        host.entries(1, 1, 100, 100);
+        host.close();
+        host.openUnread();
+        int before = host.files().reads();
+        for (int index = 1; index <= 100; index++) {
+            assertThat(host.wal().storage().entries(index, 101, 0)).hasSize(1);
+        }
+        assertThat(host.files().reads() - before).isLessThanOrEqualTo(10);
+    }
+
+    @Example
     void entries_that_are_not_written_yet_can_be_read() {
         Driver host = new Driver(new MemoryFiles(), Driver.smallOptions(1).withCacheBytes(0));
         host.create();
