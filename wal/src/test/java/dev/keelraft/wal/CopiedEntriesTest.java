@@ -107,6 +107,31 @@ class CopiedEntriesTest {
     }
 
     @Example
+    void a_segment_counts_only_the_unreleased_part_of_a_frame() throws IOException {
+        host.create();
+        Segment segment = new Forger(files).openTail();
+        FrameIndex frames = new FrameIndex(1);
+        frames.countIn(new Segments(List.of(segment)));
+        frames.add(1, 10, 5000, 1000);
+        frames.removeThrough(9);
+        frames.add(11, 1, 6000, 200);
+        assertThat(segment.groups().liveBytes()).isEqualTo(300);
+        frames.removeThrough(11);
+        assertThat(segment.groups().liveBytes()).isZero();
+    }
+
+    @Example
+    void small_frames_are_joined_into_one_for_committed_entries_and_one_for_the_others() {
+        createWithTail(10, 10);
+        host.hardState(10, 0, 6);
+        fillAndRelease(6);
+        int before = files.reads();
+        assertThat(host.wal().storage(IDLE).entries(1, 11, Long.MAX_VALUE)).hasSize(10);
+        assertThat(files.reads() - before).isEqualTo(2);
+        restart();
+    }
+
+    @Example
     void a_single_group_that_keeps_entries_for_its_followers_copies_nothing() {
         host.create();
         for (int kept = 0; kept < 40; kept++) {

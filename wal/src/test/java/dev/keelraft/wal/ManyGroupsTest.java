@@ -177,6 +177,29 @@ class ManyGroupsTest {
         assertThat(host.wal().recovered(0).incarnation()).isNotEqualTo(third);
     }
 
+    /** Each open computes this number again, and other members have stored it. */
+    @Example
+    void the_incarnation_after_a_removal_is_the_same_in_each_release() {
+        assertThat(new Group(5, 3).incarnation(new UUID(1, 2))).isEqualTo(new UUID(0x5CF58A292A1D3C90L, 2));
+    }
+
+    @Example
+    void a_group_with_a_long_state_writes_a_batch_that_is_larger_than_a_segment() throws IOException {
+        host.create();
+        host.group(5);
+        host.commit(10);
+        Path path = host.wal().snapshotDirectory().resolve("state");
+        host.files().put(path, new byte[1]);
+        host.wal()
+                .saveSnapshot(
+                        5, new Snapshot(1, 1, Driver.MEMBERS, new byte[10_000]), SnapshotFile.of(host.files(), path));
+        host.commit(40_000);
+        host.close();
+        host.openUnread();
+        assertThat(host.wal().storage(5).entries(1, 3, Long.MAX_VALUE))
+                .isEqualTo(host.now().entries());
+    }
+
     @Example
     void group_0_can_be_removed_like_any_other() {
         host.create();

@@ -206,6 +206,11 @@ public final class MemoryFiles implements FileLayer, Executor {
         return root.bytes() + deletedBytes();
     }
 
+    /** Returns how many files the running process has open. */
+    long openFiles() {
+        return handles.stream().filter(handle -> handle.openedIn == boot).count();
+    }
+
     /** Returns the size of the files that are deleted, and still open. */
     long deletedBytes() {
         return handles.stream()

@@ -77,6 +77,46 @@ class SpaceTest {
         }
     }
 
+    @Example
+    void a_torn_end_is_taken_away_if_not_even_an_empty_file_can_be_created() {
+        new Driver(files, Driver.smallOptions(1).withSegmentBytes(64 << 10)).create();
+        files.kill();
+        Path tail = new Forger(files).tail();
+        files.flip(tail, 8 * 60_000); // after the space that the open claims with zeros
+        FileLayer full = OtherFiles.with(files, "create", (path, create) -> {
+            throw new NoSpaceException("no space for " + path);
+        });
+        new LogOpener(full, Driver.DATA, Driver.IDENTITY, Driver.smallOptions(2))
+                .open()
+                .close();
+        assertThat(files.content(tail)[60_000]).isZero();
+    }
+
+    @Example
+    void a_directory_of_snapshots_that_is_made_again_on_a_full_disk_is_durable() {
+        Path snapshots = Layout.in(Driver.DATA).snapshots();
+        host.create();
+        host.close();
+        files.remove(snapshots);
+        files.limit(files.used());
+        host.open();
+        files.crash(new Random(1), Damage.BYTES_ALONE);
+        assertThat(files.exists(snapshots)).isTrue();
+    }
+
+    @Example
+    void an_open_deletes_temporary_files_before_it_needs_space() {
+        host.create();
+        host.close();
+        files.put(Layout.in(Driver.DATA).spare(1), new byte[WalOptions.MIN_SEGMENT_BYTES]);
+        List<String> log = files.log();
+        host.open();
+        assertThat(log)
+                .containsSubsequence(
+                        "delete spare-0000000000000001.tmp",
+                        "create " + Layout.in(Driver.DATA).nextMark().getFileName());
+    }
+
     /* A failed call may have had a part of its effect: the file may exist. */
     @Example
     void a_segment_whose_creation_finds_no_space_half_way_is_in_nobodys_way() {

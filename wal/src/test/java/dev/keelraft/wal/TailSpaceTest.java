@@ -163,6 +163,16 @@ class TailSpaceTest {
     }
 
     @Test
+    void a_preparation_whose_space_the_writer_takes_leaves_no_file() throws IOException {
+        files.limit(5 * SEGMENT_BYTES / 2);
+        beginSparseSegmentWithLateExecutor();
+        files.limit(Long.MAX_VALUE);
+        files.runJobs();
+        host.close();
+        assertThat(spares()).isEmpty();
+    }
+
+    @Test
     void a_restart_takes_little_space() {
         host = new Driver(files, Driver.smallOptions(1).withSegmentBytes(2 << 20), false);
         host.create();

@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import java.util.zip.CRC32C;
 import net.jqwik.api.Example;
 
 /** Tests the valid arguments, and compares the small data structures with plain ones. */
@@ -80,6 +82,18 @@ class ValuesTest {
                 .isEqualTo(0xE3069283);
         assertThat(bytes.position()).isEqualTo(1);
         assertThat(bytes.limit()).isEqualTo(15);
+    }
+
+    @Example
+    void the_checksum_of_a_long_snapshot_file_covers_all_of_it() throws IOException {
+        byte[] content = new byte[150_000];
+        new Random(1).nextBytes(content);
+        CRC32C expected = new CRC32C();
+        expected.update(content);
+        MemoryFiles files = new MemoryFiles();
+        files.put(Path.of("/state"), content);
+        assertThat(SnapshotFile.of(files, Path.of("/state")))
+                .isEqualTo(new SnapshotFile("state", content.length, (int) expected.getValue()));
     }
 
     @Example
