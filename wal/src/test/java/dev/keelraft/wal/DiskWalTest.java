@@ -160,6 +160,17 @@ class DiskWalTest {
         }
     }
 
+    @Test
+    void a_reserve_with_a_hard_link_is_not_used() throws IOException {
+        Needs.posixFiles();
+        Wal.create(data, IDENTITY, OPTIONS).close();
+        Path copy = Files.write(data.resolve("copy"), new byte[8192]);
+        assertThat(new DiskFiles().isLinked(copy)).isFalse();
+        Files.createLink(Layout.in(data).reserve(), copy);
+        Wal.open(data, IDENTITY, OPTIONS).close();
+        assertThat(Files.getAttribute(copy, "unix:nlink")).isEqualTo(1);
+    }
+
     // ---------------------------------------------------------------- the lock
 
     @Test
@@ -605,6 +616,15 @@ class DiskWalTest {
         assertThatThrownBy(() -> Wal.create(root.resolve("missing/data"), Driver.IDENTITY, WalOptions.defaults()))
                 .isInstanceOf(WalFailed.class)
                 .hasMessageContaining("Create or mount the parent");
+    }
+
+    @Test
+    void an_upgrade_names_no_version_if_the_identity_is_lost() throws IOException {
+        Wal.create(data, IDENTITY, OPTIONS).close();
+        WalUpgrade upgrade = WalUpgrade.of(data).withProgress(WalProgress.NONE);
+        assertThat(upgrade.run().major()).isEqualTo(1);
+        Files.delete(Layout.in(data).identity());
+        assertThat(upgrade.run().major()).isZero();
     }
 
     @Test

@@ -8,11 +8,14 @@ import dev.keelraft.Applied;
 import dev.keelraft.RaftConfig;
 import dev.keelraft.RawNode;
 import dev.keelraft.Ready;
+import dev.keelraft.Readys;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.testkit.internal.Damage;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
@@ -126,6 +129,34 @@ class LastCopyTest {
                 .containsExactly(Entry.empty(1, 11), Entry.empty(1, 12));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void a_cut_does_not_bring_back_a_copied_entry_that_was_replaced_later(boolean isReplacementReadable) {
+        Driver host = new Driver(new MemoryFiles(), OPTIONS);
+        host.create();
+        host.group(1);
+        host.begin(10, 1);
+        host.append(new HardState(1, 0, 11), List.of(Entry.empty(1, 11), Entry.empty(1, 12)));
+        host.group(0);
+        for (int i = 0; i < 41; i++) {
+            host.commit(2000);
+        }
+        host.saveSnapshot(30);
+        host.release(30);
+        assertThat(host.segments()).doesNotContain(1L);
+        MemoryFiles files = host.files();
+        long replacement = new Forger(files).endOfTail();
+        host.group(1);
+        host.append(new HardState(2, 0, 11), List.of(Entry.empty(2, 12)));
+        host.hardState(2, 0, 12);
+        host.close();
+        files.flip(LAYOUT.segment(host.segments().get(0)), 8 * 5500);
+        if (!isReplacementReadable) {
+            files.flip(new Forger(files).tail(), 8 * replacement);
+        }
+        assertThat(cut(files).done()).anyMatch(text -> text.startsWith("group 1 keeps its data up to entry 11"));
+    }
+
     private static MemoryFiles damagedEarly() {
         MemoryFiles files = used(true).files();
         files.flip(LAYOUT.segment(report(files).segments().get(0).number()), 8 * 5500);
@@ -144,6 +175,53 @@ class LastCopyTest {
         Wal wal = Driver.open(files, OPTIONS);
         assertThat(wal.groups()).containsExactly(0L, 1L, 3L);
         assertThat(List.of(2L, 4L)).allMatch(wal::isRemoved);
+    }
+
+    @Test
+    void the_segment_that_a_cut_adds_is_durable_before_the_damaged_one_is_replaced() {
+        MemoryFiles files = damagedEarly();
+        List<String> log = files.log();
+        cut(files);
+        assertThat(log).containsSequence("rename next.tmp", "sync wal", "create next.tmp");
+    }
+
+    @Test
+    void a_group_is_rescued_from_a_long_snapshot_record_with_a_joint_configuration() throws IOException {
+        Driver host = new Driver(new MemoryFiles(), OPTIONS);
+        host.create();
+        host.commit(2000);
+        MemoryFiles files = host.files();
+        Path path = LAYOUT.snapshots().resolve("state");
+        files.put(path, new byte[1]);
+        ConfState joint = new ConfState(List.of(1L, SELF), List.of(1L, 2L), List.of(), List.of(), false);
+        Snapshot snapshot = new Snapshot(10, 1, joint, new byte[65_500]);
+        host.wal().begin(1, snapshot, host.wal().prepare(SnapshotFile.of(files, path)));
+        host.close();
+        files.flip(LAYOUT.segment(1), 8 * 5500);
+        cut(files);
+        repair(files).rescue(Driver.IDENTITY);
+        assertRescued(files);
+        assertThat(Driver.open(files, OPTIONS).recovered(1).snapshot()).isEqualTo(snapshot);
+    }
+
+    @Test
+    void a_rescue_removes_a_group_that_has_only_a_vote() {
+        MemoryFiles files = damagedEarly();
+        cut(files);
+        try (Wal wal = repair(files).openForRescue(Driver.IDENTITY)) {
+            wal.append(9, Readys.of(new HardState(7, 1, 0), Snapshot.NONE, List.of()));
+        }
+        repair(files).rescue(Driver.IDENTITY);
+        assertThat(Driver.open(files, OPTIONS).isRemoved(9)).isTrue();
+    }
+
+    @Test
+    void a_log_without_a_mark_and_without_segments_cannot_be_cut() {
+        MemoryFiles files = used(true).files();
+        new Forger(files).segments().forEach(files::remove);
+        files.remove(LAYOUT.mark());
+        assertThat(report(files).verdict().kind()).isEqualTo(WalVerdict.Kind.CORRUPT);
+        assertThat(report(files).verdict().cutProblem()).isNotEmpty();
     }
 
     @ParameterizedTest

@@ -223,7 +223,9 @@ class WalRepairTest extends SegmentFixture {
         files.flip(LAYOUT.identity(), 8 * 50);
         files.flip(LAYOUT.mark(), 8 * 4100);
         byte[] mark = files.content(LAYOUT.mark());
+        List<String> log = files.log();
         WalRepair.Outcome outcome = repair(files).mend();
+        assertThat(log).startsWith("write OWNER");
         assertThat(outcome.done()).hasSize(2);
         assertThat(outcome.done().get(0)).contains("copy 1 of IDENTITY").contains("Nothing is lost");
         assertThat(outcome.done().get(1)).contains("slot 2 of MARK").contains("Nothing is lost");
