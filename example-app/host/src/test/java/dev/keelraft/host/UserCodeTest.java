@@ -329,10 +329,16 @@ class UserCodeTest {
     void a_group_can_be_started_again_by_the_stage_that_hears_of_its_end() throws Exception {
         RaftGroup<Scripted> group = alone(options());
         writeUntilSnapshot(group, GROUP);
+        // When a second snapshot is written, the log has the first.
+        snapshots.clear();
+        writeUntilSnapshot(group, GROUP);
         int before = read(group);
+        Scripted.Script next = new Scripted.Script();
+        CompletableFuture<Boolean> restored = new CompletableFuture<>();
+        next.inRestore = () -> restored.complete(true);
         CompletableFuture<RaftGroup<Scripted>> again = group.ended().thenApply(failure -> {
             try {
-                return members.host(1).group(GROUP, new Scripted.Script()::machine, members.upTo(1));
+                return members.host(1).group(GROUP, next::machine, members.upTo(1));
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
@@ -344,6 +350,7 @@ class UserCodeTest {
         assertThatThrownBy(() -> done(() -> group.propose(COMMAND))).hasMessageContaining("a passing fault");
 
         assertThat(read(again.join())).isEqualTo(before + 1);
+        assertThat(restored).as("a snapshot of the earlier run").isCompleted();
     }
 
     @Test
