@@ -62,6 +62,13 @@ class HeapFullTest {
     }
 
     /** Puts a value; returns the error that the client has received, or empty if the value was stored. */
+    private static void awaitFirstPut(TestClient client) {
+        Await.that(
+                "the member to serve",
+                POLL_PAUSE,
+                () -> errorOfPut(client, "first").isEmpty());
+    }
+
     private static Optional<String> errorOfPut(TestClient client, String key) {
         try {
             client.put(key, VALUE);
@@ -77,10 +84,7 @@ class HeapFullTest {
         ServerProcess member = start("-Xmx128m");
         ByteString large = ByteString.copyFrom(new byte[540_000]);
         try (TestClient client = new TestClient(urls.get(1))) {
-            Await.that(
-                    "the member to serve",
-                    POLL_PAUSE,
-                    () -> errorOfPut(client, "first").isEmpty());
+            awaitFirstPut(client);
             for (int i = 0; i < 400; i++) {
                 client.put("k" + i % 90, large);
             }
@@ -92,10 +96,7 @@ class HeapFullTest {
     void a_client_that_sends_or_asks_for_more_than_the_memory_ends_no_member() throws Exception {
         ServerProcess member = start("-Xmx64m");
         try (TestClient client = new TestClient(urls.get(1))) {
-            Await.that(
-                    "the member to serve",
-                    POLL_PAUSE,
-                    () -> errorOfPut(client, "first").isEmpty());
+            awaitFirstPut(client);
             ByteString key = ByteString.copyFromUtf8("first");
             for (Message request : List.of(
                     PutRequest.newBuilder().setKey(key).setValue(VALUE).build(),
@@ -153,10 +154,7 @@ class HeapFullTest {
     void writes_are_refused_before_the_heap_is_full_and_a_heap_that_is_too_small_ends_the_process() throws Exception {
         ServerProcess member = start("-Xmx64m");
         try (TestClient client = new TestClient(urls.get(1))) {
-            Await.that(
-                    "the member to serve",
-                    POLL_PAUSE,
-                    () -> errorOfPut(client, "first").isEmpty());
+            awaitFirstPut(client);
             int stored = 0;
             Optional<String> error = Optional.empty();
             while (error.isEmpty()) {
