@@ -61,7 +61,6 @@ class HeapFullTest {
         return process;
     }
 
-    /** Puts a value; returns the error that the client has received, or empty if the value was stored. */
     private static void awaitFirstPut(TestClient client) {
         Await.that(
                 "the member to serve",
@@ -69,6 +68,7 @@ class HeapFullTest {
                 () -> errorOfPut(client, "first").isEmpty());
     }
 
+    /** Puts a value; returns the error that the client has received, or empty if the value was stored. */
     private static Optional<String> errorOfPut(TestClient client, String key) {
         try {
             client.put(key, VALUE);
