@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * @param otherBytes an estimate of all other objects
  * @param directBytes the capacity of the direct buffers
  */
-record Footprint(long entryBytes, long otherBytes, long directBytes) {
+public record Footprint(long entryBytes, long otherBytes, long directBytes) {
     private static final ClassValue<List<Field>> FIELDS = new ClassValue<>() {
         @Override
         protected List<Field> computeValue(Class<?> type) {
@@ -34,7 +34,7 @@ record Footprint(long entryBytes, long otherBytes, long directBytes) {
         }
     };
 
-    static Footprint of(Object root) {
+    public static Footprint of(Object root) {
         long entries = 0;
         long others = 0;
         long direct = 0;

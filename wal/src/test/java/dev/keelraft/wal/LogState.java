@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The complete data of a log, as a value: an open must find the same data again. */
-record LogState(
+public record LogState(
         HardState hardState,
         long startIndex,
         long startTerm,
@@ -15,15 +15,16 @@ record LogState(
         Snapshot snapshot,
         SnapshotFile snapshotFile) {
 
-    static final LogState EMPTY = new LogState(HardState.EMPTY, 0, 0, List.of(), Snapshot.NONE, SnapshotFile.NONE);
+    public static final LogState EMPTY =
+            new LogState(HardState.EMPTY, 0, 0, List.of(), Snapshot.NONE, SnapshotFile.NONE);
 
     /** Returns the data of an open log, read as the kernel reads it. */
-    static LogState of(Wal wal) {
+    public static LogState of(Wal wal) {
         return of(wal, 0);
     }
 
     /** Returns the data of one of several groups. */
-    static LogState of(Wal wal, long group) {
+    public static LogState of(Wal wal, long group) {
         WalStorage storage = wal.storage(group);
         long first = storage.firstIndex();
         long last = storage.lastIndex();
@@ -52,11 +53,11 @@ record LogState(
         return files.get(files.size() - 1);
     }
 
-    long lastIndex() {
+    public long lastIndex() {
         return startIndex + entries.size();
     }
 
-    long term(long index) {
+    public long term(long index) {
         return index == startIndex
                 ? startTerm
                 : entries.get((int) (index - startIndex - 1)).term();
@@ -66,12 +67,12 @@ record LogState(
         return term(lastIndex());
     }
 
-    LogState with(HardState changed) {
+    public LogState with(HardState changed) {
         HardState next = changed.isEmpty() ? hardState : changed;
         return new LogState(next, startIndex, startTerm, entries, snapshot, snapshotFile);
     }
 
-    LogState with(List<Entry> added) {
+    public LogState with(List<Entry> added) {
         if (added.isEmpty()) {
             return this;
         }
@@ -81,7 +82,7 @@ record LogState(
         return new LogState(hardState, startIndex, startTerm, List.copyOf(joined), snapshot, snapshotFile);
     }
 
-    LogState saved(Snapshot made, SnapshotFile file) {
+    public LogState saved(Snapshot made, SnapshotFile file) {
         return new LogState(hardState, startIndex, startTerm, entries, made, file);
     }
 

@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  * {@link #runJobsAtAnyMoment}, between any two operations. Jobs end with their process.
  */
 public final class MemoryFiles implements FileLayer, Executor {
-    static final int SECTOR = Inode.SECTOR;
+    public static final int SECTOR = Inode.SECTOR;
 
     /** The failure of an operation that a test has planned, or that comes after the power was lost. */
     static final class PlannedException extends IOException {
@@ -95,12 +95,12 @@ public final class MemoryFiles implements FileLayer, Executor {
     // ---------------------------------------------------------------- what tests do to it
 
     /** Returns the number of operations so far that change something, forces included. */
-    int operations() {
+    public int operations() {
         return operations;
     }
 
     /** Returns the number of operations so far that only read. */
-    int reads() {
+    public int reads() {
         return reads;
     }
 
@@ -122,7 +122,7 @@ public final class MemoryFiles implements FileLayer, Executor {
      * Fails the n-th changing operation once, after a part of it is done; the file system works afterwards. 0 means no
      * operation.
      */
-    void failAt(int operation, Random random) {
+    public void failAt(int operation, Random random) {
         failAt = operation;
         faults = random;
     }
@@ -172,7 +172,7 @@ public final class MemoryFiles implements FileLayer, Executor {
     }
 
     /** Limits the total size of all files to this many bytes. */
-    void limit(long bytes) {
+    public void limit(long bytes) {
         capacity = bytes;
     }
 
@@ -180,29 +180,29 @@ public final class MemoryFiles implements FileLayer, Executor {
      * Makes overwriting use new space, as on btrfs: each written sector counts twice until it is forced. The write
      * needs the space; a force needs none.
      */
-    MemoryFiles copyOnWrite() {
+    public MemoryFiles copyOnWrite() {
         copiesOnWrite = true;
         return this;
     }
 
     /** Behaves like XFS with a reflink copy of all files after each sync. */
-    MemoryFiles shareBlocks() {
+    public MemoryFiles shareBlocks() {
         sharesBlocks = true;
         return copyOnWrite();
     }
 
     /** Makes writes to files with this name fail for lack of space; an empty name ends this. */
-    void noSpaceFor(String name) {
+    public void noSpaceFor(String name) {
         starved = name;
     }
 
     /** Sets whether opening a file fails for lack of file descriptors. */
-    void withoutDescriptors(boolean none) {
+    public void withoutDescriptors(boolean none) {
         withoutDescriptors = none;
     }
 
     /** Returns the total size of all files. As in POSIX, a deleted file counts until it is closed. */
-    long used() {
+    public long used() {
         return root.bytes() + deletedBytes();
     }
 
@@ -212,7 +212,7 @@ public final class MemoryFiles implements FileLayer, Executor {
     }
 
     /** Returns the size of the files that are deleted, and still open. */
-    long deletedBytes() {
+    public long deletedBytes() {
         return handles.stream()
                 .filter(handle -> handle.isDeleted && handle.openedIn == boot)
                 .mapToLong(handle -> handle.inode.usedBytes())
@@ -225,7 +225,7 @@ public final class MemoryFiles implements FileLayer, Executor {
     }
 
     /** Runs the waiting jobs. Returns their number. */
-    int runJobs() {
+    public int runJobs() {
         int count = 0;
         for (Runnable job = jobs.poll(); job != null; job = jobs.poll()) {
             inJob = true;
@@ -242,12 +242,12 @@ public final class MemoryFiles implements FileLayer, Executor {
     }
 
     /** Returns the operation that failed or lost power, as in {@link #log}; empty if there was none. */
-    String failed() {
+    public String failed() {
         return failed;
     }
 
     /** Runs an action just before the next operation whose name begins with {@code operation}, once. */
-    void before(String operation, Runnable what) {
+    public void before(String operation, Runnable what) {
         awaited = operation;
         then = what;
     }
@@ -262,7 +262,7 @@ public final class MemoryFiles implements FileLayer, Executor {
      * Returns a list that records all changing operations from now on, in order: {@code "write MARK"},
      * {@code "force MARK"}, {@code "sync wal"} ...
      */
-    List<String> log() {
+    public List<String> log() {
         log = new ArrayList<>();
         return log;
     }
@@ -271,7 +271,7 @@ public final class MemoryFiles implements FileLayer, Executor {
      * Simulates the end of the process while the machine continues: open files and locks are gone, the page cache
      * stays.
      */
-    void kill() {
+    public void kill() {
         boot++;
         jobs.clear();
         locked = new HashSet<>();
@@ -279,25 +279,25 @@ public final class MemoryFiles implements FileLayer, Executor {
     }
 
     /** Simulates a crash of the machine: the random numbers decide which unsynced data survives. */
-    void crash(Random random, Damage damage) {
+    public void crash(Random random, Damage damage) {
         crash(PowerLoss.random(random, damage));
     }
 
     /** Simulates a crash of the machine: {@code loss} decides which unsynced data survives. */
-    void crash(PowerLoss loss) {
+    public void crash(PowerLoss loss) {
         kill();
         root.crash(loss);
     }
 
     /** Returns the number of sectors that a power loss would decide about. */
-    int unsyncedSectors() {
+    public int unsyncedSectors() {
         return root.unsyncedSectors();
     }
 
     /**
      * Returns a second file system with the same content, on disk and in the cache; it has no open files and no locks.
      */
-    MemoryFiles copy() {
+    public MemoryFiles copy() {
         MemoryFiles copy = new MemoryFiles();
         root.copyInto(copy.root, new IdentityHashMap<>());
         copy.capacity = capacity;
@@ -329,7 +329,7 @@ public final class MemoryFiles implements FileLayer, Executor {
     }
 
     /** Inverts one bit of a file, on the disk and in the cache. */
-    void flip(Path file, long bit) {
+    public void flip(Path file, long bit) {
         try {
             inode(file).flip(bit);
         } catch (IOException e) {
@@ -338,7 +338,7 @@ public final class MemoryFiles implements FileLayer, Executor {
     }
 
     /** Removes a name, on the disk and in the cache. */
-    void remove(Path path) {
+    public void remove(Path path) {
         try {
             root.parent(path).remove(name(path));
         } catch (IOException e) {
