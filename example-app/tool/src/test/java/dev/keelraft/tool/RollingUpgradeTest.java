@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Real processes with a {@link RaftNode} on keel-sqlite go from an earlier release to this build, under load. Each answer
@@ -119,9 +119,13 @@ class RollingUpgradeTest {
         }
     }
 
-    /* The mixed group has format 5 with release 0.5.0, and format 6 with 0.6.0. */
+    static List<Release> laterReleases() {
+        return Release.testedAfter(OLD);
+    }
+
+    /* The mixed group has the newest format that the release reads. */
     @ParameterizedTest
-    @EnumSource(names = {"V0_5_0", "V0_6_0"})
+    @MethodSource("laterReleases")
     void nodes_of_a_release_and_of_this_build_have_the_same_rules_snapshots_and_digests(Release release)
             throws IOException {
         Tool releasedTool = new ReleasedTool(release)::run;
@@ -162,8 +166,10 @@ class RollingUpgradeTest {
             customers.pause();
             long cluster = restore(Call::of, backup, inBackup);
 
-            // The restored group has no old member, so it begins the new format.
-            Await.that("the new format", () -> set.output(0).contains("all members read format 7"));
+            if (release.compareTo(Release.V0_7_0) < 0) {
+                // The backup has an older format. The restored group has no old member, so it begins the new one.
+                Await.that("the new format", () -> set.output(0).contains("all members read format 7"));
+            }
             try (SqlClient client = new SqlClient(cluster, List.of(set.forClients(0)))) {
                 client.execute(NOTE + "CURRENT_TIMESTAMP").join();
                 inBackup = client.select(SqlClient.EVERYTHING).join();
@@ -175,7 +181,7 @@ class RollingUpgradeTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"V0_5_0", "V0_6_0"})
+    @MethodSource("laterReleases")
     void the_new_rules_begin_under_load_when_the_last_node_is_upgraded(Release release) throws IOException {
         String withMode = NOTE + "mode(1)";
         startMissingPods(release, 3);

@@ -33,6 +33,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Three real processes with a {@link StateMachine} over TCP are killed, frozen, cut off and slowed, while clients write
@@ -150,29 +152,16 @@ class HostChaosTest {
         upgradeAndReturn(Release.V0_2_0, Set.of(), startAll());
     }
 
-    @Test
-    void members_go_from_release_0_3_0_to_this_one_and_back_while_remote_clients_of_both_write() throws Exception {
-        holdsFormatsBack = true;
-        upgradeAndReturnWithRemoteClients(Release.V0_3_0);
-    }
-
-    @Test
-    void members_go_from_release_0_4_0_to_this_one_and_back_while_remote_clients_of_both_write() throws Exception {
-        upgradeAndReturnWithRemoteClients(Release.V0_4_0);
-    }
-
-    @Test
-    void members_go_from_release_0_5_0_to_this_one_and_back_while_remote_clients_of_both_write() throws Exception {
-        upgradeAndReturnWithRemoteClients(Release.V0_5_0);
-    }
-
-    @Test
-    void members_go_from_release_0_6_0_to_this_one_and_back_while_remote_clients_of_both_write() throws Exception {
-        upgradeAndReturnWithRemoteClients(Release.V0_6_0);
+    static List<Release> laterReleases() {
+        return Release.testedAfter(Release.V0_2_0);
     }
 
     /* At first the new client finds only old ports, and after three steps the old client finds only new ones. */
-    private void upgradeAndReturnWithRemoteClients(Release old) throws Exception {
+    @ParameterizedTest
+    @MethodSource("laterReleases")
+    void members_go_from_a_later_release_to_this_one_and_back_while_remote_clients_of_both_write(Release old)
+            throws Exception {
+        holdsFormatsBack = old == Release.V0_3_0;
         Collections.fill(releases, old);
         hasClientPorts = true;
         List<CompletableFuture<Void>> clients = new ArrayList<>(startAll());
