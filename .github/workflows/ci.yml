@@ -16,12 +16,13 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # A change is tested with fixed seeds. New seeds, the planted faults and the coverage run every night, and on request.
+        # The argument of .ci/run. Without one, it runs the list for each change. The others run every night, and on request.
         stage: >-
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
-          && '["short", "long", "javadoc", "benchmarks", "bundle", "releases"]' || '["soak", "mutants", "coverage"]') }}
+          && '[""]' || '["", "full", "soak", "mutants", "coverage"]') }}
+    name: .ci/run ${{ matrix.stage }}
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ (matrix.stage == 'soak' || matrix.stage == 'mutants') && 240 || 60 }}
+    timeout-minutes: ${{ (matrix.stage == '' || matrix.stage == 'coverage') && 60 || 240 }}
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-java@v5
@@ -41,7 +42,7 @@ jobs:
       - if: failure()
         uses: actions/upload-artifact@v7
         with:
-          name: test-logs-${{ matrix.stage }}
+          name: test-logs-${{ matrix.stage || 'each-change' }}
           path: |
             **/target/test-logs*
             **/target/mutants.txt

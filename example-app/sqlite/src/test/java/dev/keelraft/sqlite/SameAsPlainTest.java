@@ -250,8 +250,8 @@ class SameAsPlainTest {
     @Test
     @LongRun
     void the_statements_of_sqllogictest_do_what_they_do_in_plain_sqlite() throws Exception {
-        Path folder = Path.of("../../../shared/field/sqllogictest");
-        assumeTrue(Files.isDirectory(folder), "there is no ../shared/field/sqllogictest");
+        Path folder = Path.of(System.getenv().getOrDefault("KEEL_SHARED", "../../../shared"), "field/sqllogictest");
+        assumeTrue(Files.isDirectory(folder), "there is no " + folder);
         Pattern record = Pattern.compile("(?ms)^(?:statement|query) [^\\n]*\\n(.*?)(?:\\n----|\\n\\n|\\z)");
         Random dice = new Random(1);
         int executed = 0;
