@@ -6,6 +6,7 @@ import dev.keelraft.model.Entry;
 import dev.keelraft.wal.Footprint;
 import dev.keelraft.wal.internal.index.FrameIndex;
 import dev.keelraft.wal.internal.index.Segments;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;
@@ -101,6 +102,22 @@ class EntryCacheTest {
         assertThat(Footprint.of(cache).entryBytes()).isEqualTo(14 * BYTES);
     }
 
+    @Example
+    void one_append_shrinks_only_a_few_of_many_caches() {
+        segments.writtenLsn(100);
+        CacheBudget shared = new CacheBudget(4000 * BYTES, segments);
+        List<EntryCache> caches = new ArrayList<>();
+        List<Long> shrunk = new ArrayList<>();
+        for (int group = 0; group < 1003; group++) {
+            EntryCache next = new EntryCache(shared, new FrameIndex(5));
+            caches.add(next);
+            shared.add(next.add(block(1, 4).entries()));
+            shared.settle(next);
+            shrunk.add(caches.stream().filter(each -> each.firstIndex() > 1).count());
+        }
+        assertThat(shrunk).endsWith(0L, 16L, 32L, 48L);
+    }
+
     /** The ring rotates, grows while it rotates, and shrinks when it is empty. */
     @Example
     void entries_keep_their_places_while_the_ring_turns_and_grows() {
@@ -124,22 +141,22 @@ class EntryCacheTest {
 
     @Example
     void what_was_read_of_a_frame_stays_until_others_were_used_since_and_need_the_room() {
-        blocks.keep(100, block(1, 4));
-        blocks.keep(200, block(5, 4));
+        blocks.keep(100, block(1, 4), false);
+        blocks.keep(200, block(5, 4), false);
         assertThat(blocks.get(100, 4)).isNotNull();
         assertThat(blocks.get(100, 5)).isNull();
-        blocks.keep(300, block(9, 4));
+        blocks.keep(300, block(9, 4), false);
         assertThat(blocks.get(200, 5)).isNull();
         // The cache has room for exactly the limit, and counts a frame once.
-        blocks.keep(400, block(13, 2));
-        blocks.keep(400, block(13, 2));
+        blocks.keep(400, block(13, 2), false);
+        blocks.keep(400, block(13, 2), false);
         assertThat(blocks.get(100, 1)).isNotNull();
         assertThat(blocks.get(300, 9)).isNotNull();
     }
 
     @Example
     void a_block_larger_than_the_cache_stays_only_until_it_is_used() {
-        blocks.keep(100, block(1, 20));
+        blocks.keep(100, block(1, 20), false);
         assertThat(blocks.get(100, 1)).isNotNull();
         blocks.shrink();
         assertThat(blocks.get(100, 1)).isNull();
