@@ -4,18 +4,21 @@ import dev.keelraft.wal.files.FileLayer;
 import dev.keelraft.wal.files.FileStamp;
 import dev.keelraft.wal.files.OpenFile;
 import dev.keelraft.wal.files.TooManyFilesException;
+import dev.keelraft.wal.internal.index.Group;
+import dev.keelraft.wal.internal.state.SavedSnapshot;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 
 /**
  * The directory of the host's snapshot files. A snapshot is useless without its file, and the log deletes entries
@@ -28,6 +31,9 @@ final class SnapshotDirectory {
     /** The value in {@link #inUse} for a file that is about to be deleted. */
     private static final int DELETED = -1;
 
+    /** A call of {@link #deleteUnused} lists so many names on average. */
+    private static final int LISTED_NAMES = 16;
+
     private final FileLayer files;
     private final Path path;
     private final long bootCount;
@@ -36,8 +42,14 @@ final class SnapshotDirectory {
     /** Needs the monitor. */
     private boolean isClosed;
 
-    /** The number of uses of each file, by its name. */
+    /** The number of uses of each file, by its name. Each reference of the log is a use. */
     private final Map<String, Integer> inUse = new ConcurrentHashMap<>();
+
+    /** Files whose last use has ended. */
+    private final Set<String> ended = new ConcurrentSkipListSet<>();
+
+    /** How many calls of {@link #deleteUnused} may pass before one lists the directory. */
+    private final AtomicLong callsUntilListing = new AtomicLong();
 
     /** Files whose sync has failed. A second sync would report success, and write nothing. */
     private final Set<String> unforced = ConcurrentHashMap.newKeySet();
@@ -58,12 +70,34 @@ final class SnapshotDirectory {
     }
 
     /**
-     * Reads a file, and syncs the file and its name.
+     * Reads and syncs files, and then syncs their names together.
      *
      * @throws WalAppendRefused if the file does not match its description, or an earlier sync of the file has failed
      * @throws IOException if the file cannot be read or synced
      */
-    PreparedSnapshot prepare(SnapshotFile described) throws IOException {
+    List<PreparedSnapshot> prepare(List<SnapshotFile> described) throws IOException {
+        List<PreparedSnapshot> prepared = new ArrayList<>();
+        for (SnapshotFile file : described) {
+            prepared.add(readAndForce(file));
+        }
+        try {
+            if (!prepared.isEmpty()) {
+                files.syncDirectory(path);
+            }
+        } catch (IOException e) {
+            throw notForced(described, e);
+        }
+        // A write after this check is detected as a change of a prepared file.
+        for (PreparedSnapshot file : prepared) {
+            check(file);
+        }
+        return List.copyOf(prepared);
+    }
+
+    private PreparedSnapshot readAndForce(SnapshotFile described) throws IOException {
+        if (described.isNone()) {
+            throw new WalAppendRefused("there is no snapshot file to prepare");
+        }
         Path file = path(described);
         if (unforced.contains(described.name())) {
             throw new WalAppendRefused(
@@ -80,27 +114,26 @@ final class SnapshotDirectory {
                                 + described,
                         WRITE_AGAIN);
             }
-            force(file, described.name());
-            // A write after this check is detected as a change of a prepared file.
-            if (!files.stamp(file).equals(before)) {
-                throw changed(file);
-            }
+            force(described);
             return new PreparedSnapshot(this, described, before);
         } catch (NoSuchFileException e) {
             throw missing(file);
         }
     }
 
-    private void force(Path file, String name) throws IOException {
-        try (OpenFile open = files.openToRead(file)) {
+    private void force(SnapshotFile file) throws IOException {
+        try (OpenFile open = files.openToRead(path(file))) {
             open.force(true);
-            files.syncDirectory(path);
-        } catch (TooManyFilesException e) {
-            throw e;
         } catch (IOException e) {
-            unforced.add(name);
-            throw e;
+            throw notForced(List.of(file), e);
         }
+    }
+
+    private IOException notForced(List<SnapshotFile> affected, IOException cause) {
+        if (!(cause instanceof TooManyFilesException)) {
+            affected.forEach(file -> unforced.add(file.name()));
+        }
+        return cause;
     }
 
     /**
@@ -174,43 +207,72 @@ final class SnapshotDirectory {
         return use(file, () -> true).orElseThrow(() -> missing(path(file)));
     }
 
+    /** Changes the snapshots that a start of a group may need. A new file must be in use, unless the log is opening. */
+    void reference(Group group, List<SavedSnapshot> needed) {
+        List<SavedSnapshot> before = group.referenced();
+        needed.forEach(saved -> inUse.merge(saved.file().name(), 1, Integer::sum));
+        group.reference(needed);
+        before.forEach(saved -> endUse(saved.file().name()));
+    }
+
     void endUse(String name) {
-        inUse.computeIfPresent(name, (same, uses) -> uses == 1 ? null : uses - 1);
+        if (inUse.computeIfPresent(name, (same, uses) -> uses == 1 ? null : uses - 1) != null) {
+            return;
+        }
+        if (ended.size() < inUse.size() + LISTED_NAMES) {
+            ended.add(name);
+        } else {
+            // A host that deletes the files itself would let the set grow without a limit.
+            callsUntilListing.set(0);
+        }
     }
 
     /**
-     * Deletes all files that are neither in use nor referenced.
+     * Deletes the files that are not in use. Only a listing finds files that this object has never seen.
      *
-     * @param referenced returns the names that the log refers to; it is called twice
      * @throws IOException if some files could not be deleted; the others are deleted
      */
-    /*
-     * A host ends the use of a new file after the log has started to refer to the file. So the names are requested
-     * again after the unused files were marked: the second result has every file that was stored in the meantime.
-     */
-    void deleteUnused(Supplier<Set<String>> referenced) throws IOException {
-        Set<String> before = referenced.get();
-        List<String> unused = new ArrayList<>();
-        for (String name : files.list(path)) {
-            if (!before.contains(name) && inUse.putIfAbsent(name, DELETED) == null) {
-                unused.add(name);
-            }
+    void deleteUnused() throws IOException {
+        Set<String> names = new LinkedHashSet<>();
+        if (callsUntilListing.decrementAndGet() < 0) {
+            names.addAll(list());
         }
-        Set<String> now = referenced.get();
+        names.addAll(ended);
         IOException first = null;
-        for (String name : unused) {
+        for (String name : names) {
             try {
-                if (!now.contains(name)) {
-                    deleteUnlessClosed(name);
-                }
+                ended.remove(name);
+                deleteIfUnused(name);
             } catch (IOException e) {
+                ended.add(name);
                 first = first == null ? e : first;
-            } finally {
-                inUse.remove(name);
             }
         }
         if (first != null) {
             throw first;
+        }
+    }
+
+    private List<String> list() throws IOException {
+        callsUntilListing.set(inUse.size() / LISTED_NAMES);
+        try {
+            return files.list(path);
+        } catch (IOException e) {
+            callsUntilListing.set(0);
+            throw e;
+        }
+    }
+
+    private void deleteIfUnused(String name) throws IOException {
+        if (inUse.putIfAbsent(name, DELETED) != null) {
+            return;
+        }
+        try {
+            deleteUnlessClosed(name);
+        } catch (NoSuchFileException e) {
+            // The host has never created the file, or has deleted it.
+        } finally {
+            inUse.remove(name);
         }
     }
 

@@ -48,6 +48,7 @@ final class BoundsWalk {
                         this::install,
                         host::remove,
                         this::releaseSome,
+                        host::compactUnsynced,
                         this::loseSnapshot,
                         this::crash,
                         this::catchUp)
@@ -98,7 +99,11 @@ final class BoundsWalk {
         for (int i = 0; i < 15; i++) {
             write(3, MAX_PAYLOAD_BYTES);
         }
-        host.compact();
+        if (random.nextBoolean()) {
+            host.compact();
+        } else {
+            host.compactUnsynced();
+        }
     }
 
     private void loseMajority() {

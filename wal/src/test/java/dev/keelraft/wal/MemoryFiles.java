@@ -89,6 +89,8 @@ public final class MemoryFiles implements FileLayer, Executor {
     private boolean inJob;
     private String failed = "";
     private @Nullable List<String> log;
+
+    private @Nullable FileCounts counts;
     private String awaited = "";
     private Runnable then = () -> {};
 
@@ -102,6 +104,18 @@ public final class MemoryFiles implements FileLayer, Executor {
     /** Returns the number of operations so far that only read. */
     public int reads() {
         return reads;
+    }
+
+    /** Counts the operations of a call. */
+    FileCounts count(Runnable call) {
+        FileCounts counted = new FileCounts();
+        counts = counted;
+        try {
+            call.run();
+            return counted;
+        } finally {
+            counts = null;
+        }
     }
 
     /**
@@ -360,7 +374,11 @@ public final class MemoryFiles implements FileLayer, Executor {
     @Override
     public List<String> list(Path directory) throws IOException {
         read();
-        return root.directory(directory).names();
+        List<String> names = root.directory(directory).names();
+        if (counts != null) {
+            counts.listedNames += names.size();
+        }
+        return names;
     }
 
     @Override
@@ -558,6 +576,9 @@ public final class MemoryFiles implements FileLayer, Executor {
             if (position + into.remaining() > inode.bytes()) {
                 throw new EOFException("the file has " + inode.bytes() + " bytes");
             }
+            if (counts != null) {
+                counts.read(inode, position, into.remaining());
+            }
             int start = into.position();
             inode.read(into, position);
             if (reads == wrongReadAt && into.position() > start) {
@@ -591,6 +612,9 @@ public final class MemoryFiles implements FileLayer, Executor {
                 failed = "write " + inode.name();
                 writePart(from, position, faults.nextInt(from.remaining() + 1));
                 throw new NoSpaceException("the disk in memory finds no space at operation " + operations);
+            }
+            if (counts != null) {
+                counts.write(from);
             }
             change("write", inode.name(), () -> inode.write(from, position), () -> {
                 writePart(from, position, faults.nextInt(from.remaining() + 1));
@@ -634,6 +658,9 @@ public final class MemoryFiles implements FileLayer, Executor {
 
         @Override
         public void close() throws IOException {
+            if (isDeleted) {
+                runIfAwaited("free " + inode.name());
+            }
             closed = true;
             handles.remove(this);
             if (closesFail && openedIn == boot) {
@@ -662,13 +689,15 @@ public final class MemoryFiles implements FileLayer, Executor {
         if (!inJob && moments != null && moments.nextInt(4) == 0) {
             runJobs();
         }
-        if (!awaited.isEmpty() && (verb + " " + name).startsWith(awaited)) {
-            awaited = "";
-            then.run();
+        if (!awaited.isEmpty()) {
+            runIfAwaited(verb + " " + name);
         }
         checkPower();
         reach(operations + 1);
         operations++;
+        if (counts != null) {
+            counts.change(verb, name);
+        }
         if (log != null) {
             log.add(verb + " " + name);
         }
@@ -692,6 +721,13 @@ public final class MemoryFiles implements FileLayer, Executor {
     private void reach(int operation) {
         if (operation == momentAt) {
             momentAt = 0;
+            then.run();
+        }
+    }
+
+    private void runIfAwaited(String operation) {
+        if (!awaited.isEmpty() && operation.startsWith(awaited)) {
+            awaited = "";
             then.run();
         }
     }

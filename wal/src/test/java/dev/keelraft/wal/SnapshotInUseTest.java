@@ -10,12 +10,9 @@ import dev.keelraft.wal.files.OpenFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Queue;
 import java.util.Random;
-import java.util.Set;
 import net.jqwik.api.Example;
 
 /** Tests which snapshot files are deleted, which are kept, and which one is sent. */
@@ -139,14 +136,16 @@ class SnapshotInUseTest {
      */
     @Example
     void what_is_stored_during_the_deletion_stays() throws IOException {
-        SnapshotDirectory directory = new SnapshotDirectory(files, wal.snapshotDirectory(), 7);
-        Path file = wal.snapshotDirectory().resolve("just-stored");
-        files.put(file, new byte[1]);
-        Queue<Set<String>> answers = new ArrayDeque<>(List.of(Set.of(), Set.of("just-stored")));
-        directory.deleteUnused(answers::remove);
-        assertThat(left()).containsExactly(file);
-        directory.deleteUnused(Set::of);
-        assertThat(left()).isEmpty();
+        files.put(wal.snapshotDirectory().resolve("0-leftover"), new byte[1]);
+        SnapshotInUse use = write();
+        SnapshotFile file = SnapshotFile.of(files, use.path());
+        files.before("delete 0-leftover", () -> {
+            wal.saveSnapshot(at(10), file);
+            use.close();
+        });
+        wal.deleteUnusedSnapshots();
+        assertThat(wal.referencedSnapshots()).containsExactly(file);
+        assertThat(left()).containsExactly(use.path());
     }
 
     @Example
@@ -155,7 +154,7 @@ class SnapshotInUseTest {
         files.put(wal.snapshotDirectory().resolve("old"), new byte[1]);
         SnapshotFile old = new SnapshotFile("old", 1, 0);
         List<Boolean> canBeSent = new ArrayList<>();
-        directory.deleteUnused(() -> {
+        Runnable send = () -> {
             directory
                     .use(old, () -> true)
                     .ifPresentOrElse(
@@ -164,8 +163,10 @@ class SnapshotInUseTest {
                                 use.close();
                             },
                             () -> canBeSent.add(false));
-            return Set.of();
-        });
+        };
+        send.run();
+        files.before("delete old", send);
+        directory.deleteUnused();
         assertThat(canBeSent).as("before the deletion, and during it").containsExactly(true, false);
         assertThat(left()).isEmpty();
         assertThat(directory.use(old, () -> false))

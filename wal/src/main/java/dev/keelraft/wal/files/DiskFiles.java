@@ -150,7 +150,7 @@ public final class DiskFiles implements FileLayer {
         try {
             return Files.getFileStore(directory).getUsableSpace();
         } catch (IOException unknown) {
-            return 0;
+            return -1;
         }
     }
 

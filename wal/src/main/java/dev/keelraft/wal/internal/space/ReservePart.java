@@ -11,16 +11,16 @@ public enum ReservePart {
 
     /** Returns the part of the reserve that a batch may use. */
     public static ReservePart of(GroupState state, Batch batch) {
-        if (!freesSpace(batch)) {
+        if (batch.compactIndex() == 0 && batch.snapshot().isNone()) {
             return NONE;
         }
-        long commit = state.hardState().commit();
-        boolean isPromised = batch.compactIndex() == commit
-                || (batch.snapshot().index() == commit && state.newestSnapshot().index() < commit);
+        if (batch.isInstalled()) {
+            boolean freesEntries = state.lastIndex() > state.startIndex();
+            return !freesEntries ? NONE : batch.entryCount() == 0 ? PROMISED : OPTIONAL;
+        }
+        long commit = state.commitIndex();
+        boolean isPromised = (batch.compactIndex() != 0 && batch.compactIndex() == commit)
+                || (batch.snapshot().index() >= commit && state.newestSnapshot().index() < commit);
         return isPromised ? PROMISED : OPTIONAL;
-    }
-
-    private static boolean freesSpace(Batch batch) {
-        return batch.compactIndex() != 0 || (!batch.snapshot().isNone() && !batch.isInstalled());
     }
 }

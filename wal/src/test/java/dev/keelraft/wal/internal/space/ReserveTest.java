@@ -152,8 +152,8 @@ class ReserveTest {
     @Example
     void a_log_opens_while_only_some_groups_have_released() {
         host.create();
-        fill(30);
-        compactAll(29);
+        fill(27);
+        compactAll(26);
         assertThat(files.exists(RESERVE)).as("it has become a segment").isFalse();
         files.kill();
         host.open();
@@ -199,14 +199,14 @@ class ReserveTest {
     @Example
     void the_file_may_be_deleted_and_may_have_any_content() {
         host.create();
-        fill(30);
+        fill(27);
         files.remove(RESERVE);
         files.noSpaceFor("");
-        fill(30);
+        fill(27);
         byte[] garbage = new byte[files.content(RESERVE).length + 3];
         new Random(1).nextBytes(garbage);
         files.put(RESERVE, garbage);
-        compactAll(30);
+        compactAll(27);
         assertThat(files.exists(RESERVE)).as("it has become a segment").isFalse();
         files.kill();
         host.open();
