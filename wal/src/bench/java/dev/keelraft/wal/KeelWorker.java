@@ -28,8 +28,8 @@ final class KeelWorker extends LogWorker {
     public static void main(String[] arguments) {
         WalOptions prepared = WalOptions.defaults().withPreparer(Executors.newSingleThreadExecutor());
         WalOptions options = switch (arguments[0]) {
-            case "keel" -> prepared;
-            case "keel-defaults" -> WalOptions.defaults();
+            case "keel" -> WalOptions.defaults();
+            case "keel-preparer" -> prepared;
             case "keel-own-thread" -> prepared.onItsOwnThread();
             default -> throw new IllegalArgumentException("unknown log: " + arguments[0]);
         };

@@ -1,10 +1,13 @@
 package dev.keelraft.wal;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 
 /**
@@ -12,20 +15,21 @@ import java.util.List;
  * counts, and does not slow another log.
  */
 final class LogProcess {
-    /** The time of some commands together, and the highest of their results. */
-    record Turn(double seconds, long result) {}
+    /** The time of some commands together, and all their results. */
+    record Turn(double seconds, List<Long> results) {
+        /** Returns the highest result. */
+        long result() {
+            return Collections.max(results);
+        }
+    }
 
     private final String name;
     private final ProcessBuilder builder;
-    private final int payloadBytes;
     private Process process;
 
-    LogProcess(String name, List<String> command, Path directory, int payloadBytes) throws IOException {
+    LogProcess(String name, List<String> command, Path directory) throws IOException {
         this.name = name;
-        this.payloadBytes = payloadBytes;
-        this.builder = new ProcessBuilder(command)
-                .directory(Files.createTempDirectory(directory, "log").toFile())
-                .redirectErrorStream(true);
+        this.builder = new ProcessBuilder(command).directory(directory.toFile()).redirectErrorStream(true);
         this.process = builder.start();
     }
 
@@ -33,21 +37,14 @@ final class LogProcess {
         return name;
     }
 
-    /** Opens the log, which must end at an index. */
-    Turn open(long lastIndex) {
-        run("size " + payloadBytes);
-        return expect(lastIndex, "open");
+    LogFiles files() {
+        return new LogFiles(new File(builder.directory(), "log"));
     }
 
-    /** Kills the process, and opens the log in a new one. */
-    Turn reopen(long lastIndex) {
+    /** Kills the process, and starts a new one in the same directory. */
+    void restart() throws IOException {
         kill();
-        try {
-            process = builder.start();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return open(lastIndex);
+        process = builder.start();
     }
 
     Turn expect(long result, String command) {
@@ -58,7 +55,7 @@ final class LogProcess {
         return turn;
     }
 
-    /** Runs commands of {@link LogWorker}. */
+    /** Runs commands of {@link LogWorker} or {@link SteadyWorker}. */
     Turn run(String... commands) {
         try {
             // The commands wait in the pipe, so the process gets no idle time before them.
@@ -66,14 +63,14 @@ final class LogProcess {
             process.getOutputStream().flush();
             signal("CONT");
             long nanos = 0;
-            long result = 0;
+            List<Long> results = new ArrayList<>();
             for (int i = 0; i < commands.length; i++) {
                 String[] answer = answer().split(" ", -1);
                 nanos += Long.parseLong(answer[1]);
-                result = Math.max(result, Long.parseLong(answer[2]));
+                Arrays.stream(answer).skip(2).map(Long::valueOf).forEach(results::add);
             }
             signal("STOP");
-            return new Turn(nanos / 1e9, result);
+            return new Turn(nanos / 1e9, results);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Runs the commands of {@link LogComparison} on one log, and answers each with {@code = NANOSECONDS RESULT}. The
+ * Runs the commands of {@link FreshParts} on one log, and answers each with {@code = NANOSECONDS RESULT}. The
  * programs in {@code src/bench/go} and {@code src/bench/rust} do the same.
  *
  * <pre>
