@@ -118,7 +118,7 @@ public record WalReport(
         DAMAGED,
         /** The file does not exist. */
         MISSING,
-        /** The file was not read, because a newer snapshot is whole. */
+        /** The file was not read, because a newer snapshot is whole, or the running member no longer needs the file. */
         NOT_READ,
         /** The file cannot be read. */
         UNREADABLE

@@ -18,7 +18,8 @@ import java.util.List;
  * @param certifiedPosition the position up to which the log is known to have been durable; -1 if the files that are
  *     left do not tell
  * @param droppedBytes how many bytes after the end of the log an open drops
- * @param lastGood the last entry of each group before the problem, in ascending order of the group ids
+ * @param lastGood the last entry of each group before the problem, in ascending order of the group ids. A cut
+ *     may keep more or less: see {@link WalInspection#cutLosses}
  * @param later the first frames with entries that can still be read after the damage. The entries between
  *     {@code lastGood} and these frames are lost in this log, and must come from other members
  * @param laterFrames how many frames can still be read after the damage, including frames that are not in {@code later}

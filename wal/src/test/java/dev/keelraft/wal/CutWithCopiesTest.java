@@ -1,0 +1,300 @@
+package dev.keelraft.wal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.keelraft.model.Entry;
+import dev.keelraft.model.HardState;
+import dev.keelraft.testsupport.Runs;
+import dev.keelraft.wal.internal.directory.Layout;
+import dev.keelraft.wal.internal.directory.Mark;
+import dev.keelraft.wal.internal.directory.MarkFile;
+import dev.keelraft.wal.internal.format.Frame;
+import dev.keelraft.wal.internal.format.MalformedRecordException;
+import dev.keelraft.wal.internal.format.RecordReader;
+import dev.keelraft.wal.internal.format.RecordType;
+import dev.keelraft.wal.internal.format.SegmentReader;
+import dev.keelraft.wal.internal.index.Segments;
+import dev.keelraft.wal.internal.recovery.Recovery;
+import dev.keelraft.wal.internal.state.SavedSnapshot;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Exports, damages, cuts and rescues random logs of many groups, which have turned over many times. */
+class CutWithCopiesTest {
+    private static final Layout LAYOUT = Layout.in(Driver.DATA);
+    private static final int GROUPS = 12;
+
+    /** A frame, with its entries, hard states and snapshot files. */
+    private record Stored(Path file, long offset, int bytes, boolean hasCopies, Set<Item> items) {}
+
+    private record Item(long group, Object content) {}
+
+    static LongStream seeds() {
+        return LongStream.range(0, Runs.of(30, 200));
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void an_export_in_which_each_entry_replaces_the_later_ones_is_complete(long seed) throws IOException {
+        Driver host = turnedOver(seed, new HashMap<>());
+        assertExported(host.files(), host.all());
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void a_cut_loses_what_was_announced_and_keeps_all_older_data_that_is_readable(long seed) throws IOException {
+        Map<Item, Long> termsBefore = new HashMap<>();
+        Driver host = turnedOver(seed, termsBefore);
+        Wal original = Driver.open(host.files().copy(), Driver.smallOptions(1));
+        List<Stored> frames = frames(host.files());
+        List<Stored> copies = frames.stream().filter(Stored::hasCopies).toList();
+        Random random = Driver.numbers(seed);
+        for (int i = 0; i < 8; i++) {
+            // No cut is possible without the first frame.
+            List<Stored> choice = i % 2 == 0 ? copies : frames.subList(1, frames.size());
+            Stored damaged = choice.get(random.nextInt(choice.size()));
+            MemoryFiles files = host.files().copy();
+            files.flip(damaged.file(), 8 * damaged.offset() + random.nextInt(8 * damaged.bytes()));
+
+            WalVerdict verdict = Driver.inspect(files).read().verdict();
+            List<String> announced = Driver.inspect(files).cutLosses(verdict);
+            WalRepair repair = new WalRepair(files, LAYOUT, WalProgress.NONE, Driver.smallOptions(2));
+            List<String> done = repair.cut(verdict.cutPosition()).done();
+            assertThat(done).filteredOn(text -> text.startsWith("group ")).isEqualTo(announced);
+            repair.rescue(Driver.IDENTITY);
+
+            Wal rescued = Driver.open(files.copy(), Driver.smallOptions(3));
+            Set<Item> spared = spared(frames, damaged);
+            host.all().forEach((group, before) -> {
+                long kept = announcedIndex(announced, group);
+                assertThat(kept)
+                        .as("group %s", group)
+                        .isGreaterThanOrEqualTo(leastKept(group, before, spared, isRestated(group, frames, damaged)));
+                assertThat(rescued.storage(group).lastIndex() == 0).isEqualTo(kept == 0);
+                if (kept > 0) {
+                    assertEndsAt(kept, group, LogState.of(rescued, group), termsBefore);
+                    assertThat(rescued.recovered(group).incarnation())
+                            .isEqualTo(original.recovered(group).incarnation());
+                }
+            });
+            assertExported(files, Driver.allOf(rescued));
+        }
+    }
+
+    /* Group 0 fills the segments. The higher the id of another group, the less often it writes. */
+    private static Driver turnedOver(long seed, Map<Item, Long> termsBefore) throws IOException {
+        Map<Long, byte[]> contents = new HashMap<>();
+        Random random = Driver.numbers(seed);
+        Driver host = new Driver(new MemoryFiles(), Driver.smallOptions(seed));
+        (seed % 3 == 0 ? host : host.asWithManyGroups()).create();
+        for (long group = 1; group < GROUPS && host.isAsWithManyGroups(); group += 2) {
+            host.group(group);
+            host.commit(10);
+            host.remove();
+        }
+        for (int step = 0; step < 200 || frames(host.files()).stream().noneMatch(Stored::hasCopies); step++) {
+            assertThat(step).as("steps without a copy").isLessThan(1000);
+            long group = 1L + random.nextInt(1 + random.nextInt(GROUPS));
+            append(host, group, 20, random, termsBefore);
+            long commit = host.now().hardState().commit();
+            if (random.nextInt(6) == 0 && commit > host.now().snapshot().index()) {
+                host.saveSnapshot(commit);
+                host.release(Math.max(host.now().startIndex(), commit - random.nextInt(3)));
+            }
+            append(host, 0, 1000, random, termsBefore);
+            if (random.nextInt(5) == 0) {
+                host.compact();
+            }
+            host.sync();
+            host.segments().forEach(number -> contents.put(number, host.files().content(LAYOUT.segment(number))));
+        }
+        host.close();
+        assertThat(host.segments().get(0)).isGreaterThan(20);
+        if (seed % 2 == 1) {
+            undoDeletions(host.files(), contents);
+        }
+        return host;
+    }
+
+    /* Gives some copies their originals back, as after a crash before the deletion. */
+    private static void undoDeletions(MemoryFiles files, Map<Long, byte[]> contents) throws IOException {
+        Mark mark = MarkFile.read(files, LAYOUT.mark()).found();
+        long first = mark.firstSegment() - 6;
+        LongStream.range(first, mark.firstSegment())
+                .forEach(number -> files.put(LAYOUT.segment(number), Objects.requireNonNull(contents.get(number))));
+        MarkFile.replace(
+                files,
+                LAYOUT,
+                new Mark(
+                        mark.walId(),
+                        mark.count(),
+                        mark.bootCount(),
+                        mark.durableLsn(),
+                        mark.lastBatch(),
+                        mark.chain(),
+                        first,
+                        mark.lastSegment(),
+                        true));
+    }
+
+    /* Sometimes a new leader replaces uncommitted entries. Notes the term before each entry. */
+    private static void append(Driver host, long group, int bytes, Random random, Map<Item, Long> termsBefore) {
+        host.group(group);
+        LogState now = host.now();
+        long commit = now.hardState().commit();
+        boolean isNewLeader = now.lastIndex() == 0 || random.nextInt(4) == 0;
+        long term = now.hardState().term() + (isNewLeader ? 1 : 0);
+        long last = isNewLeader ? random.nextLong(commit, now.lastIndex() + 1) : now.lastIndex();
+        List<Entry> entries = new ArrayList<>();
+        for (int left = 1 + random.nextInt(3); left > 0; left--) {
+            byte[] data = new byte[bytes];
+            random.nextBytes(data);
+            Entry entry = Entry.normal(term, ++last, data);
+            termsBefore.put(new Item(group, entry), entries.isEmpty() ? now.term(last - 1) : term);
+            entries.add(entry);
+        }
+        host.append(new HardState(term, 0, random.nextBoolean() ? commit : random.nextLong(commit, last + 1)), entries);
+    }
+
+    private static List<Stored> frames(MemoryFiles files) {
+        List<Stored> frames = new ArrayList<>();
+        Recovery recovery = new Recovery(
+                files,
+                LAYOUT,
+                Optional.empty(),
+                Recovery.NO_LIMIT,
+                (frame, file, lsn) -> frames.add(new Stored(
+                        file,
+                        lsn - frame.header().startLsn(),
+                        frame.frameBytes(),
+                        (frame.frameFlags() & Frame.COPIES) != 0,
+                        items(frame))));
+        try {
+            recovery.read();
+            new Segments(recovery.segments()).close();
+        } catch (IOException e) {
+            throw new AssertionError(e);
+        }
+        return frames;
+    }
+
+    private static Set<Item> items(SegmentReader frame) {
+        Set<Item> items = new HashSet<>();
+        try {
+            for (RecordReader record = frame.records(); record.next(); ) {
+                switch (record.type()) {
+                    case RecordType.ENTRY -> items.add(new Item(record.group(), record.entry()));
+                    case RecordType.SNAPSHOT ->
+                        items.add(new Item(record.group(), record.snapshot().file()));
+                    case RecordType.HARD_STATE -> items.add(new Item(record.group(), record.hardState()));
+                    case RecordType.STATE -> {
+                        items.add(new Item(record.group(), record.state().hardState()));
+                        for (SavedSnapshot saved : record.state().snapshots()) {
+                            items.add(new Item(record.group(), saved.file()));
+                        }
+                    }
+                    default -> {}
+                }
+            }
+        } catch (MalformedRecordException e) {
+            throw new AssertionError(e);
+        }
+        return items;
+    }
+
+    /* Returns everything before the damage, and after it the snapshots and the copies of other indexes. */
+    private static Set<Item> spared(List<Stored> frames, Stored damaged) {
+        Set<Item> spared = new HashSet<>();
+        int at = frames.indexOf(damaged);
+        frames.subList(0, at).forEach(frame -> spared.addAll(frame.items()));
+        Set<Item> indexes = new HashSet<>();
+        for (Item item : spared) {
+            if (item.content() instanceof Entry entry) {
+                indexes.add(new Item(item.group(), entry.index()));
+            }
+        }
+        for (Stored frame : frames.subList(at + 1, frames.size())) {
+            frame.items().stream()
+                    .filter(item -> item.content() instanceof SnapshotFile
+                            || (frame.hasCopies()
+                                    && item.content() instanceof Entry entry
+                                    && !indexes.contains(new Item(item.group(), entry.index()))))
+                    .forEach(spared::add);
+        }
+        return spared;
+    }
+
+    /* Returns whether the next records of a group are in a later segment, whose state proves that nothing has changed. */
+    private static boolean isRestated(long group, List<Stored> frames, Stored damaged) {
+        return frames.subList(frames.indexOf(damaged), frames.size()).stream()
+                .filter(frame -> frame.file().equals(damaged.file()))
+                .flatMap(frame -> frame.items().stream())
+                .noneMatch(item -> item.group() == group);
+    }
+
+    /* Without that proof, only an entry of the same term is certain to follow an uncommitted entry. */
+    private static long leastKept(long group, LogState log, Set<Item> spared, boolean isRestated) {
+        long commit = spared.stream()
+                .mapToLong(
+                        item -> item.group() == group && item.content() instanceof HardState state ? state.commit() : 0)
+                .max()
+                .orElse(0);
+        long last = spared.contains(new Item(group, log.snapshotFile()))
+                ? log.snapshot().index()
+                : 0;
+        for (Entry entry : log.entries()) {
+            if (entry.index() == last + 1
+                    && spared.contains(new Item(group, entry))
+                    && (isRestated || last <= commit || entry.term() == log.term(last))) {
+                last++;
+            }
+        }
+        return last;
+    }
+
+    private static long announcedIndex(List<String> announced, long group) {
+        return announced.stream()
+                .filter(text -> text.startsWith("group " + group + " keeps"))
+                .mapToLong(text -> Long.parseLong(text.replaceAll(".*up to entry (\\d+).*", "$1")))
+                .sum();
+    }
+
+    /* Up to an index, the log is one that the group once had. No command follows. */
+    private static void assertEndsAt(long kept, long group, LogState log, Map<Item, Long> termsBefore) {
+        assertThat(kept).isBetween(log.snapshot().index(), log.lastIndex());
+        for (Entry entry : log.entries()) {
+            assertThat(termsBefore.get(new Item(group, entry)))
+                    .as("the term before entry %s of group %s", entry.index(), group)
+                    .isEqualTo(entry.index() <= kept ? Long.valueOf(log.term(entry.index() - 1)) : null);
+        }
+    }
+
+    private static void assertExported(MemoryFiles files, Map<Long, LogState> logs) {
+        Map<Long, TreeMap<Long, Entry>> exports = new HashMap<>();
+        Driver.inspect(files)
+                .withPayloads()
+                .read(record -> record.entryType().ifPresent(type -> {
+                    TreeMap<Long, Entry> export = exports.computeIfAbsent(record.group(), group -> new TreeMap<>());
+                    export.tailMap(record.index()).clear();
+                    export.put(record.index(), new Entry(record.term(), record.index(), type, record.payload()));
+                }));
+        logs.forEach((group, log) -> assertThat(exports.getOrDefault(group, new TreeMap<>())
+                        .tailMap(log.startIndex() + 1)
+                        .values())
+                .as("the export of group %s", group)
+                .containsExactlyElementsOf(log.entries()));
+    }
+}
