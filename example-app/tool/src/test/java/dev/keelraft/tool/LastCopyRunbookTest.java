@@ -42,6 +42,8 @@ class LastCopyRunbookTest {
 
             Call verified = Call.of("wal", "verify", data);
             assertThat(verified.exitCode()).isEqualTo(2);
+            assertThat(verified.out()).containsPattern("after a cut group \\d+ keeps its data up to entry");
+            assertThat(Call.of("wal", "verify", "--json", data).out()).contains("\"cut_losses\":[\"group ");
             String position = verified.out().replaceAll("(?s).*--cut-at (\\d+).*", "$1");
             Call cut = Call.of("wal", "repair", data, "--cut-at", position, "--accept-loss")
                     .succeeded();

@@ -31,9 +31,14 @@ final class Json {
         return json.toString();
     }
 
-    /** Returns the verdict on a log, and its snapshots. */
-    static String verdict(WalReport report, LogArgument log) {
+    /** Returns the verdict on a log, what a cut would lose, and the snapshots. */
+    static String verdict(WalReport report, List<String> losses, LogArgument log) {
         JsonObject json = head(report, log);
+        if (!losses.isEmpty()) {
+            JsonArray sentences = new JsonArray();
+            losses.forEach(sentences::add);
+            json.add("cut_losses", sentences);
+        }
         json.add("snapshots", array(report.snapshots(), Json::snapshot));
         return json.toString();
     }

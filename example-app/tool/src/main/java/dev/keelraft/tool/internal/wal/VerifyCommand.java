@@ -4,6 +4,7 @@ import dev.keelraft.wal.WalIdentity;
 import dev.keelraft.wal.WalInspection;
 import dev.keelraft.wal.WalReport;
 import dev.keelraft.wal.WalVerdict;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -16,7 +17,7 @@ import picocli.CommandLine.Option;
         sortOptions = false,
         description = {
             "Reads the whole log, and reports what a start of the member would find.",
-            "For a damaged log: what is good before the damage, what can be read after it, and where to cut the log."
+            "For a damaged log: what can still be read, where to cut the log, and what each group would lose."
         })
 final class VerifyCommand implements Callable<Integer> {
     @Mixin
@@ -40,10 +41,12 @@ final class VerifyCommand implements Callable<Integer> {
         return log.run((out, progress) -> {
             WalInspection reading = inspection.withProgress(progress);
             WalReport report = (snapshots ? reading.withAllSnapshots() : reading).read();
+            List<String> losses = inspection.cutLosses(report.verdict());
             if (log.json()) {
-                out.line(Json.verdict(report, log));
+                out.line(Json.verdict(report, losses, log));
             } else {
                 Texts.verdict(out, report, log);
+                losses.forEach(loss -> Texts.field(out, "after a cut", loss));
             }
             boolean bad = report.snapshots().stream().anyMatch(saved -> Texts.isBad(saved.content()));
             return snapshots && bad && report.verdict().opens()
