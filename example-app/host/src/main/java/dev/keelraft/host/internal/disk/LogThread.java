@@ -244,7 +244,7 @@ public final class LogThread {
     public void findHolders(int segments, Inbox inbox, Consumer<List<Long>> found) {
         submit(() -> {
             confirm();
-            // Deletes the segments that groups have released since the last sync.
+            // Each sync deletes some of the segments that groups have released.
             wal.sync();
             List<Long> holders = wal.groupsHolding(segments);
             tell(inbox, () -> found.accept(holders));

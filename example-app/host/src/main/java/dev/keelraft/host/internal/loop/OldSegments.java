@@ -59,10 +59,12 @@ final class OldSegments {
                 holder.work().releaseLog();
             }
         }
-        if (++ticks >= pauseTicks && !isAsking && holders.isEmpty() && groups.count() > 1) {
+        if (++ticks >= pauseTicks && !isAsking && holders.isEmpty()) {
             ticks = 0;
             isAsking = true;
-            log.findHolders(segments + groups.count() / GROUPS_PER_SEGMENT, inbox, found -> {
+            // A single group bounds its log itself. The question also syncs, which frees the space of an idle log.
+            int allowed = groups.count() > 1 ? segments + groups.count() / GROUPS_PER_SEGMENT : Integer.MAX_VALUE;
+            log.findHolders(allowed, inbox, found -> {
                 isAsking = false;
                 holders.addAll(found);
             });
