@@ -77,8 +77,9 @@ final class NeededEntries {
         this.readLsn = segment.startLsn();
     }
 
-    boolean areIn(Segment other) {
-        return segment.sequence() == other.sequence();
+    /** Returns the number of the segment. */
+    long sequence() {
+        return segment.sequence();
     }
 
     /** Finds the entries of so many more groups. Returns whether all groups are done, so that the reading can begin. */
