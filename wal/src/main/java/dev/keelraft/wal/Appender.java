@@ -257,7 +257,7 @@ final class Appender {
     }
 
     private void writeBatch(Group group, Batch batch, List<Entry> entries, long payloadBytes) {
-        RecordWriter records = cleaner.begin(group, payloadBytes, ReservePart.of(group.state(), batch));
+        RecordWriter records = cleaner.begin(group, payloadBytes, space.partFor(group, batch));
         long lsn = writer.endLsn();
         try {
             write(records, batch, entries);

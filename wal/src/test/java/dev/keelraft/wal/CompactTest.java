@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.keelraft.testkit.internal.Damage;
 import dev.keelraft.wal.SteadyLog.Member;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
@@ -90,6 +91,20 @@ class CompactTest {
                 .hasMessageContaining("commit index");
         assertThat(log.wal.referencedSnapshots()).isEmpty();
         assertThat(log.files.count(log.wal::sync).syncs).isZero();
+    }
+
+    @Example
+    void a_lost_empty_file_can_be_created_again() {
+        first.compact(10);
+        log.wal.close();
+        Path file = log.wal.snapshotDirectory().resolve(log.marker.file().name());
+        log.files.remove(file);
+        assertThatThrownBy(log::restart)
+                .isInstanceOf(WalCorrupt.class)
+                .hasMessageContaining(log.marker.file().name());
+        log.files.put(file, new byte[0]);
+        log.restart();
+        assertThat(first.storage().snapshot().index()).isEqualTo(10);
     }
 
     @Example

@@ -61,6 +61,36 @@ class FullLogTest {
     }
 
     @Property
+    void snapshots_that_free_nothing_leave_space_for_the_one_that_does(
+            @ForAll boolean many, @ForAll boolean keepsTail) {
+        SteadyLog log = new SteadyLog(many ? 40 : 1, OPTIONS);
+        log.members.forEach(member -> member.append(100, many ? 0 : 500));
+        log.files.limit(log.files.used() + 200_000);
+        assertThatThrownBy(() -> {
+                    for (int index = 101; index < 10_000; index++) {
+                        log.wal.append(Readys.of(HardState.EMPTY, Snapshot.NONE, List.of(Entry.empty(1, index))));
+                    }
+                })
+                .isInstanceOf(WalSpaceExhausted.class);
+        assertThatThrownBy(() -> {
+                    for (int index = 1; index < 90; index++) {
+                        for (Member member : log.members) {
+                            member.compact(index);
+                        }
+                    }
+                })
+                .isInstanceOf(WalSpaceExhausted.class);
+
+        for (Member member : log.members) {
+            long last = member.storage().lastIndex() - (keepsTail && member.group == 0 ? 1 : 0);
+            log.wal.compact(member.group, new Snapshot(last, 1, Driver.MEMBERS, new byte[0]), log.marker, last);
+            member.forget(last);
+            member.term++;
+        }
+        checkAppendsAgain(log);
+    }
+
+    @Property
     void snapshots_of_leaders_replace_a_full_log(
             @ForAll boolean many, @ForAll boolean ownThread, @ForAll boolean restarts) {
         SteadyLog log = full(many ? 100 : 1, ownThread, restarts);
