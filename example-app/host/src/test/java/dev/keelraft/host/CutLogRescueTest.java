@@ -3,11 +3,17 @@ package dev.keelraft.host;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.keelraft.ForcedConfiguration;
 import dev.keelraft.host.fixtures.QuietHosts;
 import dev.keelraft.host.fixtures.Scripted;
 import dev.keelraft.host.fixtures.ScriptedStore;
 import dev.keelraft.host.fixtures.TcpMembers;
+import dev.keelraft.model.ConfState;
+import dev.keelraft.model.Entry;
+import dev.keelraft.model.HardState;
 import dev.keelraft.testsupport.LongRun;
+import dev.keelraft.wal.Wal;
+import dev.keelraft.wal.WalIdentity;
 import dev.keelraft.wal.WalInspection;
 import dev.keelraft.wal.WalMustRejoin;
 import dev.keelraft.wal.WalRepair;
@@ -19,6 +25,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,6 +62,29 @@ class CutLogRescueTest {
             assertThat(kept).isBetween(1, snapshotBytes == NO_SNAPSHOTS ? COMMANDS - 1 : COMMANDS);
             assertThat(TcpMembers.write(heap)).isEqualTo(kept + 1);
             assertStoreIsShared(members, size);
+        }
+    }
+
+    @Test
+    void a_new_member_gets_the_commands_of_a_store_whose_entries_the_cut_has_made_empty() throws IOException {
+        try (TcpMembers members = new TcpMembers(directory)) {
+            Path data = cut(members, 1, NO_SNAPSHOTS);
+            // A cut leaves such entries if it loses a copied entry below the commit index.
+            try (Wal wal = WalRepair.of(data).openForRescue(new WalIdentity(members.id, 1))) {
+                HardState old = wal.storage(2).hardState();
+                long last = 2 * COMMANDS;
+                List<Entry> empty = LongStream.rangeClosed(wal.storage(2).lastIndex() + 1, last)
+                        .mapToObj(index -> Entry.empty(old.term(), index))
+                        .toList();
+                wal.forceConfiguration(
+                        2,
+                        new ForcedConfiguration(empty, new HardState(old.term(), old.vote(), last), ConfState.EMPTY));
+            }
+            Rescue plan = Rescue.plan(data, members.id, 1, Set.of(), List.of());
+            assertThat(plan.toString()).contains("earlier entries that the cut has reported as lost");
+            plan.apply();
+            members.open(1, TcpMembers.options());
+            assertStoreIsShared(members, 1);
         }
     }
 
@@ -152,7 +182,7 @@ class CutLogRescueTest {
         try (RandomAccessFile file = new RandomAccessFile(
                 data.resolve("raft/wal").resolve(segment.name()).toFile(), "rw")) {
             file.seek((4096 + segment.endPosition()) / 2);
-            file.writeBytes("damage");
+            file.writeBytes("damage".repeat(150)); // Frames of both groups.
         }
         WalRepair.of(data).cut(WalInspection.of(data).read().verdict().cutPosition());
         return data;

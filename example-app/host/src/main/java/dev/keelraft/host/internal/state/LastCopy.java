@@ -92,6 +92,7 @@ public final class LastCopy {
                         + (end.last() - end.commit())
                         + " entries take effect, although they may not be committed; those after entry "
                         + end.last() + " are lost, unless a store on disk has executed them"
+                        + ". The same holds for earlier entries that the cut has reported as lost"
                         + (end.hasState()
                                 ? ""
                                 : ". The store that the log names is missing or unusable, so the group may not start")

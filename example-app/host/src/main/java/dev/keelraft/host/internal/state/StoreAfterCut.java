@@ -9,6 +9,7 @@ import dev.keelraft.host.internal.disk.SnapshotFiles.Stored;
 import dev.keelraft.host.internal.disk.StoreDirectories;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
+import dev.keelraft.model.EntryType;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.NodeId;
 import dev.keelraft.model.Snapshot;
@@ -37,26 +38,13 @@ import java.util.stream.LongStream;
  *   2. Move the store to the end of the log, where this member is alone.
  *   3. Save a checkpoint, and release the log. A new member must get a snapshot, because the log lacks the commands.
  */
-public final class StoreAfterCut {
+public record StoreAfterCut(Wal wal, long group, SnapshotFiles files, LogAccess access) {
     private static final Logger LOG = System.getLogger(StoreAfterCut.class.getName());
     private static final int MAX_ENTRIES_AT_ONCE = 1 << 16;
 
     /** Runs work on the thread of the log, and waits for it. */
     public interface LogAccess {
         void run(Consumer<Wal> work) throws IOException;
-    }
-
-    private final Wal wal;
-    private final long group;
-    private final SnapshotFiles files;
-    private final LogAccess access;
-
-    /** Describes a group that is about to start. */
-    public StoreAfterCut(Wal wal, long group, SnapshotFiles files, LogAccess access) {
-        this.wal = wal;
-        this.group = group;
-        this.files = files;
-        this.access = access;
     }
 
     private static Path markIn(Path store) {
@@ -109,8 +97,8 @@ public final class StoreAfterCut {
     Stored continueFrom(ReplicatedState state, Snapshot place, Stored newest) throws IOException {
         WalStorage log = wal.storage(group);
         long term = log.hardState().term();
-        // A store with the term of the rescue comes from a start that was interrupted after step 2.
-        if (fits(place, log) && place.term() != term) {
+        // Empty entries may replace commands that the store has executed: after a cut, and after step 1.
+        if (fits(place, log) && (place.index() < log.firstIndex() || hasCommandFrom(place.index(), log))) {
             return newest;
         }
         ConfState members = RawNode.membersAt(
@@ -143,5 +131,11 @@ public final class StoreAfterCut {
                 "group " + group + ": the log was cut, and the group continues from its store, which has"
                         + " executed the entries up to " + place.index());
         return checkpoint;
+    }
+
+    private static boolean hasCommandFrom(long first, Storage log) {
+        return LongStream.rangeClosed(first, log.lastIndex())
+                .mapToObj(index -> log.entries(index, index + 1, Long.MAX_VALUE).get(0))
+                .anyMatch(entry -> entry.type() == EntryType.NORMAL && entry.data().length > 0);
     }
 }
