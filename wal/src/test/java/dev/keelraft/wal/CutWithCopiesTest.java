@@ -1,5 +1,6 @@
 package dev.keelraft.wal;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.model.Entry;
@@ -23,12 +24,12 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -55,7 +56,8 @@ class CutWithCopiesTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void a_cut_loses_what_was_announced_and_keeps_all_older_data_that_is_readable(long seed) throws IOException {
+    void a_cut_loses_what_was_announced_and_keeps_each_readable_entry_that_provably_continues_a_log(long seed)
+            throws IOException {
         Map<Item, Long> termsBefore = new HashMap<>();
         Driver host = turnedOver(seed, termsBefore);
         Wal original = Driver.open(host.files().copy(), Driver.smallOptions(1));
@@ -74,15 +76,20 @@ class CutWithCopiesTest {
             WalRepair repair = new WalRepair(files, LAYOUT, WalProgress.NONE, Driver.smallOptions(2));
             List<String> done = repair.cut(verdict.cutPosition()).done();
             assertThat(done).filteredOn(text -> text.startsWith("group ")).isEqualTo(announced);
+            assertRepeatable(files, host);
+            assertHardStatesFit(repair, host.all());
             repair.rescue(Driver.IDENTITY);
 
             Wal rescued = Driver.open(files.copy(), Driver.smallOptions(3));
-            Set<Item> spared = spared(frames, damaged);
+            int at = frames.indexOf(damaged);
+            Set<Item> earlier = spared(frames.subList(0, at), damaged);
+            Set<Item> later = spared(frames.subList(at, frames.size()), damaged);
             host.all().forEach((group, before) -> {
                 long kept = announcedIndex(announced, group);
                 assertThat(kept)
                         .as("group %s", group)
-                        .isGreaterThanOrEqualTo(leastKept(group, before, spared, isRestated(group, frames, damaged)));
+                        .isGreaterThanOrEqualTo(
+                                leastKept(group, before, earlier, later, isRestated(group, frames, damaged)));
                 assertThat(rescued.storage(group).lastIndex() == 0).isEqualTo(kept == 0);
                 if (kept > 0) {
                     assertEndsAt(kept, group, LogState.of(rescued, group), termsBefore);
@@ -91,6 +98,81 @@ class CutWithCopiesTest {
                 }
             });
             assertExported(files, Driver.allOf(rescued));
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void a_cut_after_damage_in_several_places_leaves_only_logs_that_the_groups_once_had(long seed) throws IOException {
+        Map<Item, Long> termsBefore = new HashMap<>();
+        Driver host = turnedOver(seed, termsBefore);
+        List<Stored> frames = frames(host.files());
+        Random random = Driver.numbers(seed);
+        for (int count = 2; count < 10; count++) {
+            MemoryFiles files = host.files().copy();
+            random.ints(count, 1, frames.size())
+                    .distinct()
+                    .mapToObj(frames::get)
+                    .forEach(frame -> files.flip(frame.file(), 8 * frame.offset()));
+            WalRepair repair = new WalRepair(files, LAYOUT, WalProgress.NONE, Driver.smallOptions(2));
+            List<String> done = repair.cut(
+                            Driver.inspect(files).read().verdict().cutPosition())
+                    .done();
+            assertHardStatesFit(repair, host.all());
+            repair.rescue(Driver.IDENTITY);
+            Driver.allOf(Driver.open(files, Driver.smallOptions(3)))
+                    .forEach((group, log) -> assertEndsAt(announcedIndex(done, group), group, log, termsBefore));
+        }
+    }
+
+    @Test
+    void a_repeated_cut_lets_no_command_follow_the_empty_entries() {
+        Driver host = new Driver(new MemoryFiles(), Driver.smallOptions(1));
+        host.create();
+        host.group(1);
+        host.begin(10, 1);
+        host.commit(10);
+        host.group(0);
+        LongStream.range(0, 40).forEach(any -> host.commit(2000));
+        host.compact();
+        LongStream.range(0, 30).forEach(any -> host.commit(2000));
+        host.saveSnapshot(70);
+        host.group(1);
+        host.commit(10);
+        host.close();
+        MemoryFiles files = host.files().copy();
+        frames(files).stream().filter(Stored::hasCopies).forEach(copy -> files.flip(copy.file(), 8 * copy.offset()));
+        long position = Driver.inspect(files).read().verdict().cutPosition();
+        WalRepair repair = new WalRepair(files, LAYOUT, WalProgress.NONE, Driver.smallOptions(2));
+        assertThat(announcedIndex(repair.cut(position).done(), 1)).isEqualTo(10);
+        assertRepeatable(files, host);
+    }
+
+    /* Brings back the old segments after the supplement and the old MARK, as if the cut had been interrupted. */
+    private static void assertRepeatable(MemoryFiles cut, Driver host) {
+        WalReport expected = Driver.inspect(cut).readLocked();
+        long last = expected.segments().get(expected.segments().size() - 1).number();
+        MemoryFiles files = cut.copy();
+        files.put(LAYOUT.mark(), host.files().content(LAYOUT.mark()));
+        host.segments().stream()
+                .filter(number -> number > last)
+                .map(LAYOUT::segment)
+                .forEach(path -> files.put(path, host.files().content(path)));
+        WalRepair repair = new WalRepair(files, LAYOUT, WalProgress.NONE, Driver.smallOptions(4));
+        assertThat(repair.cut(Driver.inspect(files).readLocked().verdict().cutPosition())
+                        .left()
+                        .groups())
+                .isEqualTo(expected.groups());
+    }
+
+    private static void assertHardStatesFit(WalRepair repair, Map<Long, LogState> originals) {
+        try (Wal wal = repair.openForRescue(Driver.IDENTITY)) {
+            originals.forEach((group, original) -> {
+                WalStorage log = wal.storage(group);
+                assertThat(log.hardState().term()).isGreaterThanOrEqualTo(log.term(log.lastIndex()));
+                assertThat(log.hardState().commit())
+                        .isLessThanOrEqualTo(original.hardState().commit());
+            });
         }
     }
 
@@ -134,7 +216,7 @@ class CutWithCopiesTest {
         Mark mark = MarkFile.read(files, LAYOUT.mark()).found();
         long first = mark.firstSegment() - 6;
         LongStream.range(first, mark.firstSegment())
-                .forEach(number -> files.put(LAYOUT.segment(number), Objects.requireNonNull(contents.get(number))));
+                .forEach(number -> files.put(LAYOUT.segment(number), requireNonNull(contents.get(number))));
         MarkFile.replace(
                 files,
                 LAYOUT,
@@ -215,25 +297,10 @@ class CutWithCopiesTest {
         return items;
     }
 
-    /* Returns everything before the damage, and after it the snapshots and the copies of other indexes. */
+    /* Returns the content of all other frames. */
     private static Set<Item> spared(List<Stored> frames, Stored damaged) {
         Set<Item> spared = new HashSet<>();
-        int at = frames.indexOf(damaged);
-        frames.subList(0, at).forEach(frame -> spared.addAll(frame.items()));
-        Set<Item> indexes = new HashSet<>();
-        for (Item item : spared) {
-            if (item.content() instanceof Entry entry) {
-                indexes.add(new Item(item.group(), entry.index()));
-            }
-        }
-        for (Stored frame : frames.subList(at + 1, frames.size())) {
-            frame.items().stream()
-                    .filter(item -> item.content() instanceof SnapshotFile
-                            || (frame.hasCopies()
-                                    && item.content() instanceof Entry entry
-                                    && !indexes.contains(new Item(item.group(), entry.index()))))
-                    .forEach(spared::add);
-        }
+        frames.stream().filter(frame -> !frame.equals(damaged)).forEach(frame -> spared.addAll(frame.items()));
         return spared;
     }
 
@@ -245,21 +312,25 @@ class CutWithCopiesTest {
                 .noneMatch(item -> item.group() == group);
     }
 
-    /* Without that proof, only an entry of the same term is certain to follow an uncommitted entry. */
-    private static long leastKept(long group, LogState log, Set<Item> spared, boolean isRestated) {
-        long commit = spared.stream()
+    /* Without that proof, an entry follows an uncommitted entry across the damage only if both have the same term. */
+    private static long leastKept(long group, LogState log, Set<Item> earlier, Set<Item> later, boolean isRestated) {
+        long commit = earlier.stream()
                 .mapToLong(
                         item -> item.group() == group && item.content() instanceof HardState state ? state.commit() : 0)
                 .max()
                 .orElse(0);
-        long last = spared.contains(new Item(group, log.snapshotFile()))
+        Item snapshot = new Item(group, log.snapshotFile());
+        long last = earlier.contains(snapshot) || later.contains(snapshot)
                 ? log.snapshot().index()
                 : 0;
+        boolean wasLater = true;
         for (Entry entry : log.entries()) {
+            boolean isLater = later.contains(new Item(group, entry));
             if (entry.index() == last + 1
-                    && spared.contains(new Item(group, entry))
-                    && (isRestated || last <= commit || entry.term() == log.term(last))) {
+                    && (isLater || earlier.contains(new Item(group, entry)))
+                    && (isLater == wasLater || isRestated || last <= commit || entry.term() == log.term(last))) {
                 last++;
+                wasLater = isLater;
             }
         }
         return last;

@@ -16,7 +16,9 @@ import java.util.List;
 record EntryRange(Path path, SegmentHeader header, long lsn, int bytes, long firstIndex, long endIndex) {
     /** Returns the part of this range that is in {@code [from, to)}. */
     EntryRange within(long from, long to) {
-        return new EntryRange(path, header, lsn, bytes, Math.max(from, firstIndex), Math.min(to, endIndex));
+        return from <= firstIndex && endIndex <= to
+                ? this
+                : new EntryRange(path, header, lsn, bytes, Math.max(from, firstIndex), Math.min(to, endIndex));
     }
 
     List<Entry> read(FileLayer files) throws IOException {

@@ -33,7 +33,7 @@ final class RepairCommand implements Callable<Integer> {
 
     @Option(
             names = "--accept-loss",
-            description = "accept that this member loses everything after that position; required with --cut-at")
+            description = "accept the losses that wal verify reports for the cut; required with --cut-at")
     private boolean acceptLoss;
 
     @Override
