@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
-import dev.keelraft.testsupport.Runs;
+import dev.keelraft.testsupport.Sampled;
+import dev.keelraft.testsupport.Seeds;
 import dev.keelraft.wal.internal.directory.Layout;
 import dev.keelraft.wal.internal.directory.Mark;
 import dev.keelraft.wal.internal.directory.MarkFile;
@@ -34,6 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Exports, damages, cuts and rescues random logs of many groups, which have turned over many times. */
+@Sampled
 class CutWithCopiesTest {
     private static final Layout LAYOUT = Layout.in(Driver.DATA);
     private static final int GROUPS = 12;
@@ -44,7 +46,8 @@ class CutWithCopiesTest {
     private record Item(long group, Object content) {}
 
     static LongStream seeds() {
-        return LongStream.range(0, Runs.of(30, 200));
+        Seeds seeds = Seeds.of(30, 200);
+        return LongStream.range(seeds.first(), seeds.end());
     }
 
     @ParameterizedTest

@@ -81,6 +81,7 @@ class UntimelyCallsTest {
             List<Driver> killed = new ArrayList<>();
             host.files().atOperation(operation, () -> {
                 deleteUnused(host.wal());
+                host.deleteUnreferenced();
                 killed.add(host.copy());
             });
             host.remove();
