@@ -44,15 +44,25 @@ class ReadmeChartTest {
         }
         heading("Kernel, compared with raft-rs");
         Checkout.tableOf(KERNEL, "Compared with raft-rs").forEach(row -> bar(row.get(0), row.get(1)));
-        heading("Log, compared with raft-engine: entries for each sync, on ext4 without a journal");
-        Checkout.tableOf("wal/docs/benchmarks.md", "Compared with other logs")
-                .forEach(row -> bar(row.get(0), row.get(2)));
+        heading("Log under a steady load, compared with raft-engine");
+        logBars("A steady load");
+        heading("Fresh log, compared with raft-engine: entries for each sync");
+        logBars("A fresh log");
         y += ROW_HEIGHT;
         text(X_OF_EQUAL_SPEED - 8, " text-anchor='end'", "Keel is slower");
         text(X_OF_EQUAL_SPEED + 8, "", "Keel is faster");
         return "<svg xmlns='http://www.w3.org/2000/svg' width='840' height='" + (y + 12)
                 + "' font-family='sans-serif' font-size='12'>\n<rect width='100%' height='100%' fill='white'/>\n"
                 + shapes + "</svg>\n";
+    }
+
+    /* The throughputs, and the opens that have quartiles. */
+    private void logBars(String section) throws IOException {
+        for (List<String> row : Checkout.tableOf("wal/docs/benchmarks.md", section)) {
+            if (row.get(0).endsWith("/s") || row.get(0).startsWith("later opens")) {
+                bar(row.get(0).replaceFirst(", [^,]*$", ""), row.get(3));
+            }
+        }
     }
 
     private void heading(String title) {
