@@ -40,8 +40,8 @@ class CutWithCopiesTest {
     private static final Layout LAYOUT = Layout.in(Driver.DATA);
     private static final int GROUPS = 12;
 
-    /** A frame, with its entries, hard states and snapshot files. */
-    private record Stored(Path file, long offset, int bytes, boolean hasCopies, Set<Item> items) {}
+    /** A frame, with its entries, hard states and snapshot files, and the groups whose removals it counts. */
+    private record Stored(Path file, long offset, int bytes, boolean hasCopies, Set<Item> items, Set<Long> removed) {}
 
     private record Item(long group, Object content) {}
 
@@ -96,6 +96,12 @@ class CutWithCopiesTest {
                 assertThat(rescued.storage(group).lastIndex() == 0).isEqualTo(kept == 0);
                 if (kept > 0) {
                     assertEndsAt(kept, group, LogState.of(rescued, group), termsBefore);
+                }
+                // The incarnation follows from the count of removals, whose only record the damage may have taken.
+                List<Stored> counting = frames.stream()
+                        .filter(frame -> frame.removed().contains(group))
+                        .toList();
+                if (kept > 0 && !counting.equals(List.of(damaged))) {
                     assertThat(rescued.recovered(group).incarnation())
                             .isEqualTo(original.recovered(group).incarnation());
                 }
@@ -266,7 +272,8 @@ class CutWithCopiesTest {
                         lsn - frame.header().startLsn(),
                         frame.frameBytes(),
                         (frame.frameFlags() & Frame.COPIES) != 0,
-                        items(frame))));
+                        items(frame),
+                        removed(frame))));
         try {
             recovery.read();
             new Segments(recovery.segments()).close();
@@ -298,6 +305,20 @@ class CutWithCopiesTest {
             throw new AssertionError(e);
         }
         return items;
+    }
+
+    private static Set<Long> removed(SegmentReader frame) {
+        Set<Long> groups = new HashSet<>();
+        try {
+            for (RecordReader records = frame.records(); records.next(); ) {
+                if (records.type() == RecordType.REMOVED) {
+                    groups.add(records.group());
+                }
+            }
+        } catch (MalformedRecordException e) {
+            throw new AssertionError(e);
+        }
+        return groups;
     }
 
     /* Returns the content of all other frames. */
