@@ -67,7 +67,7 @@ class CompactionTest {
 
         cluster.crash(leader);
         cluster.start(leader);
-        cluster.pass(1);
+        cluster.pass(100); // Each tick deletes 16 of the small segments.
         assertThat(logBytes(leader)).as("after a restart").isLessThan(MIB);
     }
 
