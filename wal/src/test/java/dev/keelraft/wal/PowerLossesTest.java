@@ -53,6 +53,11 @@ class PowerLossesTest {
         }
     }
 
+    @Example
+    void a_close_syncs_the_zeros_of_an_open_that_has_written_no_frame() {
+        manyLives(582);
+    }
+
     private void assertEverythingWasHit() {
         List<String> phases = List.of(
                 "append",
