@@ -38,9 +38,13 @@ public record ForcedConfiguration(List<Entry> entries, HardState hardState, Conf
 
     static ForcedConfiguration of(
             long id, CheckedStorage storage, HardState hardState, Applied applied, Collection<Long> lost) {
-        Membership newest = membersAt(Long.MAX_VALUE, storage, applied);
-        Membership committed = membersAt(hardState.commit(), storage, applied);
-        check(id, committed, newest, lost);
+        List<Entry> changes = changesAfter(applied, storage);
+        long commit = ProvenCommit.of(Math.max(hardState.commit(), applied.index()), changes, storage.lastIndex());
+        Membership stored = membersAt(hardState.commit(), changes, applied);
+        Membership committed = membersAt(commit, changes, applied);
+        Membership newest = membersAt(Long.MAX_VALUE, changes, applied);
+        check(id, stored, committed, newest, lost);
+        checkNoRivals(id, stored, newest, lost);
         checkNoRivals(id, committed, newest, lost);
         Plan plan = new Plan(newest);
         if (newest.voters().isJoint()) {
@@ -72,14 +76,30 @@ public record ForcedConfiguration(List<Entry> entries, HardState hardState, Conf
 
     /** Returns the members after the configuration changes in the log up to an index. */
     static Membership membersAt(long index, CheckedStorage storage, Applied applied) {
+        return membersAt(index, changesAfter(applied, storage), applied);
+    }
+
+    private static Membership membersAt(long index, List<Entry> changes, Applied applied) {
         Plan inLog = new Plan(Membership.of(applied.confState()));
-        storage.forEach(applied.index() + 1, PAGE_BYTES, entries -> inLog.follow(entries, index));
+        inLog.follow(changes, index);
         return inLog.membership;
     }
 
+    private static List<Entry> changesAfter(Applied applied, CheckedStorage storage) {
+        List<Entry> changes = new ArrayList<>();
+        storage.forEach(
+                applied.index() + 1,
+                PAGE_BYTES,
+                entries -> entries.stream()
+                        .filter(entry -> entry.type().isConfChange())
+                        .forEach(changes::add));
+        return changes;
+    }
+
     /* The group elects with the committed members, and then has those at the end of the log. */
-    private static void check(long id, Membership committed, Membership members, Collection<Long> lost) {
-        LongPredicate isMember = node -> members.contains(node) || committed.contains(node);
+    private static void check(
+            long id, Membership stored, Membership committed, Membership members, Collection<Long> lost) {
+        LongPredicate isMember = node -> members.contains(node) || committed.contains(node) || stored.contains(node);
         if (!isMember.test(id) || lost.contains(id)) {
             throw new IllegalArgumentException("node " + Long.toUnsignedString(id)
                     + " must be a member that is not lost; the members are " + members.confState() + ", lost " + lost);
@@ -128,12 +148,10 @@ public record ForcedConfiguration(List<Entry> entries, HardState hardState, Conf
             this.membership = membership;
         }
 
-        /** Applies the changes in entries that are already in the log, and skips the impossible ones. */
+        /** Applies changes that are already in the log, and skips the impossible ones. */
         void follow(List<Entry> entries, long lastIndex) {
             for (Entry entry : entries) {
-                Optional<ConfChange> change = entry.type().isConfChange() && entry.index() <= lastIndex
-                        ? ConfChange.decode(entry)
-                        : Optional.empty();
+                Optional<ConfChange> change = entry.index() <= lastIndex ? ConfChange.decode(entry) : Optional.empty();
                 if (change.isPresent() && Changer.change(membership, change.get()) instanceof Changer.Changed changed) {
                     membership = changed.membership();
                 }

@@ -171,14 +171,16 @@ class LeavingVotersTest {
             assertThat(toldCommit(sent, 3)).isGreaterThanOrEqualTo(2);
         }
 
-        /** A leader that was down during the changes finds them in its log. */
+        /** A leader of an older release, which has lost its commit index, may send several uncommitted changes. */
         @Test
         void of_several_changes_in_the_log_each_has_a_notice() {
-            MemoryStorage storage = new MemoryStorage();
-            storage.setHardState(new HardState(1, 0, 0));
-            storage.append(List.of(removal(1, 5), Entry.empty(1, 2), removal(3, 4)));
-            TestNode leader = TestNode.restarted(TestNode.plain(1).build(), storage, TestNode.confState(5))
-                    .win();
+            TestNode leader = TestNode.of(1, 5);
+            leader.step(
+                    MessageType.APPEND,
+                    2,
+                    1,
+                    new Body.Append(0, 0, 0, List.of(removal(1, 5), Entry.empty(1, 2), removal(3, 4))));
+            MemoryStorage storage = leader.win().storage;
             leader.sent();
             leader.acknowledge(4, 5, 4, 3, 2);
             List<Message> sent = leader.sent();
@@ -196,11 +198,13 @@ class LeavingVotersTest {
         /** The leader knows only after it has applied the first change which member loses its vote with the second. */
         @Test
         void of_several_changes_in_the_log_the_leaders_own_removal_waits_for_its_notice() {
-            MemoryStorage storage = new MemoryStorage();
-            storage.setHardState(new HardState(1, 0, 0));
-            storage.append(List.of(removal(1, 4), Entry.empty(1, 2), removal(3, 1)));
-            TestNode leader = TestNode.restarted(TestNode.plain(1).build(), storage, TestNode.confState(4))
-                    .win();
+            TestNode leader = TestNode.of(1, 4);
+            leader.step(
+                    MessageType.APPEND,
+                    2,
+                    1,
+                    new Body.Append(0, 0, 0, List.of(removal(1, 4), Entry.empty(1, 2), removal(3, 1))));
+            MemoryStorage storage = leader.win().storage;
             leader.acknowledge(4, 2, 3);
             leader.acknowledge(5, 2, 3);
             assertThat(leader.commit()).isEqualTo(5);

@@ -1,0 +1,173 @@
+package dev.keelraft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.keelraft.model.Body;
+import dev.keelraft.model.ConfChange;
+import dev.keelraft.model.ConfChange.Change;
+import dev.keelraft.model.ConfChange.ChangeType;
+import dev.keelraft.model.ConfState;
+import dev.keelraft.model.Entry;
+import dev.keelraft.model.HardState;
+import dev.keelraft.model.Message;
+import dev.keelraft.model.MessageType;
+import dev.keelraft.model.Snapshot;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests members that restart with all their entries, and with an old commit index. */
+class LostCommitTest {
+    private static final Applied NOTHING = new Applied(0, ConfState.EMPTY);
+
+    /** Returns the founders 1 to 3, of which 1 leads, and the joiners 4 and 5. The log ends at index 4. */
+    private static TestCluster group(UnaryOperator<RaftConfig.Builder> settings) {
+        List<TestNode> nodes = new ArrayList<>();
+        for (long id = 1; id <= 5; id++) {
+            RaftConfig.Builder config = settings.apply(TestNode.plain(id));
+            nodes.add(id <= 3 ? TestNode.fresh(config, 1L, 2L, 3L) : TestNode.fresh(config));
+        }
+        TestCluster group = new TestCluster(nodes);
+        group.elect(1);
+        return group;
+    }
+
+    private static long add(TestCluster group, long... voters) {
+        Change[] parts = LongStream.of(voters)
+                .mapToObj(id -> new Change(ChangeType.ADD_VOTER, id))
+                .toArray(Change[]::new);
+        ProposalResult result = group.node(1).propose(ConfChange.of(parts));
+        assertThat(result.isAccepted()).isTrue();
+        group.tick(2);
+        return result.index();
+    }
+
+    private static MemoryStorage withCommit(TestNode node, long commit) {
+        MemoryStorage disk = new MemoryStorage();
+        disk.append(
+                Snapshot.NONE,
+                new HardState(node.term(), node.vote(), commit),
+                node.storage.entries(1, node.storage.lastIndex() + 1, Long.MAX_VALUE));
+        return disk;
+    }
+
+    private static TestNode restart(TestCluster group, int id, long commit) {
+        TestNode old = group.node(id);
+        TestNode node = TestNode.restarted(old.config, withCommit(old, commit), ConfState.EMPTY);
+        node.rejected = old.rejected;
+        group.nodes.set(id - 1, node);
+        return node.run();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false, 2", "false, true, 2", "true, false, 1", "true, true, 1"})
+    void only_one_side_of_a_partition_commits(boolean on, boolean joint, long sides) {
+        TestCluster group = group(Deviations.with(Deviation.NEXT_CHANGE_PROVES_COMMIT, on));
+        if (joint) {
+            add(group, 4, 5);
+        } else {
+            add(group, 4);
+            add(group, 5);
+        }
+        long last = group.node(1).commit();
+        restart(group, 3, 4);
+        Set<Long> minority = Set.of(2L, 3L);
+        group.lose(message -> minority.contains(message.from()) != minority.contains(message.to()));
+
+        group.propose(1, "acknowledged");
+        group.elect(3);
+
+        assertThat(LongStream.of(1, 3)
+                        .filter(id -> group.node(id).commit() > last)
+                        .count())
+                .isEqualTo(sides);
+    }
+
+    @Test
+    void a_rejected_change_is_committed_too_and_the_last_change_is_not() {
+        TestCluster group = group(UnaryOperator.identity());
+        group.nodes.forEach(node -> node.rejected = change -> change.index() == 5);
+        long rejected = add(group, 4);
+        add(group, 5);
+
+        TestNode node = restart(group, 3, 4);
+
+        assertThat(node.storage.hardState().commit()).isEqualTo(rejected);
+        assertThat(node.members().voters()).containsExactly(1L, 2L, 3L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {0, 1, 2})
+    void an_entry_after_the_bootstrap_proves_all_first_voters(long commit) {
+        TestNode node = restart(group(UnaryOperator.identity()), 1, commit);
+
+        assertThat(node.commit()).isEqualTo(3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void a_torn_bootstrap_elects_no_leader(int entries) {
+        MemoryStorage disk = new MemoryStorage();
+        disk.append(FirstVoters.entries(List.of(1L, 2L, 3L)).subList(0, entries));
+        TestNode node = TestNode.restarted(TestNode.defaults(1).build(), disk, ConfState.EMPTY)
+                .run();
+
+        assertThat(node.raw.campaign()).isEqualTo(CampaignResult.NOT_PROMOTABLE);
+    }
+
+    @Test
+    void a_rescue_is_refused_if_the_proven_members_have_a_quorum() {
+        TestCluster group = group(UnaryOperator.identity());
+        add(group, 4);
+        add(group, 5);
+        group.node(1).propose(ConfChange.of(new Change(ChangeType.UPDATE, 5)));
+        MemoryStorage disk = withCommit(group.node(1), 4);
+
+        assertThatThrownBy(() -> RawNode.forceConfiguration(1, disk, NOTHING, List.of(2L, 3L)))
+                .hasMessageContaining("there is still a quorum");
+    }
+
+    @Test
+    void a_rescue_that_has_lost_its_hard_state_can_be_repeated() {
+        TestNode node = group(UnaryOperator.identity()).node(1);
+        node.storage.append(RawNode.forceConfiguration(1, node.storage, NOTHING, List.of(2L, 3L))
+                .entries());
+
+        ForcedConfiguration again = RawNode.forceConfiguration(1, node.storage, NOTHING, List.of(2L, 3L));
+
+        assertThat(again.confState().voters()).containsExactly(1L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void only_the_commit_of_a_change_needs_a_sync(boolean on) {
+        TestNode node = TestNode.of(2, 2, Deviations.with(Deviation.COMMITTED_CHANGE_DEMANDS_SYNC, on));
+        ConfChange removal = ConfChange.of(new Change(ChangeType.REMOVE, 1));
+        Entry change = new Entry(2, 2, removal.entryType(), removal.encode());
+        node.step(
+                MessageType.APPEND,
+                1,
+                2,
+                new Body.Append(0, 0, 0, List.of(Entry.empty(2, 1), change, Entry.empty(2, 3))));
+
+        List<Boolean> syncs = new ArrayList<>();
+        for (long commit = 1; commit <= 3; commit++) {
+            node.raw.step(new Message(MessageType.HEARTBEAT, 1, 2, 2, new Body.Heartbeat(commit, new byte[0])));
+            Ready ready = node.raw.ready();
+            syncs.add(ready.mustSync());
+            if (commit == change.index()) {
+                node.raw.applyConfChange(change);
+            }
+            node.raw.advance(ready);
+        }
+
+        assertThat(syncs).containsExactly(false, on, false);
+    }
+}
