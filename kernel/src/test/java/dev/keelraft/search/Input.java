@@ -35,6 +35,8 @@ record Input(int member, Kind kind, @Nullable Object argument, boolean isSlow) {
         RESTART,
         /** The member restarts with what it has synced, and applies its log again. */
         POWER_LOSS,
+        /** The same, but the stored commit index falls back to the argument. */
+        LOST_COMMIT,
         /** The host completes the Ready at which it has stopped. The budget of this kind counts the slow inputs. */
         SLOW_READY,
         /** Only in openings: the disk is copied. */
@@ -75,6 +77,7 @@ record Input(int member, Kind kind, @Nullable Object argument, boolean isSlow) {
             case MESSAGE, FORWARDED_READ -> "receives " + argument;
             case CHANGE -> "proposes " + argument(ConfChange.class).changes();
             case READ -> "read, which must see index " + argument;
+            case LOST_COMMIT -> "restarts with the commit index " + argument;
             case TRANSFER -> "transfer to " + argument;
             case SLOW_READY -> "completes its Ready";
             default -> kind.toString();

@@ -11,6 +11,7 @@ import dev.keelraft.Ready;
 import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
+import dev.keelraft.model.HardState;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.RaftRole;
 import dev.keelraft.model.Snapshot;
@@ -104,6 +105,7 @@ final class Member {
             case SNAPSHOT -> compact();
             case RESTART -> restart(written, applied);
             case POWER_LOSS -> restart(synced, stateOf(synced.snapshot()));
+            case LOST_COMMIT -> loseCommit(input.argument(Long.class));
             case SLOW_READY -> complete(Objects.requireNonNull(open), sent);
             case BACKUP -> backup = copy(synced);
             case NEW_DISK -> {
@@ -172,6 +174,12 @@ final class Member {
             written.compact(index);
             synced = copy(written);
         }
+    }
+
+    private void loseCommit(long oldCommit) {
+        HardState stored = synced.hardState();
+        synced.setHardState(new HardState(stored.term(), stored.vote(), Math.min(stored.commit(), oldCommit)));
+        restart(synced, stateOf(synced.snapshot()));
     }
 
     private void restart(MemoryStorage disk, Applied state) {

@@ -16,6 +16,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -131,7 +132,7 @@ final class Search {
             case PROPOSAL, CHANGE, TRANSFER, HEARTBEAT, QUORUM_LOSS -> view.leads();
             case TIMEOUT -> !view.leads() && view.term() < start.maxTerm();
             case SLOW_READY -> view.hasOpenReady();
-            case READ, SNAPSHOT, RESTART, POWER_LOSS -> true;
+            case READ, SNAPSHOT, RESTART, POWER_LOSS, LOST_COMMIT -> true;
             case FORWARDED_READ -> false;
             case MESSAGE, BACKUP, NEW_DISK -> throw new IllegalArgumentException(kind + " cannot have a budget");
         };
@@ -139,6 +140,10 @@ final class Search {
             return List.of();
         }
         return switch (kind) {
+            case LOST_COMMIT ->
+                LongStream.range(0, view.commit())
+                        .mapToObj(commit -> new Input(id, kind, commit))
+                        .toList();
             case CHANGE ->
                 changes.stream().map(change -> new Input(id, kind, change)).toList();
             case TRANSFER ->

@@ -5,6 +5,7 @@ import static dev.keelraft.search.Input.Kind.BACKUP;
 import static dev.keelraft.search.Input.Kind.CHANGE;
 import static dev.keelraft.search.Input.Kind.FORWARDED_READ;
 import static dev.keelraft.search.Input.Kind.HEARTBEAT;
+import static dev.keelraft.search.Input.Kind.LOST_COMMIT;
 import static dev.keelraft.search.Input.Kind.NEW_DISK;
 import static dev.keelraft.search.Input.Kind.POWER_LOSS;
 import static dev.keelraft.search.Input.Kind.PROPOSAL;
@@ -37,6 +38,8 @@ public final class Starts {
                 growth(),
                 removal(),
                 joint(),
+                lostCommit(),
+                lostJointCommit(),
                 removedCandidate(),
                 returningFounder(),
                 reusedId(),
@@ -156,6 +159,34 @@ public final class Starts {
                 .bounds(3, upTo(1, CHANGE, "+3-1", "+3-2", "+3-1-2").at("1"), upTo(1, TIMEOUT))
                 .nightly(upTo(1, RESTART))
                 .finds(5, Rule.ELECTION_SAFETY);
+    }
+
+    private static Start lostCommit() {
+        return Start.named("lost-commit")
+                .founders(1)
+                .joiners(2)
+                .opening(group -> group.elect(1, "1")
+                        .change(1, "+2")
+                        .play(1, HEARTBEAT)
+                        .deliver("12")
+                        .loseMessages())
+                .bounds(3, upTo(1, CHANGE, "+3", "-1").at("1"), upTo(1, LOST_COMMIT), upTo(2, TIMEOUT))
+                .nightly(upTo(2, LOST_COMMIT))
+                .finds(3200, Rule.ELECTION_SAFETY);
+    }
+
+    private static Start lostJointCommit() {
+        return Start.named("lost-joint-commit")
+                .founders(1)
+                .joiners(1)
+                .opening(group -> group.elect(1, "1")
+                        .change(1, "~2")
+                        .play(1, HEARTBEAT)
+                        .deliver("12")
+                        .loseMessages())
+                .bounds(3, upTo(1, CHANGE, "+2~1").at("1"), upTo(1, LOST_COMMIT), upTo(2, TIMEOUT))
+                .nightly(upTo(2, LOST_COMMIT))
+                .finds(3201, Rule.ELECTION_SAFETY);
     }
 
     /** The leader has removed member 2, has restarted, and campaigns. The message that tells member 2 is still on its way. */
