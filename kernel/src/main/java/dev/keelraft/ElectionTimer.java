@@ -9,6 +9,9 @@ import java.util.random.RandomGenerator;
  *
  * <p>The node draws a new timeout whenever it becomes follower, candidate or leader, so that two candidates that have
  * split the votes seldom do so again (paper, 5.2).
+ *
+ * <p>An election needs two syncs in a row, which may take longer than any timeout. So votes that prove slow extend the
+ * timeout until a leader is known ({@link Deviation#ELECTION_WAITS_FOR_SLOW_VOTES}).
  */
 final class ElectionTimer {
     /** An odd number whose multiples are far apart. */
@@ -18,6 +21,10 @@ final class ElectionTimer {
     private final RandomGenerator random;
     private long elapsed;
     private long timeout;
+    private long extension;
+
+    /** The last term in which this node has timed out as a candidate, until a late vote arrives; otherwise 0. */
+    private long expiredTerm;
 
     ElectionTimer(int electionTicks, RandomGenerator random) {
         this.electionTicks = electionTicks;
@@ -49,7 +56,7 @@ final class ElectionTimer {
 
     /** Returns how many ticks may pass before a follower may campaign. */
     int ticksBeforeTimeout() {
-        return (int) Math.max(0, Math.min(timeout - elapsed - 1, Integer.MAX_VALUE));
+        return (int) Math.max(0, Math.min(extendedTimeout() - elapsed - 1, Integer.MAX_VALUE));
     }
 
     /** Starts to count from zero; the timeout does not change. */
@@ -62,6 +69,31 @@ final class ElectionTimer {
         elapsed = -electionTicks;
     }
 
+    /** Notes that the node's vote waits for a write of this age. An election needs two such writes. */
+    void awaitOwnVote(long writeTicks) {
+        elapsed = 0;
+        extension = Math.max(extension, 2 * writeTicks);
+    }
+
+    /** Notes that the node's campaign for a term has timed out. */
+    void campaignExpired(long term) {
+        expiredTerm = term;
+    }
+
+    /** Notes a vote for this node. The first one that is too late for a campaign extends the timeout. */
+    void voteArrived(long term, long maxExtension) {
+        if (term <= expiredTerm) {
+            expiredTerm = 0;
+            extension = Math.min(2 * extension + electionTicks, maxExtension);
+        }
+    }
+
+    /** Returns to the usual timeouts. */
+    void leaderFound() {
+        extension = 0;
+        expiredTerm = 0;
+    }
+
     /** Draws a timeout from {@code [electionTicks, 2 * electionTicks - 1]}, and starts to count from zero. */
     void redraw() {
         elapsed = 0;
@@ -71,7 +103,12 @@ final class ElectionTimer {
 
     /** Returns whether a follower may campaign. */
     boolean isPastTimeout() {
-        return elapsed >= timeout;
+        return elapsed >= extendedTimeout();
+    }
+
+    /* The random part grows too. Otherwise all members would campaign before the first request has left its disk. */
+    private long extendedTimeout() {
+        return extension == 0 ? timeout : timeout + extension + (timeout - electionTicks) * extension / electionTicks;
     }
 
     /**

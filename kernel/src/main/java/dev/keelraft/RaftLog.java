@@ -138,6 +138,30 @@ final class RaftLog {
     }
 
     /**
+     * As {@link #entriesFrom}, but ends with the entry that brings the payload to {@code payloadBytes}. So one append
+     * fills the rest of a window. A remainder would become an append of its own in each later round trip.
+     */
+    List<Entry> entriesToFill(long index, long payloadBytes, long maxBytes) {
+        if (payloadBytes >= maxBytes) {
+            return entriesFrom(index, maxBytes);
+        }
+        List<Entry> entries = new ArrayList<>();
+        long payloadLeft = payloadBytes;
+        long wireLeft = maxBytes;
+        while (payloadLeft > 0 && wireLeft > 0) {
+            // Storage counts wire bytes, so a read for the missing payload returns too little.
+            List<Entry> more = entriesFrom(index + entries.size(), Math.min(payloadLeft, wireLeft));
+            payloadLeft -= Entry.payloadBytes(more);
+            wireLeft -= Entry.wireBytes(more);
+            if (more.isEmpty() || (wireLeft < 0 && !entries.isEmpty())) {
+                break;
+            }
+            entries.addAll(more);
+        }
+        return List.copyOf(entries);
+    }
+
+    /**
      * Returns entries in {@code [low, high)}: at least one, and then as many as {@code maxBytes} allows. Returns none
      * if the host must fetch them first. The log must have all of them.
      */

@@ -50,6 +50,9 @@ abstract sealed class Role permits Follower, Candidate, Leader {
     protected final void tickTowardsElection() {
         raft.tickFollowing();
         if (raft.isPromotable() && raft.timer().isPastTimeout()) {
+            if (kind() == RaftRole.CANDIDATE) {
+                raft.timer().campaignExpired(raft.term());
+            }
             raft.timer().restart();
             raft.campaignAfterTimeout();
         } else if (raft.timer().isPastTimeout() && raft.mustInquire()) {

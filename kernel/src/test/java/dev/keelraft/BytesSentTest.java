@@ -94,6 +94,35 @@ class BytesSentTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"1, 1000", "100, 1050", "100, 10000"})
+    void one_append_fills_a_limited_window(int entryBytes, long limit) {
+        TestNode leader = leader();
+        leader.raw.limitInflightBytes(2, limit);
+        for (long bytes = 0; bytes < 10 * limit; bytes += entryBytes) {
+            leader.raw.propose(new byte[entryBytes]);
+        }
+
+        for (int round = 0; round < 8; round++) {
+            assertThat(leader.appendsTo(2)).hasSize(1);
+            assertThat(leader.peer(2).inflightBytes()).isBetween(limit, limit + entryBytes - 1);
+            leader.acknowledge(leader.peer(2).next() - 1, 2);
+        }
+    }
+
+    @Test
+    void an_append_that_fills_a_window_keeps_the_limit_of_a_message() {
+        TestNode leader =
+                TestNode.of(1, 3, config -> config.maxMessageBytes(1000)).win();
+        leader.acknowledge(1, 2);
+        leader.sent();
+        leader.raw.limitInflightBytes(2, 999);
+
+        assertThat(write(leader, 20).appendsTo(2))
+                .extracting(append -> append.entries().size())
+                .containsExactly(9, 1);
+    }
+
+    @ParameterizedTest
     @CsvSource({"false, 1500", "true, 400"})
     void after_a_full_queue_only_the_dropped_entries_are_sent_again(boolean on, long expected) {
         TestNode leader = TestNode.of(1, 3, Deviations.with(Deviation.UNREACHABLE_PEER_IS_ASKED_FIRST, on))
@@ -116,7 +145,7 @@ class BytesSentTest {
         TestNode leader = leader();
         leader.raw.reportUnreachable(2);
         leader.raw.limitInflightBytes(2, 250);
-        assertThat(bytes(write(leader, 10).sent(), 2)).isEqualTo(200);
+        assertThat(bytes(write(leader, 10).sent(), 2)).isEqualTo(300);
         leader.raw.limitInflightBytes(2, 0);
         leader.raw.limitInflightBytes(2, 500);
         assertThat(leader.sent()).isEmpty();

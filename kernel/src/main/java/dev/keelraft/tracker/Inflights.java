@@ -1,5 +1,7 @@
 package dev.keelraft.tracker;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * The appends that are on their way to a peer. Their number and their bytes are limited. Each append is identified by
  * the index of its last entry.
@@ -22,6 +24,9 @@ public final class Inflights {
     private int head;
     private int count;
     private long bytes;
+
+    /** Null until the peer rejects a pipelined append, as most peers never do. */
+    private @Nullable SendWindow window;
 
     /**
      * Creates an object without appends.
@@ -55,7 +60,7 @@ public final class Inflights {
 
     /** Returns whether a limit is reached, so that no further append may be sent. */
     public boolean isFull() {
-        return count >= messagesMax || bytes >= bytesMax;
+        return count >= (window == null ? messagesMax : window.appends()) || bytes >= bytesMax;
     }
 
     /**
@@ -85,6 +90,29 @@ public final class Inflights {
             bytes -= ring[2 * head + 1];
             head = wrapped(head + 1);
             count--;
+            if (window != null) {
+                window.acknowledged();
+            }
+        }
+    }
+
+    /** Notes that the appends in flight are given up, because the peer has rejected one. */
+    void probeStarts(long match, long sentThrough) {
+        if (window == null) {
+            window = new SendWindow(messagesMax);
+        }
+        window.probeStarts(match, count < 2 ? match : ring[2 * wrapped(head + count - 2)], sentThrough);
+    }
+
+    void rejected(long index) {
+        if (window != null) {
+            window.rejected(index);
+        }
+    }
+
+    void probeEnds() {
+        if (window != null) {
+            window.probeEnds();
         }
     }
 

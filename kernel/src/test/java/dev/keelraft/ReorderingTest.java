@@ -1,0 +1,137 @@
+package dev.keelraft;
+
+import static dev.keelraft.TimedCluster.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Counts what leader 1 sends to follower 3, with default settings, on links that keep the order and on others. */
+class ReorderingTest {
+    private static final long WINDOW = 64 << 20;
+    private static final long BACKLOG = 4 * WINDOW;
+    private static final byte[] COMMAND = new byte[64 << 10];
+
+    /** Returns a group whose member 3 has just returned, and lacks {@link #BACKLOG}. */
+    private static TimedCluster lagging(long seed, boolean on) {
+        TimedCluster group = new TimedCluster(seed, 3, Deviations.with(Deviation.REORDERING_SHRINKS_WINDOW, on));
+        group.member(1).node.campaign();
+        group.run(SECOND);
+        leaveBehind(group);
+        return group;
+    }
+
+    private static void leaveBehind(TimedCluster group) {
+        group.member(3).isCutOff = true;
+        for (long bytes = COMMAND.length; bytes <= BACKLOG; bytes += COMMAND.length) {
+            assertThat(group.member(1).node.propose(COMMAND).isAccepted()).isTrue();
+            if (bytes % (1 << 20) == 0) {
+                group.run(SECOND / 100);
+            }
+        }
+        group.run(SECOND);
+        group.member(3).isCutOff = false;
+    }
+
+    private static long catchUp(TimedCluster group) {
+        long last = group.member(1).storage.lastIndex();
+        long micros = group.runUntil(300 * SECOND, () -> group.member(3).storage.lastIndex() >= last);
+        assertThat(group.member(3).storage.lastIndex()).isEqualTo(last);
+        group.run(SECOND);
+        return micros;
+    }
+
+    private static TimedCluster reordering(TimedCluster group, int percent, long lateMicros) {
+        group.delay = message -> 250 + (group.random.nextInt(100) < percent ? group.random.nextLong(lateMicros) : 0);
+        return group;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 20000", "10, 20000", "100, 200", "100, 20000"})
+    void a_catch_up_costs_at_most_twice_its_bytes_and_two_windows(int percent, long lateMicros) {
+        for (long seed = 1; seed <= 10; seed++) {
+            TimedCluster group = reordering(lagging(seed, true), percent, lateMicros);
+            catchUp(group);
+
+            assertThat(group.member(3).receivedBytes).as("seed %d", seed).isBetween(BACKLOG, 2 * BACKLOG);
+            assertThat(group.member(3).maxQueuedBytes).as("seed %d", seed).isLessThanOrEqualTo(2 * WINDOW);
+        }
+    }
+
+    @Test
+    void in_etcds_library_each_rejection_adds_a_window() {
+        TimedCluster group = reordering(lagging(1, false), 100, 20_000);
+        catchUp(group);
+
+        assertThat(group.member(3).maxQueuedBytes).isGreaterThan(10 * WINDOW);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {250, 150_000})
+    void a_link_that_keeps_the_order_is_no_slower_after_a_loss(long delayMicros) {
+        List<Long> times = new ArrayList<>();
+        for (boolean on : List.of(false, true)) {
+            TimedCluster group = lagging(1, on);
+            group.delay = message -> delayMicros;
+            // A second loss, in the middle of a window.
+            group.runUntil(60 * SECOND, () -> group.member(3).receivedBytes > 2 * WINDOW);
+            group.member(3).appendsToLose = 2;
+            times.add(catchUp(group));
+            assertThat(group.member(3).receivedBytes)
+                    .as("the loss has hit entries")
+                    .isGreaterThan(BACKLOG);
+        }
+        assertThat(times.get(1)).isEqualTo(times.get(0));
+    }
+
+    @Test
+    void the_window_grows_again_when_the_order_holds() {
+        TimedCluster group = reordering(lagging(1, true), 100, 20_000);
+        catchUp(group);
+        leaveBehind(reordering(group, 0, 1));
+        group.member(3).maxQueuedBytes = 0;
+        catchUp(group);
+
+        assertThat(group.member(3).maxQueuedBytes).isGreaterThan(WINDOW / 2);
+    }
+
+    @Test
+    void no_window_follows_one_that_is_on_its_way_and_its_late_rejections_start_no_probe() {
+        TestNode leader = withFullWindow();
+
+        leader.reject(3, 2, 1, leader.term());
+        leader.acknowledge(2, 3);
+        leader.reject(3, 9, 2, leader.term());
+
+        assertThat(leader.peer(3).inflightMessages()).isEqualTo(1);
+    }
+
+    /** Returns a leader that has the entries 2 to 11 in flight, each in its own append. */
+    private static TestNode withFullWindow() {
+        TestNode leader = TestNode.of(1, 3, config -> config.maxMessageBytes(1).maxInflightMessages(10))
+                .win();
+        leader.acknowledge(1, 3);
+        for (int i = 0; i < 100; i++) {
+            leader.propose("x");
+        }
+        return leader;
+    }
+
+    @Test
+    void empty_appends_that_overtake_all_entries_cost_one_more_window() {
+        TestNode leader = withFullWindow();
+
+        List<Integer> windows = new ArrayList<>();
+        for (long match = 1; match <= 3; match++) {
+            leader.reject(3, leader.peer(3).next() - 1, match, leader.term());
+            leader.acknowledge(match + 1, 3);
+            windows.add(leader.peer(3).inflightMessages());
+        }
+
+        assertThat(windows).containsExactly(10, 1, 1);
+    }
+}

@@ -1,0 +1,95 @@
+package dev.keelraft;
+
+import static dev.keelraft.TimedCluster.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.keelraft.model.Body;
+import dev.keelraft.model.MessageType;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests elections on disks whose syncs take up to {@code diskStallTicks}, which is two seconds here. */
+class SlowVotesTest {
+    private static final long LIMIT = 180 * SECOND;
+
+    /** Returns a group with one voter for each sync time in milliseconds. A voter with "-" is down. */
+    private static TimedCluster group(long seed, boolean on, boolean preVote, String syncs) {
+        String[] millis = syncs.split(" ", -1);
+        TimedCluster group = new TimedCluster(
+                seed,
+                millis.length,
+                config -> Deviations.with(Deviation.ELECTION_WAITS_FOR_SLOW_VOTES, on)
+                        .apply(config)
+                        .preVote(preVote));
+        for (int i = 0; i < millis.length; i++) {
+            if (millis[i].equals("-")) {
+                group.members.get(i).isCutOff = true;
+            } else {
+                group.members.get(i).syncMicros = 1000 * Long.parseLong(millis[i]);
+            }
+        }
+        return group;
+    }
+
+    private static long timeToCommit(TimedCluster group, long index) {
+        return group.runUntil(
+                LIMIT,
+                () -> group.members.stream()
+                        .anyMatch(member -> member.storage.hardState().commit() >= index));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "700 700 700",
+                "1200 1200 1200",
+                "1900 1900 1900",
+                "1900 1900 -",
+                "1 1900 1900",
+                "1 1900 -",
+                "1 1 1900 1900 1900",
+                "1900 1900 1900 1900 1900",
+                "300 1100 1900 - -"
+            })
+    void disks_that_can_keep_a_leader_elect_one(String syncs) {
+        for (boolean preVote : List.of(true, false)) {
+            for (long seed = 1; seed <= 20; seed++) {
+                assertThat(timeToCommit(group(seed, true, preVote, syncs), 2))
+                        .as("seed %d, pre-vote %s", seed, preVote)
+                        .isLessThan(preVote ? 20 * SECOND : LIMIT);
+            }
+        }
+    }
+
+    @Test
+    void in_etcds_library_they_elect_none() {
+        assertThat(timeToCommit(group(1, false, true, "1200 1200 1200"), 2)).isEqualTo(LIMIT);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"1 1 1", "40 40 -", "20 20 20 - -"})
+    void elections_on_healthy_disks_take_no_longer(String syncs) {
+        for (long seed = 1; seed <= 100; seed++) {
+            boolean preVote = seed % 2 == 0;
+            assertThat(timeToCommit(group(seed, true, preVote, syncs), 2))
+                    .as("seed %d", seed)
+                    .isEqualTo(timeToCommit(group(seed, false, preVote, syncs), 2));
+        }
+    }
+
+    @Test
+    void late_votes_extend_the_timeout_up_to_a_bound_and_until_a_leader_is_known() {
+        TestNode node = TestNode.of(1, 5);
+        for (int round = 0; round < 10; round++) {
+            node.tick(node.raw.quietTicks() + 1);
+            node.step(MessageType.VOTE_RESPONSE, 2, node.term() - 1, Body.VoteResponse.GRANTED);
+        }
+        assertThat(node.raw.quietTicks() + 1).isBetween(50, 99);
+
+        node.follow(2, node.term());
+
+        assertThat(node.raw.quietTicks() + 1).isBetween(10, 19);
+    }
+}
