@@ -119,6 +119,11 @@ public final class MessageCodec {
      * {@linkplain MalformedMessageException.Reason#dropsMessageOnly() drops only the message}. After any other exception,
      * the position and the limits of the stream are undefined, and the stream must not be used again.
      *
+     * <p>The stream may have any length. Protobuf counts only up to 2 GiB, so this method resets {@code getTotalBytesRead}
+     * when fewer than 64 MiB would remain after the message. It never does so under a limit of {@code pushLimit} or
+     * {@code setSizeLimit}. If you use these, or read more than 64 MiB between two messages, call
+     * {@link CodedInputStream#resetSizeCounter} before each frame.
+     *
      * @param in the stream; its limits are kept
      * @param messageBytes the length of the message, which the caller knows from its own frame
      * @throws MalformedMessageException if the bytes are not a valid message, end early, or exceed a limit

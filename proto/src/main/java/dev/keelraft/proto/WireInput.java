@@ -30,6 +30,9 @@ final class WireInput {
 
     static final byte[] NO_BYTES = {};
 
+    /* A stream ends when its counter reaches 2 GiB. The rest is for what the caller reads before the next message. */
+    private static final int MAX_COUNTED_BYTES = Integer.MAX_VALUE - (64 << 20);
+
     private final CodedInputStream in;
     private final DecodeLimits limits;
     private final int start;
@@ -68,6 +71,10 @@ final class WireInput {
             throw new MalformedMessageException(
                     Reason.TOO_LARGE, messageBytes + " bytes, maxMessageBytes is " + limits.maxMessageBytes());
         }
+        // As late as possible, because the caller may use the counter as a position.
+        if (in.getTotalBytesRead() > MAX_COUNTED_BYTES - messageBytes && !hasLimit(in)) {
+            in.resetSizeCounter();
+        }
         WireInput input = new WireInput(in, limits);
         try {
             int outer = in.pushLimit(messageBytes);
@@ -78,6 +85,14 @@ final class WireInput {
             throw new MalformedMessageException(
                     Reason.BROKEN_WIRE_FORMAT, "at byte " + input.position() + ": " + e.getMessage(), e);
         }
+    }
+
+    /** Returns whether the caller has set a limit. Both kinds refer to the counter, so a reset would move them. */
+    private static boolean hasLimit(CodedInputStream in) {
+        // The size limit has no getter.
+        int sizeLimit = in.setSizeLimit(Integer.MAX_VALUE);
+        in.setSizeLimit(sizeLimit);
+        return sizeLimit != Integer.MAX_VALUE || in.getBytesUntilLimit() >= 0;
     }
 
     private <T> T parseOrSkip(int messageBytes, int outer, Parser<T> parser)
