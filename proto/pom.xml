@@ -93,7 +93,9 @@
               <includes>
                 <include>DecodeLimitsTest</include>
                 <include>EtcdCompatibilityTest</include>
+                <include>LongStreamTest</include>
                 <include>MessageCodecTest</include>
+                <include>ReadmeTest</include>
               </includes>
             </configuration>
           </execution>
@@ -104,6 +106,8 @@
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
           <protoc>${protobuf.oldest.version}</protoc>
+          <!-- Other builds import the schema from the jar. -->
+          <embedSourcesInClassOutputs>true</embedSourcesInClassOutputs>
         </configuration>
       </plugin>
     </plugins>

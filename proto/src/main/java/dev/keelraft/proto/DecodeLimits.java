@@ -19,7 +19,8 @@ public record DecodeLimits(int maxMessageBytes, int maxEntries, int maxMembers) 
      *
      * <p>A message with one entry of the kernel's default {@code maxEntryBytes}, 8 MiB, is far below these limits. An append
      * of 1 MiB always fits, whatever its entries are: the smallest entry that a leader sends takes 4 bytes (term and index
-     * of one byte each, no payload).
+     * of one byte each, no payload). If you raise the kernel's {@code maxMessageBytes}, raise {@code maxEntries} to a
+     * quarter of it.
      */
     public static final DecodeLimits DEFAULT = new DecodeLimits(64 << 20, 1 << 18, 1 << 10);
 

@@ -66,10 +66,10 @@
  *
  * <p>Decoding does not check the node ids of messages, because only the kernel knows the members.
  *
- * <p><b>The schema.</b> {@code raft.proto} has etcd's field numbers and types. The package {@code dev.keelraft.proto.wire} has the
+ * <p><b>The schema.</b> {@code raft.proto}, at the root of the jar, has etcd's field numbers and types. The package {@code dev.keelraft.proto.wire} has the
  * classes that protobuf generates from this schema. They are for hosts that want them, and the tests compare the codecs with them.
  * The codecs neither use nor load the generated classes; they use only protobuf's {@code CodedInputStream} and
- * {@code CodedOutputStream}. Both need protobuf-java 3.25.5 or later.
+ * {@code CodedOutputStream}. Both need protobuf-java 3.25.5 or later, and the generated classes do not work with 4.26.0 to 4.27.3.
  * The fields that only Keel has start at number 1000. Members that run etcd's library skip these fields, and do not send them.
  *
  * <p>To read the source, start with {@code raft.proto}. Continue with {@code MessageFields}, which implements the table above, and
