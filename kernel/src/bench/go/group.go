@@ -5,7 +5,6 @@ import (
 	"log"
 
 	"go.etcd.io/raft/v3"
-	"go.etcd.io/raft/v3/raftpb"
 )
 
 // compactEvery is the number of applied entries after which a node compacts its log, as in Keel's benchmarks.
@@ -23,18 +22,17 @@ type node struct {
 	reads     int
 }
 
-// group is three nodes in one goroutine. Messages pass by reference.
+// group is three nodes in one goroutine. Messages pass by reference, unless encodes is set.
 type group struct {
 	nodes   []*node
-	sent    []*raftpb.Message
-	arrived []*raftpb.Message
+	sent    []message
+	arrived []message
+	encodes bool
 }
 
 func newStorage() *raft.MemoryStorage {
 	storage := raft.NewMemoryStorage()
-	one := uint64(1)
-	members := &raftpb.ConfState{Voters: []uint64{1, 2, 3}}
-	check(storage.ApplySnapshot(&raftpb.Snapshot{Metadata: &raftpb.SnapshotMetadata{Index: &one, Term: &one, ConfState: members}}))
+	check(storage.ApplySnapshot(firstSnapshot(1, 2, 3)))
 	return storage
 }
 
@@ -72,22 +70,25 @@ func (g *group) settle() {
 			return
 		}
 		g.sent, g.arrived = g.arrived[:0], g.sent
-		for _, message := range g.arrived {
-			check(g.nodes[message.GetTo()-1].raw.Step(message))
+		for _, m := range g.arrived {
+			if g.encodes {
+				m = throughCodec(m)
+			}
+			check(g.nodes[receiverOf(m)-1].raw.Step(m))
 		}
 	}
 }
 
 // handleReady stores and applies one Ready, and returns its messages.
-func (n *node) handleReady() []*raftpb.Message {
+func (n *node) handleReady() []message {
 	ready := n.raw.Ready()
 	check(n.storage.Append(ready.Entries))
 	if !raft.IsEmptyHardState(ready.HardState) {
 		check(n.storage.SetHardState(ready.HardState))
 	}
 	for _, entry := range ready.CommittedEntries {
-		n.applied = entry.GetIndex()
-		if len(entry.GetData()) > 0 {
+		n.applied = indexOf(entry)
+		if len(entry.Data) > 0 {
 			n.commands++
 		}
 	}

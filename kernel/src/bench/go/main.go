@@ -2,13 +2,13 @@
 package main
 
 import (
+	"flag"
 	"fmt"
 	"runtime"
 	"slices"
 	"time"
 
 	"go.etcd.io/raft/v3"
-	"go.etcd.io/raft/v3/raftpb"
 )
 
 const (
@@ -18,9 +18,17 @@ const (
 	never = 1 << 30
 )
 
-var payload = make([]byte, 16)
+var payload []byte
 
 func main() {
+	entries := flag.Int("entries", 0, "run the turns of BesideEtcd, with so many entries in a round")
+	bytes := flag.Int("bytes", 16, "the length of a payload")
+	flag.Parse()
+	payload = make([]byte, *bytes)
+	if *entries > 0 {
+		turns(*entries)
+		return
+	}
 	proposals("A", 1, proposeEach)
 	proposals("B", 64, proposeEach)
 	proposals("B1", 64, proposeTogether)
@@ -36,25 +44,40 @@ func proposeEach(leader *raft.RawNode, count int) {
 	}
 }
 
-func proposeTogether(leader *raft.RawNode, count int) {
-	entries := make([]*raftpb.Entry, count)
-	for i := range entries {
-		entries[i] = &raftpb.Entry{Data: payload}
-	}
-	from := uint64(1)
-	check(leader.Step(&raftpb.Message{Type: raftpb.MsgProp.Enum(), From: &from, Entries: entries}))
-}
-
 func proposals(name string, count int, propose func(*raft.RawNode, int)) {
 	g := newGroup()
-	measure(name, count, func() {
-		expected := g.nodes[0].commands + count
-		propose(g.nodes[0].raw, count)
-		g.settle()
-		for _, n := range g.nodes {
-			require(n.commands == expected, "a node has not applied all proposals")
+	measure(name, count, func() { replicate(g, count, propose) })
+}
+
+func replicate(g *group, count int, propose func(*raft.RawNode, int)) {
+	expected := g.nodes[0].commands + count
+	propose(g.nodes[0].raw, count)
+	g.settle()
+	for _, n := range g.nodes {
+		require(n.commands == expected, "a node has not applied all proposals")
+	}
+}
+
+// turns reads the nanoseconds of each turn, and answers with the rounds per second. A batch is one message, which is fastest.
+func turns(count int) {
+	// The collector runs when the heap has doubled, so this gives about the 256 MiB of the JVM.
+	ballast := make([]byte, 128<<20)
+	defer runtime.KeepAlive(ballast)
+	g := newGroup()
+	g.encodes = true
+	for {
+		var turn time.Duration
+		if _, err := fmt.Scan(&turn); err != nil {
+			return
 		}
-	})
+		rounds, start := 0, time.Now()
+		for ; time.Since(start) < turn; rounds += 16 {
+			for range 16 {
+				replicate(g, count, proposeTogether)
+			}
+		}
+		fmt.Println(float64(rounds) / time.Since(start).Seconds())
+	}
 }
 
 func reads(name string, count int) {

@@ -1,5 +1,6 @@
 package dev.keelraft;
 
+import dev.keelraft.ShortTurns.Peer;
 import java.util.Arrays;
 import java.util.concurrent.TimeoutException;
 
@@ -20,10 +21,13 @@ public final class BesideMicroRaft {
         other.elect();
         switch (name) {
             case "A", "A unannounced" ->
-                ShortTurns.compare(keel::caseA, "MicroRaft", () -> ShortTurns.roundsPerSecond(other::caseA), 1);
+                ShortTurns.compare(
+                        keel::caseA, 1, new Peer("MicroRaft", () -> ShortTurns.roundsPerSecond(other::caseA)));
             case "B" ->
                 ShortTurns.compare(
-                        keel::caseB, "MicroRaft", () -> ShortTurns.roundsPerSecond(other::caseB), RoundBenchmark.BATCH);
+                        keel::caseB,
+                        RoundBenchmark.BATCH,
+                        new Peer("MicroRaft", () -> ShortTurns.roundsPerSecond(other::caseB)));
             default ->
                 throw new IllegalArgumentException(
                         "unknown case " + Arrays.toString(arguments) + ": use A, A unannounced, or B");

@@ -1,10 +1,7 @@
 package dev.keelraft;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import dev.keelraft.ShortTurns.Peer;
 import java.io.IOException;
-import java.io.PrintStream;
-import java.util.Scanner;
 
 /** Runs a case with the kernel and with raft-rs in short turns, and prints their ratio. Needs Rust's {@code cargo}. */
 public final class BesideRaftRs {
@@ -14,21 +11,10 @@ public final class BesideRaftRs {
     public static void main(String[] arguments) throws IOException {
         String name = String.join(" ", arguments);
         Runnable keel = round(name);
-        Process peer = new ProcessBuilder(
-                        "cargo", "run", "-q", "--release", "--manifest-path", "src/bench/rust/Cargo.toml", name)
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
-        try (PrintStream turns = new PrintStream(peer.getOutputStream(), true, UTF_8);
-                Scanner rates = new Scanner(peer.getInputStream(), UTF_8)) {
+        try (PeerProcess peer = new PeerProcess(
+                "cargo", "run", "-q", "--release", "--manifest-path", "src/bench/rust/Cargo.toml", name)) {
             int operations = name.equals("A") || name.equals("R1") ? 1 : RoundBenchmark.BATCH;
-            ShortTurns.compare(
-                    keel,
-                    "raft-rs",
-                    () -> {
-                        turns.println(ShortTurns.TURN_NANOS);
-                        return Double.parseDouble(rates.nextLine());
-                    },
-                    operations);
+            ShortTurns.compare(keel, operations, new Peer("raft-rs", peer::turn));
         }
     }
 

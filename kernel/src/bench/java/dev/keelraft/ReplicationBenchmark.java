@@ -26,8 +26,8 @@ import org.openjdk.jmh.annotations.Setup;
  * </table>
  */
 public class ReplicationBenchmark extends RoundBenchmark {
-    private static final int SMALL_BYTES = 16;
-    private static final int LARGE_BYTES = 1 << 10;
+    static final int SMALL_BYTES = 16;
+    static final int LARGE_BYTES = 1 << 10;
 
     /** How many voters the group has. */
     @Param("3")
@@ -43,7 +43,7 @@ public class ReplicationBenchmark extends RoundBenchmark {
 
     private final byte[] small = new byte[SMALL_BYTES];
     private final byte[] large = new byte[LARGE_BYTES];
-    private PumpedCluster cluster = new PumpedCluster(1);
+    PumpedCluster cluster = new PumpedCluster(1);
     private Message smallBatch = cluster.proposal(Collections.nCopies(BATCH, small));
     private Message largeBatch = cluster.proposal(Collections.nCopies(BATCH, large));
 

@@ -4,29 +4,42 @@ import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 import java.util.function.DoubleSupplier;
 
-/** Alternates between the kernel and a peer. JMH runs one after the other, and a shared machine can become a third slower in between. */
+/** Alternates between the kernel and its peers. JMH runs one after the other, and a shared machine can become a third slower in between. */
 final class ShortTurns {
     static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final int WARM_TURNS = 50;
     private static final int TURNS = 101;
     private static final int ROUNDS_BETWEEN_CLOCKS = 100;
 
+    /** Another library. Its function runs one turn, and returns the rounds per second. */
+    record Peer(String name, DoubleSupplier turn) {}
+
     private ShortTurns() {}
 
-    /** Prints the rates and their ratio. The peer runs one turn, and returns its rounds per second. */
-    static void compare(Runnable keel, String name, DoubleSupplier peer, int operations) {
+    /** Prints the rates and their ratio for each peer. */
+    static void compare(Runnable keel, int operations, Peer... peers) {
         for (int turn = 0; turn < WARM_TURNS; turn++) {
             roundsPerSecond(keel);
-            peer.getAsDouble();
+            for (Peer peer : peers) {
+                peer.turn().getAsDouble();
+            }
         }
         double[] ours = new double[TURNS];
-        double[] theirs = new double[TURNS];
-        double[] ratios = new double[TURNS];
+        double[][] theirs = new double[peers.length][TURNS];
         for (int turn = 0; turn < TURNS; turn++) {
             ours[turn] = operations * roundsPerSecond(keel);
-            theirs[turn] = operations * peer.getAsDouble();
-            ratios[turn] = ours[turn] / theirs[turn];
+            for (int i = 0; i < peers.length; i++) {
+                theirs[i][turn] = operations * peers[i].turn().getAsDouble();
+            }
         }
+        for (int i = 0; i < peers.length; i++) {
+            print(ours, peers[i].name(), theirs[i]);
+        }
+    }
+
+    private static void print(double[] ours, String name, double[] theirs) {
+        double[] ratios = new double[TURNS];
+        Arrays.setAll(ratios, turn -> ours[turn] / theirs[turn]);
         System.out.printf(
                 "operations/s: Keel %.0f, %s %.0f; ratio %.2f (quartiles %.2f to %.2f)%n",
                 quartile(ours, 2),

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs members on one thread, with their logs on the heap, and a network that delivers every message by reference. This
@@ -27,6 +28,7 @@ final class PumpedCluster {
     private final List<Member> members = new ArrayList<>();
     private List<Message> queue = new ArrayList<>();
     private List<Message> delivered = new ArrayList<>();
+    private @Nullable UnaryOperator<Message> wire;
 
     /** Creates a group of voters with ids from 1 on; the first voter leads when the constructor returns. */
     PumpedCluster(int nodes) {
@@ -58,6 +60,11 @@ final class PumpedCluster {
     /** Returns a log that begins after a snapshot at index 1 of term 1. */
     static MemoryStorage storage(List<Long> voters) {
         return new MemoryStorage(new Snapshot(1, 1, ConfState.of(voters), new byte[0]));
+    }
+
+    /** Passes each further message through a function, such as a codec. */
+    void deliverThrough(UnaryOperator<Message> wire) {
+        this.wire = wire;
     }
 
     Member leader() {
@@ -98,6 +105,9 @@ final class PumpedCluster {
                 List<Message> now = queue;
                 queue = delivered;
                 delivered = now;
+                if (wire != null) {
+                    now.replaceAll(wire);
+                }
                 for (int i = 0; i < now.size(); i++) {
                     receiver(now.get(i)).node.step(now.get(i));
                 }
