@@ -113,6 +113,9 @@ public record ForcedConfiguration(List<Entry> entries, HardState hardState, Conf
         LongPredicate remains = voter -> !lost.contains(voter);
         if (isQuorum(committed, remains) && isQuorum(members, remains)) {
             throw new IllegalStateException("without " + lost + " there is still a quorum of " + members.confState()
+                    + (committed.confState().equals(members.confState())
+                            ? ""
+                            : ", and of the committed " + committed.confState())
                     + ": start its members, and remove the lost ones by configuration changes");
         }
     }

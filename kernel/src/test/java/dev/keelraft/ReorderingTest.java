@@ -8,7 +8,6 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Counts what leader 1 sends to follower 3, with default settings, on links that keep the order and on others. */
 class ReorderingTest {
@@ -71,14 +70,14 @@ class ReorderingTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {250, 150_000})
-    void a_link_that_keeps_the_order_is_no_slower_after_a_loss(long delayMicros) {
+    @CsvSource({"250, 8", "250, 128", "150000, 8", "150000, 128"})
+    void a_link_that_keeps_the_order_is_no_slower_after_a_loss(long delayMicros, long afterMebibytes) {
         List<Long> times = new ArrayList<>();
         for (boolean on : List.of(false, true)) {
             TimedCluster group = lagging(1, on);
             group.delay = message -> delayMicros;
             // A second loss, in the middle of a window.
-            group.runUntil(60 * SECOND, () -> group.member(3).receivedBytes > 2 * WINDOW);
+            group.runUntil(60 * SECOND, () -> group.member(3).receivedBytes > afterMebibytes << 20);
             group.member(3).appendsToLose = 2;
             times.add(catchUp(group));
             assertThat(group.member(3).receivedBytes)
@@ -110,6 +109,18 @@ class ReorderingTest {
         assertThat(leader.peer(3).inflightMessages()).isEqualTo(1);
     }
 
+    @Test
+    void a_second_loss_at_the_end_of_a_window_costs_one_round_trip() {
+        TestNode leader = withFullWindow();
+        leader.reject(3, 2, 1, leader.term());
+        leader.reject(3, 3, 1, leader.term());
+
+        leader.acknowledge(2, 3);
+        assertThat(leader.peer(3).inflightMessages()).isEqualTo(1);
+        leader.acknowledge(3, 3);
+        assertThat(leader.peer(3).inflightMessages()).isEqualTo(10);
+    }
+
     /** Returns a leader that has the entries 2 to 11 in flight, each in its own append. */
     private static TestNode withFullWindow() {
         TestNode leader = TestNode.of(1, 3, config -> config.maxMessageBytes(1).maxInflightMessages(10))
@@ -122,7 +133,7 @@ class ReorderingTest {
     }
 
     @Test
-    void empty_appends_that_overtake_all_entries_cost_one_more_window() {
+    void empty_appends_that_overtake_all_entries_halve_the_window() {
         TestNode leader = withFullWindow();
 
         List<Integer> windows = new ArrayList<>();
@@ -132,6 +143,6 @@ class ReorderingTest {
             windows.add(leader.peer(3).inflightMessages());
         }
 
-        assertThat(windows).containsExactly(10, 1, 1);
+        assertThat(windows).containsExactly(10, 5, 2);
     }
 }

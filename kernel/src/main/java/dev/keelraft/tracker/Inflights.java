@@ -97,23 +97,16 @@ public final class Inflights {
     }
 
     /** Notes that the appends in flight are given up, because the peer has rejected one. */
-    void probeStarts(long match, long sentThrough) {
+    void probeStarts(long rejected, long match, long sentThrough) {
+        window().probeStarts(
+                        rejected, match, count, count < 2 ? match : ring[2 * wrapped(head + count - 2)], sentThrough);
+    }
+
+    SendWindow window() {
         if (window == null) {
             window = new SendWindow(messagesMax);
         }
-        window.probeStarts(match, count < 2 ? match : ring[2 * wrapped(head + count - 2)], sentThrough);
-    }
-
-    void rejected(long index) {
-        if (window != null) {
-            window.rejected(index);
-        }
-    }
-
-    void probeEnds() {
-        if (window != null) {
-            window.probeEnds();
-        }
+        return window;
     }
 
     /** Removes all appends. */

@@ -4,14 +4,14 @@ package dev.keelraft.tracker;
  * Decides how many appends may be in flight to a peer that has rejected one.
  *
  * <p>A peer rejects each append after a gap, so the leader must send all of them again. That is rare on a link that keeps
- * the order, and the window stays as it is. On another link it happens in each window. Two facts show such a link:
+ * the order, and the window stays as it is. On another link it happens in each window. So:
  *
  * <ul>
- *   <li>The probe ends before the last append from before it is answered.
- *   <li>The peer rejects an append again, before it has the entries that were sent before its last rejection.
+ *   <li>A rejection that arrives out of order shrinks the window to one append. Acknowledgements let it grow again.
+ *   <li>If appends from before a probe are unanswered at its end, they are lost or late. One append finds out
+ *       which. If none of them was rejected, the gap has closed before them, and the window stays small.
+ *   <li>If an empty append gets ahead of the same entries twice, the window is halved.
  * </ul>
- *
- * <p>The window then starts with one append, and grows with the acknowledgements.
  */
 final class SendWindow {
     /** A window that doubles in each round trip, as TCP's does, loses about as many appends as it delivers. */
@@ -21,11 +21,15 @@ final class SendWindow {
     private int appends;
     private int acknowledgements;
 
-    /** The last entry that was sent before the last rejection. */
+    /** The last append before the last probe had the entries in {@code (sentAfter, sentThrough]}. */
+    private long sentAfter;
+
     private long sentThrough;
 
-    /** The index that the answer to the last append before the probe will reject; 0 if that answer has arrived. */
-    private long unanswered;
+    /** The highest index that was rejected since that probe began, until a later append is acknowledged. */
+    private long rejected = Long.MAX_VALUE;
+
+    private long firstRejected;
 
     SendWindow(int maxAppends) {
         this.maxAppends = maxAppends;
@@ -33,32 +37,38 @@ final class SendWindow {
     }
 
     int appends() {
-        return appends;
+        return rejected < sentAfter ? 1 : appends;
     }
 
-    /** Notes a rejection that starts a probe. The last append in flight has the entries in {@code (after, through]}. */
-    void probeStarts(long match, long after, long through) {
-        if (match < sentThrough) {
-            appends = 1;
+    /** Notes a rejection that starts a probe. The last of {@code count} appends in flight has the entries in {@code (after, through]}. */
+    void probeStarts(long index, long match, int count, long after, long through) {
+        if (index == through && match < sentThrough) {
+            appends = Math.max(1, count / 2);
         }
+        rejected = index;
+        firstRejected = index;
+        sentAfter = after;
         sentThrough = through;
-        unanswered = after;
     }
 
-    void rejected(long index) {
-        if (index >= unanswered) {
-            unanswered = 0;
+    /** Notes the rejection of an append from before the probe. */
+    void rejectedDuringProbe(long index) {
+        if (index >= rejected) {
+            rejected = index;
+        } else if (rejected <= sentThrough) {
+            shrink();
         }
     }
 
-    void probeEnds() {
-        if (unanswered > 0) {
-            unanswered = 0;
-            appends = 1;
-        }
+    void shrink() {
+        appends = 1;
     }
 
     void acknowledged() {
+        if (rejected == firstRejected && rejected < sentAfter) {
+            shrink();
+        }
+        rejected = Long.MAX_VALUE;
         if (appends < maxAppends && ++acknowledgements == ACKNOWLEDGEMENTS_PER_STEP) {
             acknowledgements = 0;
             appends++;
