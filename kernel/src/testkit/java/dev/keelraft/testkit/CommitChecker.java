@@ -21,7 +21,7 @@ final class CommitChecker {
 
     /** The observations of one member since its last start. */
     private static final class Told {
-        /** The highest commit index that the member was told, or had stored before it started. */
+        /** The highest commit index that the member was told, or that its log showed when it started. */
         private long committed;
 
         /** True if the member has led: then it may have counted commits itself. */
@@ -48,7 +48,24 @@ final class CommitChecker {
         Told of = new Told();
         of.committed = Math.max(
                 founders, Math.max(log.hardState().commit(), log.snapshot().index()));
+        of.committed = Math.max(of.committed, provenByChanges(log));
         told.put(member.id(), of);
+    }
+
+    /** Returns the index of the last configuration change that is part of the bootstrap, or that another change follows. */
+    private long provenByChanges(Storage log) {
+        boolean isFollowed = false;
+        for (long i = log.lastIndex();
+                i >= log.firstIndex() && i > log.hardState().commit();
+                i--) {
+            if (MemoryLogs.entry(log, i).type().isConfChange()) {
+                if (isFollowed || i <= cluster.setup().members()) {
+                    return i;
+                }
+                isFollowed = true;
+            }
+        }
+        return 0;
     }
 
     private Told told(SimulatedMember member) {
