@@ -613,8 +613,9 @@ public final class RaftConfig {
          *
          * <p>A lease is counted in ticks, so the host has two more duties. The members' clocks must not drift more than
          * {@link #leaseDriftTicks} allows. After a pause (of the process, the machine, or the garbage collector) the
-         * host must make the overdue calls of {@link RawNode#tick} <em>before</em> the next read. If a host cannot
-         * guarantee both, leave leases off. Leases need {@link #checkQuorum}.
+         * host must make the overdue calls of {@link RawNode#tick} <em>before any other call</em>, on each member: ticks
+         * after a {@link RawNode#step} end the promise that this step has renewed. If a host cannot guarantee both,
+         * leave leases off. Leases need {@link #checkQuorum}.
          *
          * <p>Members may differ. A leader has a lease only while a quorum has this on, and otherwise asks its peers for
          * each read. The lease is shorter than the shortest {@link #electionTicks} among the members that have promised

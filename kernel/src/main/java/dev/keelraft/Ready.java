@@ -13,19 +13,21 @@ import org.jspecify.annotations.Nullable;
  * {@link RawNode#advance}, or, with asynchronous storage writes, with {@link RawNode#persisted} and
  * {@link RawNode#applied}.
  *
- * <p>The host handles the parts in this order:
+ * <p>The host handles the parts as follows:
  *
  * <table>
  * <caption>The contract of Ready</caption>
  * <tr><th>part</th><th>do</th><th>when</th></tr>
- * <tr><td>{@link #messages()}</td><td>send</td><td>at any time, also before or while the disk writes (thesis 10.2.1)</td></tr>
- * <tr><td>{@link #hardState()}, {@link #entries()}, {@link #snapshot()}</td><td>make durable, as one batch</td>
+ * <tr><td>{@link #messages()}</td><td>send</td><td>before, during or after the write (thesis 10.2.1)</td></tr>
+ * <tr><td>{@link #hardState()}, {@link #entries()}, {@link #snapshot()}</td><td>store as one batch, which must be atomic</td>
  *     <td>in the order of the Readys; with a sync if {@link #mustSync()}</td></tr>
  * <tr><td>{@link #messagesAfterPersist()}</td><td>send</td><td>when this Ready and all before it are durable, even if
  *     {@code mustSync} is false for this one: these messages promise what was written</td></tr>
- * <tr><td>{@link #snapshot()}</td><td>install in the state machine</td><td>before committed entries of any later Ready</td></tr>
- * <tr><td>{@link #committedEntries()}</td><td>apply, in order</td><td>for configuration changes call {@link
- *     RawNode#applyConfChange} or {@link RawNode#rejectConfChange}</td></tr>
+ * <tr><td>{@link #snapshot()}</td><td>install in the state machine</td><td>after the sync, and before committed
+ *     entries of any later Ready</td></tr>
+ * <tr><td>{@link #committedEntries()}</td><td>apply, in order; for configuration changes call {@link
+ *     RawNode#applyConfChange} or {@link RawNode#rejectConfChange}</td><td>after the write and its sync. With
+ *     asynchronous storage writes they need not wait: earlier Readys have made them durable</td></tr>
  * <tr><td>{@link #readStates()}</td><td>serve the reads</td><td>when their index has been applied</td></tr>
  * <tr><td>{@link #failedReads()}</td><td>ask again, or tell the client</td><td>at any time</td></tr>
  * </table>
@@ -171,8 +173,9 @@ public final class Ready {
     }
 
     /**
-     * Returns whether the host must sync the log before it sends {@link #messagesAfterPersist()}. If not, the host may
-     * write this Ready without a sync: only the commit index has changed, and the leader will send that again.
+     * Returns whether the host must sync this whole Ready, with its commit index, before it sends
+     * {@link #messagesAfterPersist()}. If not, the host may write this Ready without a sync: only the commit index has
+     * changed, and the leader will send that again.
      */
     public boolean mustSync() {
         return !entries.isEmpty() || context.mustSync;

@@ -155,6 +155,18 @@ class LogContractTest {
                         disk.crash(random);
                     }),
             afterCrash(
+                    "entries are overwritten before those after them are removed",
+                    List.of("an_unsynced_replacement_is_there_whole_or_not_at_all"),
+                    (disk, random) -> {
+                        Batch.Stored torn = (Batch.Stored) disk.batches.remove(disk.batches.size() - 1);
+                        Storage old = new MemoryLog(disk).storage();
+                        long next =
+                                torn.entries().get(0).index() + torn.entries().size();
+                        disk.batches.add(new Batch.Stored(Snapshot.NONE, HardState.EMPTY, torn.entries()));
+                        addToLast(disk, old.entries(next, old.lastIndex() + 1, RaftConfig.NO_LIMIT));
+                        disk.synced = disk.batches.size();
+                    }),
+            afterCrash(
                     "the snapshot of an installation is durable before its batch",
                     List.of("an_unsynced_installation_is_there_whole_or_not_at_all"),
                     (disk, random) -> {

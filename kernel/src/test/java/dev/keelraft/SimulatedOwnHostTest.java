@@ -7,6 +7,7 @@ import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.testkit.Dice;
+import dev.keelraft.testkit.Fault;
 import dev.keelraft.testkit.Host;
 import dev.keelraft.testkit.HostChoices;
 import dev.keelraft.testkit.HostLog;
@@ -18,8 +19,11 @@ import dev.keelraft.testkit.SimulatedDisk;
 import dev.keelraft.testkit.Simulation;
 import dev.keelraft.testkit.SimulationOptions;
 import dev.keelraft.testkit.Site;
+import dev.keelraft.testsupport.Sampled;
+import dev.keelraft.testsupport.Seeds;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -92,6 +96,55 @@ class SimulatedOwnHostTest {
                     }
                     site.later(0, () -> host.tell((Consumer<RawNode>) args[0]));
                     return null;
+                });
+    }
+
+    @Test
+    void with_leases_a_host_that_steps_messages_before_overdue_ticks_is_found_within_20_runs() {
+        assertThat(Stream.iterate(1L, seed -> seed + 1)
+                        .limit(20)
+                        .flatMap(seed -> Simulation.run(batching(true, false), seed).violation().stream())
+                        .findFirst()
+                        .orElseThrow())
+                .hasMessageContainingAll("has kept its promise", "overdue ticks before any other call");
+    }
+
+    @Test
+    @Sampled
+    void that_host_passes_with_its_ticks_first_or_without_leases() {
+        Seeds.of(5, 30).forEach(seed -> {
+            Simulation.run(batching(true, true), seed).check();
+            Simulation.run(batching(false, false), seed).check();
+        });
+    }
+
+    /** Returns options with hosts that count their ticks, and make them after the inputs that wait, or before these. */
+    private static SimulationOptions batching(boolean leases, boolean ticksFirst) {
+        return SimulationOptions.defaults()
+                .withMillis(3_000)
+                .withMembers(3)
+                .withKinds(EnumSet.of(Fault.Kind.PAUSE, Fault.Kind.ISOLATION))
+                .withConfig(config ->
+                        config.asyncStorageWrites(false).checkQuorum(true).leaseReads(leases))
+                .withHosts(site -> countingTicks(site, ticksFirst));
+    }
+
+    private static Host countingTicks(Site site, boolean ticksFirst) {
+        Host host = new SerialHost(site);
+        AtomicInteger due = new AtomicInteger();
+        Runnable makeTicks = () -> host.passTicks(due.getAndSet(0));
+        return (Host) Proxy.newProxyInstance(
+                Host.class.getClassLoader(), new Class<?>[] {Host.class}, (proxy, method, args) -> {
+                    String name = method.getName();
+                    if (name.equals("tick") || name.equals("passTicks")) {
+                        due.addAndGet(args == null ? 1 : (int) args[0]);
+                        site.later(0, makeTicks);
+                        return 0;
+                    }
+                    if (due.get() > 0 && (ticksFirst ? !name.equals("status") : name.equals("query"))) {
+                        makeTicks.run();
+                    }
+                    return method.invoke(host, args);
                 });
     }
 

@@ -4,18 +4,21 @@ import static dev.keelraft.TestNode.bytes;
 import static dev.keelraft.TestNode.entries;
 import static dev.keelraft.TestNode.plain;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.model.Body;
 import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.ConfChange.ChangeType;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
+import dev.keelraft.model.EntryType;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.model.Snapshot;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -253,5 +256,32 @@ class UsualHostsTest {
         group.tick(2);
         assertThat(group.nodes)
                 .allSatisfy(node -> assertThat(node.appliedTexts()).endsWith(command));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_state_that_is_applied_or_installed_before_the_write_cannot_restart(boolean installs) {
+        ConfState voters = ConfState.of(List.of(1L, 2L, 3L));
+        Snapshot start = new Snapshot(3, 1, voters, new byte[0]);
+        MemoryStorage log = new MemoryStorage(start);
+        RaftConfig settings = RaftConfig.builder(1, new Random(1)).build();
+        RawNode follower = RawNode.restart(settings, log, Applied.of(start));
+        Body body = installs
+                ? new Body.InstallSnapshot(new Snapshot(4, 2, voters, new byte[0]))
+                : new Body.Append(3, 1, 4, List.of(new Entry(2, 4, EntryType.NORMAL, new byte[1])));
+        follower.step(new Message(installs ? MessageType.INSTALL_SNAPSHOT : MessageType.APPEND, 2, 1, 2, body));
+        Ready ready = follower.ready();
+        Applied state = new Applied(
+                installs
+                        ? ready.snapshot().index()
+                        : ready.committedEntries().get(0).index(),
+                voters);
+
+        assertThatThrownBy(() -> RawNode.restart(settings, log, state))
+                .isInstanceOfSatisfying(
+                        RaftFailedException.class,
+                        failed -> assertThat(failed.failure()).isEqualTo(FailureCause.LOG_LOSS));
+        log.append(ready.snapshot(), ready.hardState(), ready.entries());
+        assertThat(RawNode.restart(settings, log, state).status().applied()).isEqualTo(4);
     }
 }

@@ -7,8 +7,8 @@ package dev.keelraft.model;
  * @param vote the node that this node has voted for in that term, or {@link NodeId#NONE}; within a term a vote never
  *     changes once it is given. Store all 64 bits: a joining member stores a mark here instead, see
  *     {@link #catchUpIndex}
- * @param commit the highest index that the node knows to be committed; it never decreases. It may be written without a
- *     sync: after a crash the leader sends it again
+ * @param commit the highest index that the node knows to be committed; it never decreases. Unless its Ready has
+ *     {@code mustSync}, it may be written without a sync, even in its own file: after a crash the leader sends it again
  */
 public record HardState(long term, long vote, long commit) {
     /** The state of a new node. In a {@code Ready} it means that the hard state has not changed. */

@@ -7,6 +7,7 @@ import java.util.Optional;
 final class Diagnosis {
     private boolean reportsEntries;
     private boolean reportsMembers;
+    private boolean hadOverdueTicks;
 
     void entryReported() {
         reportsEntries = true;
@@ -14,6 +15,11 @@ final class Diagnosis {
 
     void membersReported() {
         reportsMembers = true;
+    }
+
+    /** Notes that a member with leases has missed ticks in a pause. */
+    void ticksWereOverdue() {
+        hadOverdueTicks = true;
     }
 
     Violation explain(SimulatedCluster cluster, Violation found) {
@@ -26,6 +32,9 @@ final class Diagnosis {
                 && (found.rule() == Rule.LINEARIZABILITY || found.rule() == Rule.NO_FAILURE)) {
             return found.explained(
                     "A state machine of withMachines must behave as Registers does; for other commands, use withService");
+        }
+        if (cluster.options().hasOwnHosts() && hadOverdueTicks && found.rule() == Rule.LINEARIZABILITY) {
+            return found.explained(Duty.OVERDUE_TICKS_FIRST.text());
         }
         if (!cluster.options().hasOwnHosts() || found.rule() != Rule.LIVENESS || found.namesDuty()) {
             return found;

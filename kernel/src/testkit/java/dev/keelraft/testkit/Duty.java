@@ -31,6 +31,9 @@ enum Duty {
             "give each Ready back: call advance, or persisted and applied; and stop the member after a failed write"),
     DRIVE_NODE("call tick regularly, step each message, call entriesFetched after a read in the background,"
             + " handle the Readys after each call, and answer each request"),
+    OVERDUE_TICKS_FIRST(
+            "With leases, a host",
+            "make all overdue ticks before any other call of its node, also before step on a follower"),
     RUN_UNTIL_REMOVED("keep a member running until its isRemoved() is true"),
     SAME_CHANGES("apply or reject each configuration change alike on all members"),
     JOIN("call bootstrap only on the first members, with the same voters, and join on later ones"),

@@ -65,14 +65,17 @@ final class ExpectedLog {
      * changes up to some point. This holds also when only the process ended: a log may keep in memory what it need not
      * sync.
      *
+     * @param highestCommit a limit for the expected commit index, see {@link LaggingCommitDisk}
      * @return how many changes after the last sync were lost
      */
-    int recovered(Storage found) {
+    int recovered(Storage found, long highestCommit) {
         MemoryStorage candidate = MemoryLogs.copy(durable);
         int survived = 0;
+        MemoryLogs.limitCommit(candidate, highestCommit);
         String difference = MemoryLogs.difference(found, candidate);
         while (!difference.isEmpty() && survived < unsynced.size()) {
             unsynced.get(survived++).applyTo(candidate);
+            MemoryLogs.limitCommit(candidate, highestCommit);
             difference = MemoryLogs.difference(found, candidate);
         }
         if (!difference.isEmpty()) {

@@ -75,6 +75,11 @@ abstract class HostLoop implements Host {
     private record Confirmed(long index, Question question) {}
 
     HostLoop(Site site) {
+        this(site, site.log().storage());
+    }
+
+    /** Starts a node that reads the site's log through a view. */
+    HostLoop(Site site, Storage view) {
         this.site = site;
         this.choices = site.choices();
         this.machine = site.machine();
@@ -89,12 +94,12 @@ abstract class HostLoop implements Host {
             site.restored(snapshot);
         }
         if (choices.readsSlowly()) {
-            SlowStorage slow = new SlowStorage(storage, new Dice(storage.lastIndex()), this::fetch);
+            SlowStorage slow = new SlowStorage(view, new Dice(storage.lastIndex()), this::fetch);
             node = start(slow);
             slow.started();
             slowStorage = slow;
         } else {
-            node = start(storage);
+            node = start(view);
         }
     }
 
@@ -343,12 +348,17 @@ abstract class HostLoop implements Host {
             return;
         }
         saving = true;
-        Snapshot snapshot = new Snapshot(appliedIndex, appliedTerm, members, machine.snapshot());
+        Snapshot snapshot = capture();
         if (choices.snapshotMillis() == 0) {
             store(snapshot);
         } else {
             site.later(choices.snapshotMillis(), () -> store(snapshot));
         }
+    }
+
+    /** Returns a snapshot of the applied state, or none while a leader's snapshot replaces that state. */
+    final Snapshot capture() {
+        return isOutdated() ? Snapshot.NONE : new Snapshot(appliedIndex, appliedTerm, members, machine.snapshot());
     }
 
     private void store(Snapshot snapshot) {

@@ -43,6 +43,14 @@ final class MemoryLogs {
         }
     }
 
+    /** Lowers the commit index of a log, if it is above a limit. */
+    static void limitCommit(MemoryStorage log, long limit) {
+        HardState state = log.hardState();
+        if (state.commit() > limit) {
+            log.setHardState(new HardState(state.term(), state.vote(), limit));
+        }
+    }
+
     static Entry entry(Storage log, long index) {
         return log.entries(index, index + 1, 0).get(0);
     }

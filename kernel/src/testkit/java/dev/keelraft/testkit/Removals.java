@@ -1,6 +1,5 @@
 package dev.keelraft.testkit;
 
-import dev.keelraft.Storage;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.NodeId;
 
@@ -77,11 +76,10 @@ final class Removals {
             if (voter == null) {
                 return false;
             }
-            Storage log = cluster.isHealed()
-                    ? voter.expectedLog().written()
-                    : voter.expectedLog().durable();
-            if (log.hardState().commit()
-                    < cluster.safetyChecker().configurations().newestIndex()) {
+            long commit = cluster.isHealed()
+                    ? voter.expectedLog().written().hardState().commit()
+                    : voter.durableCommit();
+            if (commit < cluster.safetyChecker().configurations().newestIndex()) {
                 return false;
             }
         }

@@ -237,7 +237,7 @@ final class Replacements {
     }
 
     private boolean knowsMembers(SimulatedMember member) {
-        return member.expectedLog().durable().hardState().commit()
+        return member.durableCommit()
                 >= cluster.safetyChecker().configurations().newestIndex();
     }
 

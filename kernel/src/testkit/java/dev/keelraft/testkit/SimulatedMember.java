@@ -126,6 +126,15 @@ final class SimulatedMember {
         return lostPower ? expectedLog.durable() : expectedLog.written();
     }
 
+    /** Returns the commit index that survives any crash. */
+    long durableCommit() {
+        return Math.min(expectedLog.durable().hardState().commit(), lowestCommit());
+    }
+
+    private long lowestCommit() {
+        return disk instanceof LaggingCommitDisk lagging ? lagging.lowestCommit() : Long.MAX_VALUE;
+    }
+
     boolean isUp() {
         return process != null;
     }
@@ -231,7 +240,7 @@ final class SimulatedMember {
         int lost;
         try {
             log = disk.open();
-            lost = expectedLog.recovered(log.storage());
+            lost = expectedLog.recovered(log.storage(), lowestCommit());
         } catch (Exception thrown) {
             if (!disk.isToBlame(thrown)) {
                 throw logThrew(thrown);
@@ -383,7 +392,7 @@ final class SimulatedMember {
     void keepBackup(boolean copy) {
         if (copy) {
             backup = disk.copy();
-            backupCommit = expectedLog.durable().hardState().commit();
+            backupCommit = durableCommit();
         }
     }
 
@@ -450,6 +459,9 @@ final class SimulatedMember {
         // With leases the host must first deliver all missed ticks. Without them hosts differ.
         int ticks = promiseTicks() > 0 ? missedTicks : Math.min(missedTicks, dice.of(List.of(0, 1, 1000)));
         missedTicks = 0;
+        if (promiseTicks() > 0 && ticks > 0) {
+            cluster.diagnosis().ticksWereOverdue();
+        }
         tick(ticks);
         while (!paused && !deferred.isEmpty()) {
             deferred.remove().run();
