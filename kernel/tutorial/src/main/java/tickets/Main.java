@@ -2,7 +2,6 @@ package tickets;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.keelraft.RawNode;
 import dev.keelraft.ReadPolicy;
 import java.nio.file.Path;
 import java.util.Map;
@@ -23,7 +22,7 @@ public final class Main {
             CompletableFuture<byte[]> answer = new CompletableFuture<>();
             while (!answer.isDone()) { // This client asks all members at each tick, until one answers.
                 for (Member member : members.values()) {
-                    member.run(loop -> loop.call(RawNode::tick));
+                    member.run(loop -> loop.tick());
                     ask(member, request, answer::complete);
                 }
                 Thread.sleep(100);

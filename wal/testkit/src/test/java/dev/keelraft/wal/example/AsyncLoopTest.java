@@ -137,6 +137,9 @@ class AsyncLoopTest implements AsyncLoop.Application {
         RaftConfig forwarding = config.forwardProposals(true).build();
         assertThatThrownBy(() -> new AsyncLoop(forwarding, List.of(1L), wal, this, jobs::add, jobs::add, 100))
                 .hasMessageContaining("turn forwardProposals off");
+        RaftConfig leases = config.forwardProposals(false).leaseReads(true).build();
+        assertThatThrownBy(() -> new AsyncLoop(leases, List.of(1L), wal, this, jobs::add, jobs::add, 100))
+                .hasMessageContaining("implement Application.clockTicks");
     }
 
     private void readWithoutLeader(AsyncLoop loop) {

@@ -119,7 +119,8 @@ enum Mistake {
     CALLS_PERSISTED_ONLY_AFTER_A_SYNC(
             "each Ready once, in order", "node.persisted(ready);", "if (ready.mustSync()) node.persisted(ready);"),
     NEVER_CALLS_APPLIED("call advance", "node.applied(ready);", ""),
-    NEVER_TICKS("call tick", "loop.call(RawNode::tick);", ""),
+    NEVER_TICKS("call tick", "site.later(0, loop::tick);", "clockTicks--;"),
+    TICKS_ONLY_BY_ITS_TIMER("overdue ticks before any other call", "config.leaseReads()", "false"),
     NEVER_CALLS_ENTRIES_FETCHED("call entriesFetched", "onLoop(node::entriesFetched)", "{}"),
     ENCODES_A_LATER_STATE(
             "capture the state at the index", "encoded.accept(state)", "encoded.accept(machine.snapshot())"),
