@@ -10,8 +10,8 @@ public enum ReadPolicy {
     /**
      * The leader answers at once while it holds a lease (thesis 6.4.1): a quorum has promised not to elect another
      * leader for a time that has not ended yet. Without a lease the read becomes a linearizable read. The answer is
-     * correct as long as no clock runs faster or slower than {@link RaftConfig.Builder#leaseDriftTicks} allows, and the
-     * host makes overdue calls of {@link RawNode#tick} before it asks; see {@link RaftConfig.Builder#leaseReads}.
+     * correct as long as no clock runs faster or slower than {@link RaftConfig.Builder#leaseDriftTicks} allows, and each
+     * host makes overdue calls of {@link RawNode#tick} before any other call; see {@link RaftConfig.Builder#leaseReads}.
      */
     LEASE
 }

@@ -51,7 +51,7 @@ final class TimedCluster {
                 break;
             }
             now = events.firstKey();
-            events.remove(now).forEach(Runnable::run);
+            events.pollFirstEntry().getValue().forEach(Runnable::run);
         }
         return now - start;
     }
