@@ -27,7 +27,7 @@ final class Demo {
         Path directory = Files.createTempDirectory("keel-map");
         Map<Long, HttpServer> servers = new TreeMap<>();
         for (long id = 1; id <= 3; id++) {
-            HttpServer server = Api.bind("127.0.0.1:0");
+            HttpServer server = Endpoint.bind("127.0.0.1:0");
             servers.put(id, server);
             founders.put(id, "127.0.0.1:" + server.getAddress().getPort());
         }
@@ -40,7 +40,7 @@ final class Demo {
         System.out.println("Stopped member " + stopped);
         write(KEYS / 2 + 1, KEYS);
 
-        start(stopped, Api.bind(requireNonNull(founders.get(stopped))), directory);
+        start(stopped, Endpoint.bind(requireNonNull(founders.get(stopped))), directory);
         System.out.println("Restarted member " + stopped + " from its log");
         for (var member : members.entrySet()) {
             check(member.getKey(), member.getValue());

@@ -19,7 +19,7 @@ public final class Main {
             } else {
                 Flags flags = Flags.parse(args);
                 Consumer<String> log = line -> System.err.println("member " + flags.id() + ": " + line);
-                new Member(flags, Api.bind(flags.address()), log).ended.join();
+                new Member(flags, Endpoint.bind(flags.address()), log).ended.join();
             }
         } catch (IllegalArgumentException e) {
             System.err.println(e.getMessage() + "\n" + Flags.USAGE);

@@ -9,12 +9,13 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /** The format of commands, snapshots and packets: a list of byte arrays, each with its length and its checksum. */
-final class Parts {
+public final class Parts {
     private static final int HEADER_BYTES = 2 * Integer.BYTES;
 
     private Parts() {}
 
-    static byte[] join(Collection<byte[]> parts) {
+    /** Encodes the parts. */
+    public static byte[] join(Collection<byte[]> parts) {
         int size = parts.stream().mapToInt(Parts::size).sum();
         ByteBuffer out = ByteBuffer.allocate(size);
         parts.forEach(part -> out.putInt(part.length).putInt(checksum(part)).put(part));
@@ -25,7 +26,8 @@ final class Parts {
         return HEADER_BYTES + part.length;
     }
 
-    static List<byte[]> split(byte[] bytes) {
+    /** Decodes the parts, or throws {@link IllegalArgumentException}. */
+    public static List<byte[]> split(byte[] bytes) {
         List<byte[]> parts = new ArrayList<>();
         ByteBuffer in = ByteBuffer.wrap(bytes);
         while (in.hasRemaining()) {
@@ -41,7 +43,8 @@ final class Parts {
         return parts;
     }
 
-    static int checksum(byte[] bytes) {
+    /** Returns the CRC-32C. */
+    public static int checksum(byte[] bytes) {
         CRC32C crc = new CRC32C();
         crc.update(bytes);
         return (int) crc.getValue();

@@ -5,7 +5,7 @@ import static java.net.HttpURLConnection.HTTP_UNAVAILABLE;
 import java.util.Optional;
 
 /** Says why a request has had no effect, with a status of HTTP. */
-final class Refusal extends RuntimeException {
+public final class Refusal extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     final int status;
@@ -24,13 +24,14 @@ final class Refusal extends RuntimeException {
     }
 
     /** Checks input. The exception becomes status 400 for a request, and exit code 2 for a flag. */
-    static void require(boolean condition, String problem) {
+    public static void require(boolean condition, String problem) {
         if (!condition) {
             throw new IllegalArgumentException(problem);
         }
     }
 
-    static Refusal tryAgain(String reason) {
+    /** Returns a refusal that may be over soon. */
+    public static Refusal tryAgain(String reason) {
         return new Refusal(HTTP_UNAVAILABLE, reason + "; try again");
     }
 

@@ -166,7 +166,7 @@ class MemberTest {
     void a_peer_that_reads_nothing_fills_only_its_own_queue() {
         try (Network network = new Network("cluster", input -> {}, log::add)) {
             assertThat(Stream.generate(() -> network.offer(address(1), GREETING))
-                            .limit(3L * Network.MAX_QUEUED_PACKETS))
+                            .limit(3L * Links.MAX_QUEUED_PACKETS))
                     .startsWith(true)
                     .contains(false);
             assertThat(network.offer(address(3), new Packet(GREETING.sender(), 3, Optional.empty(), new byte[0])))
@@ -176,7 +176,7 @@ class MemberTest {
 
     @Test
     void a_port_in_use_is_named() {
-        assertThatThrownBy(() -> Api.bind(address(1))).hasMessageContaining("cannot listen at " + address(1));
+        assertThatThrownBy(() -> Endpoint.bind(address(1))).hasMessageContaining("cannot listen at " + address(1));
     }
 
     @Test
@@ -186,13 +186,13 @@ class MemberTest {
         Member member = start(2, 1, 2);
         assertThatThrownBy(member::close).hasMessageContaining("first started with --id 1, not 2");
         assertThatThrownBy(() -> member.get(new byte[1])).hasMessageContaining("stopped");
-        Api.bind(address(2)).stop(0);
+        Endpoint.bind(address(2)).stop(0);
     }
 
     @Test
     void a_member_with_corrected_founders_is_told_to_use_an_empty_directory() {
         start(1, 1, 3).close();
-        servers.put(1L, Api.bind(address(1)));
+        servers.put(1L, Endpoint.bind(address(1)));
         assertThatThrownBy(start(1, 1, 2)::close)
                 .hasMessageContainingAll("other --founders", "If the first start was wrong", "empty directory");
     }
@@ -207,7 +207,7 @@ class MemberTest {
     }
 
     private HttpServer server(long id) {
-        return servers.computeIfAbsent(id, unused -> Api.bind("127.0.0.1:0"));
+        return servers.computeIfAbsent(id, unused -> Endpoint.bind("127.0.0.1:0"));
     }
 
     private String address(long id) {

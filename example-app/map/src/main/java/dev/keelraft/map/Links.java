@@ -1,0 +1,135 @@
+package dev.keelraft.map;
+
+import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
+import static java.net.HttpURLConnection.HTTP_NO_CONTENT;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.keelraft.map.Endpoint.Answer;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Consumer;
+
+/**
+ * Posts packets to the {@link Endpoint} of other members, in order. Each member has a thread, so that a slow one delays no other.
+ *
+ * @param <P> a packet before it is encoded
+ */
+public final class Links<P> implements AutoCloseable {
+    static final int MAX_QUEUED_PACKETS = 1024;
+
+    /** Longer than a member takes to give up a request. */
+    private static final int TIMEOUT_MILLIS = 6000;
+
+    /** Is called on the thread of a link. */
+    public interface Sender<P> {
+        /** Returns the bytes of a packet. */
+        byte[] encode(P packet);
+
+        /** Reports whether packets have arrived. */
+        void sent(List<P> packets, boolean arrived);
+
+        /** Reports why the receiver has refused packets. */
+        default void refused(Refusal refusal) {}
+    }
+
+    private record Outgoing<P>(String address, P packet) {}
+
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+    private final Map<Long, BlockingQueue<Outgoing<P>>> outboxes = new HashMap<>();
+    private final String cluster;
+    private final Sender<P> sender;
+    private final Consumer<String> log;
+
+    /** Creates the links of a member. The log gets a line when the state of a link changes. */
+    public Links(String cluster, Sender<P> sender, Consumer<String> log) {
+        this.cluster = cluster;
+        this.sender = sender;
+        this.log = log;
+    }
+
+    /** Queues a packet, or returns false. Only one thread may call this. */
+    public boolean offer(long id, String address, P packet) {
+        return outboxes.computeIfAbsent(id, this::newOutbox).offer(new Outgoing<>(address, packet));
+    }
+
+    private BlockingQueue<Outgoing<P>> newOutbox(long id) {
+        BlockingQueue<Outgoing<P>> outbox = new ArrayBlockingQueue<>(MAX_QUEUED_PACKETS);
+        threads.execute(() -> drain(id, outbox));
+        return outbox;
+    }
+
+    private void drain(long id, BlockingQueue<Outgoing<P>> outbox) {
+        Optional<String> lastProblem = Optional.empty();
+        try {
+            while (true) {
+                List<Outgoing<P>> batch = new ArrayList<>(List.of(outbox.take()));
+                outbox.drainTo(batch);
+                String address = batch.get(batch.size() - 1).address();
+                List<P> packets = batch.stream().map(Outgoing::packet).toList();
+                Optional<String> problem = post(address, packets);
+                sender.sent(packets, problem.isEmpty());
+                if (!problem.equals(lastProblem)) {
+                    log.accept("member " + id + " at " + address + " " + problem.orElse("answers"));
+                }
+                lastProblem = problem;
+            }
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Returns the problem, if the packets may not have arrived. The kernel sends again what it still needs. */
+    private Optional<String> post(String address, List<P> packets) {
+        try {
+            byte[] body = Parts.join(packets.stream().map(sender::encode).toList());
+            Answer answer = call(cluster, "POST", address + "/raft", body);
+            if (answer.status() == HTTP_NO_CONTENT) {
+                return Optional.empty();
+            }
+            Refusal refusal = new Refusal(answer.status(), new String(answer.body(), UTF_8).strip());
+            sender.refused(refusal);
+            return Optional.of("refuses: " + refusal.getMessage());
+        } catch (IOException e) {
+            return Optional.of("does not answer: " + e.getMessage());
+        }
+    }
+
+    /** Sends one request to a member. */
+    public static Answer call(String cluster, String method, String target, byte[] body) throws IOException {
+        var http = (HttpURLConnection) URI.create("http://" + target).toURL().openConnection(Proxy.NO_PROXY);
+        http.setRequestMethod(method);
+        http.setRequestProperty(Endpoint.CLUSTER_HEADER, cluster);
+        http.setConnectTimeout(TIMEOUT_MILLIS);
+        http.setReadTimeout(TIMEOUT_MILLIS);
+        http.setInstanceFollowRedirects(false);
+        http.setDoOutput(true);
+        if (!method.equals("POST")) { // Otherwise the JDK may send the request twice, which only packets allow.
+            http.setFixedLengthStreamingMode(body.length);
+        }
+        http.getOutputStream().write(body);
+        int status = http.getResponseCode();
+        try (InputStream in = status < HTTP_BAD_REQUEST ? http.getInputStream() : http.getErrorStream()) {
+            if (http.getHeaderField(Endpoint.CLUSTER_HEADER) == null) {
+                throw new IOException("another program has this address");
+            }
+            return new Answer(status, in == null ? new byte[0] : in.readAllBytes());
+        }
+    }
+
+    @Override
+    public void close() {
+        threads.shutdownNow();
+    }
+}
