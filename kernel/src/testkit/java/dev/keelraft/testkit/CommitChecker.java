@@ -175,7 +175,7 @@ final class CommitChecker {
 
     /* Without an answer, a member that was cut off repeats its pre-votes permanently (etcd issue 8501). */
     void look(SimulatedMember member, int electionTicks) {
-        if (member.hasSlowDisk()) {
+        if (member.hasSlowDisk() || cluster.packets().areUsed()) {
             return;
         }
         told(member).owes.forEach((to, since) -> {

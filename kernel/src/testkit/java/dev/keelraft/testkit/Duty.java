@@ -34,6 +34,12 @@ enum Duty {
     OVERDUE_TICKS_FIRST(
             "With leases, a host",
             "make all overdue ticks before any other call of its node, also before step on a follower"),
+    WAKE_FOLLOWERS("resume the ticks of a quiescent follower when its leader's process falls silent or restarts,"
+            + " and restore each window that it has limited"),
+    SERVE_RETURNED_PEER(
+            "resume the ticks of a quiescent leader when a peer returns, restore each window that it has limited,"
+                    + " and send each snapshot with the file of its own group"),
+    PASS_SILENCE_OF_QUORUM("give a quiescent leader only the ticks for which a majority was silent"),
     RUN_UNTIL_REMOVED("keep a member running until its isRemoved() is true"),
     SAME_CHANGES("apply or reject each configuration change alike on all members"),
     JOIN("call bootstrap only on the first members, with the same voters, and join on later ones"),

@@ -46,6 +46,16 @@ public interface Host {
     }
 
     /**
+     * Handles a packet that another member has sent with {@link Site#sendPacket}.
+     *
+     * @since 0.8.0
+     */
+    default void receivePacket(long from, byte[] packet) {
+        throw new UnsupportedOperationException(
+                getClass().getName() + " must implement receivePacket, because hosts call Site.sendPacket");
+    }
+
+    /**
      * Executes a command of a client. A client that got no answer sends the same command again, here or to another
      * member: the state machine must recognize it.
      */

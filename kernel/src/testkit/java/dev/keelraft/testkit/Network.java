@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 
 /**
@@ -184,7 +185,7 @@ final class Network {
             arriveIn(dice.between(500, 4_000), message);
             return;
         }
-        if (isLost(message)) {
+        if (isLost(message.from(), message.to(), List.of(message))) {
             cluster.coverage().count(Coverage.Seen.LOST);
             cluster.trace().lost(message, cluster.trace().leaves(message, 0));
             cluster.snapshotChecker().ends(message, true);
@@ -195,10 +196,14 @@ final class Network {
             arriveIn(snapshotMillis, message);
             return;
         }
-        Link link = links.computeIfAbsent(message.from(), from -> new HashMap<>())
-                .computeIfAbsent(message.to(), to -> new Link());
-        long arrival = cluster.queue().now() + pace.of(message, dice);
-        if (message.from() == slowMember || message.to() == slowMember) {
+        travel(message.from(), message.to(), pace.of(message, dice), millis -> arriveIn(millis, message));
+    }
+
+    /** Decides after how many milliseconds a message or a packet arrives, and whether it arrives again. */
+    void travel(long from, long to, int millis, LongConsumer arrivesIn) {
+        Link link = links.computeIfAbsent(from, id -> new HashMap<>()).computeIfAbsent(to, id -> new Link());
+        long arrival = cluster.queue().now() + millis;
+        if (from == slowMember || to == slowMember) {
             arrival += slowMillis;
         }
         if (delayMillis > 0) {
@@ -211,10 +216,10 @@ final class Network {
             cluster.coverage().count(Coverage.Seen.OVERTAKEN);
         }
         link.lastArrival = Math.max(arrival, link.lastArrival);
-        arriveIn(arrival - cluster.queue().now(), message);
+        arrivesIn.accept(arrival - cluster.queue().now());
         if (dice.chance(duplicationPermille)) {
             cluster.coverage().count(Coverage.Seen.DUPLICATED);
-            arriveIn(dice.between(1, 300), message);
+            arrivesIn.accept(dice.between(1, 300));
         }
     }
 
@@ -225,10 +230,13 @@ final class Network {
         some.add(message);
     }
 
-    private boolean isLost(Message message) {
+    /** Decides whether messages that travel together are lost. */
+    boolean isLost(long from, long to, List<Message> messages) {
         return dice.chance(lossPermille)
-                || (!selectiveLosses.isEmpty() && selectiveLosses.stream().anyMatch(loss -> loss.test(message)))
-                || isCut(message.from(), message.to());
+                || (!selectiveLosses.isEmpty()
+                        && selectiveLosses.stream()
+                                .anyMatch(loss -> messages.stream().anyMatch(loss)))
+                || isCut(from, to);
     }
 
     /** Returns whether any member may be cut off from another one now. */
@@ -271,11 +279,7 @@ final class Network {
             cluster.coverage().count(Coverage.Seen.ARRIVED_IN_A_LATER_LIFE);
         }
         receiver.call(host -> {
-            cluster.leaderChecker().hears(receiver, message);
-            cluster.commitChecker().hears(receiver, message);
-            cluster.safetyChecker().hears(receiver, message);
-            cluster.situations().hears(receiver, message);
-            receiver.flowChecker().hears(message);
+            announce(receiver, message);
             SnapshotTransfer transfer = transfers.isEmpty() ? null : transfers.get(message);
             if (transfer == null) {
                 host.step(message);
@@ -284,6 +288,15 @@ final class Network {
             }
             cluster.leaderChecker().heard(receiver, message);
         });
+    }
+
+    /** Tells the checkers of a message that a host is about to get. */
+    void announce(SimulatedMember receiver, Message message) {
+        cluster.leaderChecker().hears(receiver, message);
+        cluster.commitChecker().hears(receiver, message);
+        cluster.safetyChecker().hears(receiver, message);
+        cluster.situations().hears(receiver, message);
+        receiver.flowChecker().hears(message);
     }
 
     /*

@@ -209,7 +209,7 @@ final class Operator {
     }
 
     private void recordIncarnation(ConfState members) {
-        if (mayChange()) {
+        if (cluster.options().changesMembers() && mayChange()) {
             cluster.memberList().stream()
                     .filter(member -> Members.names(members, member.id())
                             && members.incarnation(member.id()) != member.incarnation())
@@ -237,7 +237,7 @@ final class Operator {
         if (cluster.setup().choices().repeatsTransfers()) {
             repeatTransfers(asked, cluster.queue().now() + dice.between(1_000, 8_000));
         }
-        if (dice.chance(200)) {
+        if (dice.chance(200) && cluster.allows(Fault.Kind.DEMOTE)) {
             // The target may no longer be a voter when it receives the request.
             cluster.queue()
                     .in(

@@ -32,6 +32,7 @@ final class SimulatedCluster {
     private final Diagnosis diagnosis = new Diagnosis();
     private final Trace trace;
     private final Network network;
+    private final Packets packets;
     private final SafetyChecker safetyChecker;
     private final LeaderChecker leaderChecker;
     private final CommitChecker commitChecker;
@@ -79,6 +80,7 @@ final class SimulatedCluster {
         this.rescues = new Rescues(this, aside.fork());
         this.slowFollowers = new SlowFollowers(this, aside.fork());
         this.serviceChecker = new ServiceChecker(this, aside.fork());
+        this.packets = new Packets(this, aside.fork());
     }
 
     Host.Factory hosts() {
@@ -111,6 +113,10 @@ final class SimulatedCluster {
 
     Network network() {
         return network;
+    }
+
+    Packets packets() {
+        return packets;
     }
 
     SafetyChecker safetyChecker() {
@@ -257,6 +263,9 @@ final class SimulatedCluster {
         Clients.check(clients.history());
         slowFollowers.checkCatchUp();
         if (setup.clients() > 0 && memberList().stream().noneMatch(SimulatedMember::hasPlainLoop)) {
+            if (packets.areUsed()) {
+                new IdleScenarios(this, dice.fork()).run(() -> settle(setup.timeoutMillis()));
+            }
             new HostScenarios(this).run();
         }
     }
@@ -420,7 +429,9 @@ final class SimulatedCluster {
                         "node " + member.id() + " sends " + most + " messages in one tick although the group is idle");
             }
         }
-        if (safetyChecker.newestTerm() != term) {
+        if (packets.hasTransferSince(term)) {
+            settle(timeout);
+        } else if (safetyChecker.newestTerm() != term) {
             throw new Violation(Rule.LIVENESS, "an idle group without faults has changed its leader: " + states());
         }
     }
@@ -499,7 +510,10 @@ final class SimulatedCluster {
             case LOSS -> network.lose(fault.amount() % 400, fault.millis());
             case DUPLICATION -> network.duplicate(fault.amount() % 600, fault.millis());
             case DELAY -> network.delay(5 + fault.amount() * (fault.other() % 4 == 0 ? 5 : 1), fault.millis());
-            case REPLAY -> network.replay(1 + fault.amount() % 40);
+            case REPLAY -> {
+                network.replay(1 + fault.amount() % 40);
+                packets.replay(1 + fault.amount() % 40);
+            }
             case PARTITION -> network.cut((from, to) -> half(fault, from) != half(fault, to), fault.millis());
             case ISOLATION -> network.cut((from, to) -> from == member.id() || to == member.id(), fault.millis());
             case ONE_WAY -> {

@@ -182,15 +182,33 @@ final class SimulatedProcess implements Site {
 
     @Override
     public void send(Message message) {
-        if (isOver()) {
-            return;
+        if (!isOver()) {
+            leaves(message);
+            cluster.network().send(message);
         }
+    }
+
+    @Override
+    public void sendPacket(long to, byte[] packet, List<Message> messages, Consumer<Boolean> arrived) {
+        if (!isOver()) {
+            cluster.packets().note(to, messages);
+            messages.forEach(this::leaves);
+            cluster.packets()
+                    .send(
+                            member.id(),
+                            to,
+                            packet,
+                            messages,
+                            outcome -> member.resume(this, () -> arrived.accept(outcome)));
+        }
+    }
+
+    private void leaves(Message message) {
         omissions.sent(message);
         member.sends(message);
         cluster.safetyChecker().leaves(member, message);
         cluster.situations().leaves(member, message);
         cluster.aimedFaults().leaves(member, message);
-        cluster.network().send(message);
     }
 
     @Override

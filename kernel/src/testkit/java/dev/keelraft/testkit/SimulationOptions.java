@@ -10,6 +10,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /** Settings of a simulation. Immutable: each {@code with} method returns a changed copy. */
 public final class SimulationOptions implements Cloneable {
@@ -147,7 +148,7 @@ public final class SimulationOptions implements Cloneable {
         return same.equals(HostChoices.CAREFUL) ? with(" --hosts careful", change) : with(change);
     }
 
-    /** Uses only these kinds of faults. */
+    /** Uses only these kinds of faults. Without those that change members or replace disks, the members stay fixed. */
     public SimulationOptions withKinds(Set<Fault.Kind> some) {
         Set<Fault.Kind> copy = EnumSet.copyOf(some);
         return with(options -> options.kinds = copy);
@@ -230,6 +231,19 @@ public final class SimulationOptions implements Cloneable {
 
     Set<Fault.Kind> kinds() {
         return kinds;
+    }
+
+    boolean changesMembers() {
+        return Stream.of(
+                        Fault.Kind.WIPE,
+                        Fault.Kind.BACKUP,
+                        Fault.Kind.ADD_MEMBER,
+                        Fault.Kind.PROMOTE,
+                        Fault.Kind.DEMOTE,
+                        Fault.Kind.REMOVE,
+                        Fault.Kind.REMOVE_LEADER,
+                        Fault.Kind.JOINT_CHANGE)
+                .anyMatch(kinds::contains);
     }
 
     int members() {

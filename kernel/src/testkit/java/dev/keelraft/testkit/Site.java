@@ -72,6 +72,20 @@ public interface Site {
     }
 
     /**
+     * Sends a packet in the host's own format, for hosts that run several groups. The network loses, repeats, delays and
+     * reorders it as a whole, and passes it to {@link Host#receivePacket}. Each packet that arrives counts as {@link
+     * #heardWhileResting}.
+     *
+     * @param messages the messages of the checked group in the packet, which the simulator judges
+     * @param arrived is told once whether the packet has arrived. The host must report snapshots to its nodes itself
+     * @since 0.8.0
+     */
+    default void sendPacket(long to, byte[] packet, List<Message> messages, Consumer<Boolean> arrived) {
+        throw new UnsupportedOperationException(
+                getClass().getName() + " must pass sendPacket on to the simulator's site");
+    }
+
+    /**
      * Reports that the host has heard from the process of another member while the group is
      * {@linkplain dev.keelraft.RawNode#rest quiescent} by agreement of its members. A quiescent leader gets no answers,
      * so the simulator counts these reports instead.

@@ -70,7 +70,8 @@ final class SnapshotChecker {
         // With a slow disk, such a host sends a snapshot long after the kernel has begun to wait for it.
         // So does a host that reads the file first.
         boolean ageIsKnown = !cluster.setup().choices().sendsAfterSync()
-                && !cluster.network().hasTransfer(message);
+                && !cluster.network().hasTransfer(message)
+                && !cluster.packets().areUsed();
         long same = 0;
         for (Sent sent : earlier) {
             // A process that crashed may have received the snapshot without stepping it. It may still be down.

@@ -53,6 +53,7 @@ public final class WalDisk implements SimulatedDisk {
     private final WalIdentity identity;
     private final Dice dice;
     private final WalOptions options;
+    private final long group;
     private final Device device;
     private boolean fails;
     private boolean fills;
@@ -66,14 +67,29 @@ public final class WalDisk implements SimulatedDisk {
      *     random numbers, so that runs can be repeated. It also makes segments and cache small, so that short runs fill them
      */
     public WalDisk(long member, Dice dice, WalOptions options) {
+        this(member, dice, options, 0);
+    }
+
+    /**
+     * Creates an empty disk for a host with several groups. All of them share its log and its faults.
+     *
+     * @param member see {@link #WalDisk(long, Dice, WalOptions)}
+     * @param dice see there
+     * @param options see there
+     * @param group the group that the simulator checks; otherwise it is group 0
+     * @since 0.8.0
+     */
+    public WalDisk(long member, Dice dice, WalOptions options, long group) {
         this(
                 new WalIdentity(1, member),
                 dice,
                 options,
+                group,
                 new Device(new MemoryStore(FILE_SYSTEMS.get(dice.nextInt(FILE_SYSTEMS.size())))));
     }
 
-    private WalDisk(WalIdentity identity, Dice dice, WalOptions options, Device device) {
+    private WalDisk(WalIdentity identity, Dice dice, WalOptions options, long group, Device device) {
+        this.group = group;
         this.identity = identity;
         this.dice = dice;
         this.options = options;
@@ -105,7 +121,8 @@ public final class WalDisk implements SimulatedDisk {
             small = small.withPreparer(startPreparer());
         }
         Path data = new MemoryFileSystem(device).getPath("/data");
-        return new WalLog(Wal.exists(data) ? Wal.open(data, identity, small) : Wal.create(data, identity, small));
+        return new WalLog(
+                Wal.exists(data) ? Wal.open(data, identity, small) : Wal.create(data, identity, small), group);
     }
 
     private Executor startPreparer() {
@@ -176,7 +193,7 @@ public final class WalDisk implements SimulatedDisk {
 
     @Override
     public SimulatedDisk copy() {
-        WalDisk copy = new WalDisk(identity, new Dice(dice.nextLong()), options, device.copy());
+        WalDisk copy = new WalDisk(identity, new Dice(dice.nextLong()), options, group, device.copy());
         copy.fails = fails;
         return copy;
     }

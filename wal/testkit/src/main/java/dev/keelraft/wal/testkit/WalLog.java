@@ -14,20 +14,20 @@ import java.nio.file.Files;
 import java.util.function.Consumer;
 
 /** Adapts the log for hosts that let the simulator write it. The file of a snapshot holds the snapshot's data. */
-record WalLog(Wal wal) implements HostLog {
+record WalLog(Wal wal, long group) implements HostLog {
     @Override
     public Storage storage() {
-        return wal.storage();
+        return wal.storage(group);
     }
 
     @Override
     public void append(Ready ready) throws IOException, NoRoomException {
-        store(ready.snapshot(), file -> wal.append(ready, file));
+        store(ready.snapshot(), file -> wal.append(group, ready, file));
     }
 
     @Override
     public void saveSnapshot(Snapshot snapshot) throws IOException, NoRoomException {
-        store(snapshot, file -> wal.saveSnapshot(snapshot, file));
+        store(snapshot, file -> wal.saveSnapshot(group, snapshot, file));
     }
 
     private void store(Snapshot snapshot, Consumer<SnapshotFile> call) throws IOException, NoRoomException {
@@ -43,7 +43,7 @@ record WalLog(Wal wal) implements HostLog {
         } catch (WalSpaceExhausted | Device.FullException full) {
             throw new NoRoomException(full);
         }
-        wal.storage().catchUp();
+        wal.storage(group).catchUp();
     }
 
     @Override
@@ -54,11 +54,11 @@ record WalLog(Wal wal) implements HostLog {
     @Override
     public void compact(long index) {
         try {
-            wal.release(index);
+            wal.release(group, index);
         } catch (WalSpaceExhausted full) {
             // The log may keep any entries.
         }
-        wal.storage().catchUp();
+        wal.storage(group).catchUp();
         wal.sync();
     }
 
