@@ -16,10 +16,16 @@ final class EventQueue {
         }
     }
 
+    /** Ends a run: see {@link #endAfter}. */
+    static final class TimeIsOver extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+    }
+
     private final PriorityQueue<Item> items = new PriorityQueue<>(1024);
     private long now;
     private long noted;
     private long done;
+    private long lastMillis = Long.MAX_VALUE;
     private Runnable observer = () -> {};
 
     long now() {
@@ -44,9 +50,17 @@ final class EventQueue {
         observer = call;
     }
 
+    /** Lets no event run after a time. */
+    void endAfter(long millis) {
+        lastMillis = millis;
+    }
+
     /** Runs all events up to a time. */
     void runUntil(long time) {
         for (Item next = items.peek(); next != null && next.time <= time; next = items.peek()) {
+            if (next.time > lastMillis) {
+                throw new TimeIsOver();
+            }
             items.remove();
             now = next.time;
             done++;

@@ -3,20 +3,25 @@ package dev.keelraft.testkit;
 import static dev.keelraft.testkit.internal.UserBytes.textOf;
 
 import dev.keelraft.testkit.Violation.Rule;
-import dev.keelraft.testkit.internal.UserBytes;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** One state machine with its invariant. What it throws becomes a violation that names the call. */
-record Instance(StateMachine machine, BooleanSupplier invariant) {
+/** One state machine with its invariant, and the generators that see it. What they throw becomes a violation that names the call. */
+record Instance(
+        StateMachine machine,
+        BooleanSupplier invariant,
+        Function<RandomGenerator, byte[]> commands,
+        Function<RandomGenerator, byte[]> questions) {
     byte[] apply(long index, byte[] command) {
-        return Service.call(() -> "apply of " + textOf(command), () -> orEmpty(machine.apply(index, command)));
+        return call(() -> "apply of " + textOf(command), () -> orEmpty(machine.apply(index, command)));
     }
 
     byte[] query(byte[] question) {
-        return Service.call(() -> "the query " + textOf(question), () -> orEmpty(machine.query(question.clone())));
+        return call(() -> "the query " + textOf(question), () -> orEmpty(machine.query(question.clone())));
     }
 
     static byte[] orEmpty(byte @Nullable [] answer) {
@@ -24,23 +29,46 @@ record Instance(StateMachine machine, BooleanSupplier invariant) {
     }
 
     byte[] snapshot() {
-        return Service.call(() -> "snapshot", () -> Objects.requireNonNull(machine.snapshot(), "it has returned null"));
+        return call(() -> "snapshot", () -> Objects.requireNonNull(machine.snapshot(), "it has returned null"));
     }
 
     void restore(byte[] snapshot) {
-        Service.call(() -> "restore", () -> {
+        call(() -> "restore", () -> {
             machine.restore(snapshot);
             return true;
         });
     }
 
-    String state() {
-        return UserBytes.stateOf(snapshot());
+    byte[] command(long seed) {
+        byte[] command = call(
+                () -> "the generator of commands",
+                () -> commands.apply(new Dice(seed)).clone());
+        if (command.length == 0) {
+            throw new Violation(
+                    Rule.NO_FAILURE,
+                    "the generator of commands has returned no bytes: the kernel refuses an empty command");
+        }
+        return command;
+    }
+
+    byte[] question(long seed) {
+        return call(
+                () -> "the generator of queries",
+                () -> questions.apply(new Dice(seed)).clone());
     }
 
     void checkInvariant(Supplier<String> where) {
-        if (!Service.call(() -> "the invariant, " + where.get() + ",", invariant::getAsBoolean)) {
+        if (!call(() -> "the invariant, " + where.get() + ",", invariant::getAsBoolean)) {
             throw new Violation(Rule.STATE_MACHINE_SAFETY, "the invariant is broken " + where.get());
+        }
+    }
+
+    /** Calls the user's code, and turns what it throws into a violation. */
+    static <T> T call(Supplier<String> what, Supplier<T> code) {
+        try {
+            return code.get();
+        } catch (RuntimeException | AssertionError thrown) {
+            throw new Violation(Rule.NO_FAILURE, what.get() + " has failed: " + thrown, thrown);
         }
     }
 }

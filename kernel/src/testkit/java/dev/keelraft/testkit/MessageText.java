@@ -1,5 +1,6 @@
 package dev.keelraft.testkit;
 
+import dev.keelraft.Status;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.ConfChange.Change;
@@ -7,6 +8,7 @@ import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.Snapshot;
+import dev.keelraft.testkit.internal.UserBytes;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -69,6 +71,12 @@ final class MessageText {
         return entry.payloadBytes() == 0 ? "" : Registers.text(entry.data());
     }
 
+    /** Does the same, but shows the command of a user's service as text. */
+    static String of(Entry entry, boolean hasRegisters) {
+        boolean isCommand = !entry.type().isConfChange() && entry.payloadBytes() > 0;
+        return isCommand && !hasRegisters ? UserBytes.textOf(entry.data()) : of(entry);
+    }
+
     private static String of(List<Change> changes) {
         return changes.stream()
                 .map(change -> switch (change.type()) {
@@ -92,5 +100,18 @@ final class MessageText {
 
     private static String join(List<Long> ids) {
         return ids.stream().map(String::valueOf).collect(Collectors.joining(" "));
+    }
+
+    /** Returns the status of a node in one line. */
+    static String of(Status status) {
+        String peers = status.peers().stream()
+                .filter(peer -> peer.id() != status.id())
+                .map(peer -> "; " + peer.id() + " has " + peer.match() + " in " + peer.state()
+                        + (peer.inflightFull() ? ", window of " + peer.maxInflightBytes() + " B full" : ""))
+                .collect(Collectors.joining());
+        return status.softState().role() + " in term " + status.hardState().term() + " under "
+                + status.softState().lead() + ", voters " + of(status.confState()) + ", log " + status.firstIndex()
+                + " to " + status.lastIndex() + ", committed "
+                + status.hardState().commit() + ", applied " + status.applied() + peers;
     }
 }

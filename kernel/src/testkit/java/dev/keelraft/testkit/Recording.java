@@ -94,7 +94,8 @@ final class Recording {
                         member.id(),
                         log,
                         index -> MessageText.of(
-                                log.entries(index, index + 1, Long.MAX_VALUE).get(0)));
+                                log.entries(index, index + 1, Long.MAX_VALUE).get(0),
+                                cluster.serviceChecker().hasRegisters()));
                 page.state(now, member.id(), lookOf(member));
             }
         }

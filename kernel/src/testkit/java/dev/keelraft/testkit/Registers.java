@@ -8,7 +8,7 @@ import java.util.TreeMap;
  * of the commands, and a command that took effect twice. A command carries the client's name and a number, and takes
  * effect once, however often it is repeated.
  */
-public final class Registers implements StateMachine {
+public sealed class Registers implements StateMachine permits WatchedRegisters {
     private static final int COMMAND_BYTES = 8 + 8 + 4 + 8;
 
     private final TreeMap<Integer, Long> values = new TreeMap<>();
@@ -44,6 +44,13 @@ public final class Registers implements StateMachine {
 
     private static byte[] answer(long value) {
         return ByteBuffer.allocate(8).putLong(value).array();
+    }
+
+    /** Returns whether a command would have no effect, because its client has already sent it or a later one. */
+    boolean isRepetition(byte[] command) {
+        ByteBuffer in = ByteBuffer.wrap(command);
+        long[] last = command.length < COMMAND_BYTES ? null : sessions.get(in.getLong());
+        return last != null && in.getLong() <= last[0];
     }
 
     @Override

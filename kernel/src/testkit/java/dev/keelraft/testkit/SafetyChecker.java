@@ -523,8 +523,11 @@ final class SafetyChecker {
 
     /** Checks that all snapshots at the same index are equal. */
     void snapshot(Snapshot snapshot) {
-        if (!cluster.serviceChecker().hasRegisters()) {
-            return; // The replay compares these states, whose bytes may have any order.
+        SimulationOptions options = cluster.options();
+        if (options.hasOwnHosts()
+                || options.service().isPresent()
+                || options.machines().isPresent()) {
+            return; // A user's snapshots may have any format.
         }
         if (snapshot.index() < founders) {
             // The data may list the members. A founder knows them all at once, but one by one after a restart.

@@ -452,7 +452,7 @@ final class SimulatedCluster {
                     .append("  node ")
                     .append(member.id())
                     .append(": ")
-                    .append(member.status().map(Status::toString).orElse("down"));
+                    .append(member.status().map(MessageText::of).orElse("down"));
         }
         return text.toString();
     }

@@ -5,6 +5,7 @@ import java.util.EnumSet;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -19,7 +20,7 @@ public final class SimulationOptions implements Cloneable {
     private SimulatedDisk.Factory disks = (member, dice) -> new MemoryDisk();
     private boolean hasOwnHosts;
     private Optional<Supplier<StateMachine>> machines = Optional.empty();
-    private Optional<Service> service = Optional.empty();
+    private Optional<Supplier<Instance>> service = Optional.empty();
     private Consumer<RaftConfig.Builder> configure = builder -> {};
     private Function<Dice, HostChoices> choices = HostChoices::draw;
     private Set<Fault.Kind> kinds = EnumSet.allOf(Fault.Kind.class);
@@ -102,10 +103,10 @@ public final class SimulationOptions implements Cloneable {
      * <p>Clients may send a command again, as after a timeout. The replay then executes it again too; use an invariant to
      * test that this does no harm.
      *
-     * @param machines makes a new, empty state machine. Equal states must give snapshots with the same bytes, in any order
+     * @param machines makes a new, empty state machine. Its snapshots may have any format
      * @param commands generates a command of at least one byte, only from the given random numbers
      * @param queries generates a question for {@link StateMachine#query}. A part of the state that no answer, query or
-     *     snapshot shows is not tested
+     *     invariant shows is not tested
      * @since 0.7.0
      */
     public SimulationOptions withService(
@@ -127,12 +128,39 @@ public final class SimulationOptions implements Cloneable {
             Function<RandomGenerator, byte[]> commands,
             Function<RandomGenerator, byte[]> queries,
             Predicate<? super M> invariant) {
+        return withStatefulService(
+                machines,
+                (state, random) -> commands.apply(random),
+                (state, random) -> queries.apply(random),
+                invariant);
+    }
+
+    /**
+     * Does the same as {@link #withService(Supplier, Function, Function, Predicate)}, with generators that see a state of the
+     * service. So a command can use a token or an id that an earlier one has created.
+     *
+     * @param commands gets an instance with all commands that were applied so far, which it must not change. Other commands
+     *     may come before the generated one, so its token may be outdated by then
+     * @param queries gets the same instance
+     * @since 0.8.0
+     */
+    public <M extends StateMachine> SimulationOptions withStatefulService(
+            Supplier<M> machines,
+            BiFunction<? super M, RandomGenerator, byte[]> commands,
+            BiFunction<? super M, RandomGenerator, byte[]> queries,
+            Predicate<? super M> invariant) {
         Supplier<Instance> instances = () -> {
-            M machine = Objects.requireNonNull(machines.get(), "the state machine is null");
-            return new Instance(machine, () -> invariant.test(machine));
+            M machine = Instance.call(
+                    () -> "making a state machine",
+                    () -> Objects.requireNonNull(machines.get(), "the state machine is null"));
+            return new Instance(
+                    machine,
+                    () -> invariant.test(machine),
+                    random -> commands.apply(machine, random),
+                    random -> queries.apply(machine, random));
         };
         return with(options -> {
-            options.service = Optional.of(new Service(instances, commands, queries));
+            options.service = Optional.of(instances);
             options.machines = Optional.empty();
         });
     }
@@ -213,7 +241,7 @@ public final class SimulationOptions implements Cloneable {
         return hasOwnHosts;
     }
 
-    Optional<Service> service() {
+    Optional<Supplier<Instance>> service() {
         return service;
     }
 

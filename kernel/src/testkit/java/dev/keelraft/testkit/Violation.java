@@ -7,7 +7,7 @@ public final class Violation extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     private final Rule rule;
-    private boolean namesDuty;
+    private @Nullable Duty duty;
 
     /** The checked rules. */
     public enum Rule {
@@ -59,7 +59,7 @@ public final class Violation extends RuntimeException {
 
     Violation(Rule rule, String text, Duty duty) {
         this(rule, text + ". " + duty.text());
-        namesDuty = true;
+        this.duty = duty;
     }
 
     Violation(Rule rule, String text, @Nullable Throwable cause) {
@@ -68,7 +68,12 @@ public final class Violation extends RuntimeException {
     }
 
     boolean namesDuty() {
-        return namesDuty;
+        return duty != null;
+    }
+
+    /** Returns whether another violation has the same rule, and names the same duty. */
+    boolean isLike(Violation other) {
+        return rule == other.rule && duty == other.duty;
     }
 
     /** Returns this violation with its likely cause, before the lines with the members' states. */

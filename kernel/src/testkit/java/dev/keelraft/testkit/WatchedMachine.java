@@ -74,6 +74,11 @@ final class WatchedMachine implements StateMachine {
         return step;
     }
 
+    /** Returns whether the state comes from a snapshot that includes this index or a later one, and has had no command since. */
+    boolean restoredAfter(long index) {
+        return !candidates.isEmpty() && replay.indexAt(candidates.first()) >= index;
+    }
+
     @Override
     public byte[] query(byte[] question) {
         return checker.reported(() -> instance.query(question));

@@ -168,9 +168,9 @@ final class Reference<M extends StateMachine> implements AutoCloseable {
         if (!Arrays.equals(answer, event.answer)) {
             throw new Problem(
                     "answers differ",
-                    who + " answers " + event.step.text + " with " + UserBytes.textOf(answer)
+                    who + " answers " + event.step.text + " with " + UserBytes.differenceOf(answer, event.answer)
                             + ", and one that has executed the same commands answers "
-                            + UserBytes.textOf(event.answer));
+                            + UserBytes.differenceOf(event.answer, answer));
         }
     }
 
