@@ -267,6 +267,9 @@ public final class HostOptions {
         /**
          * Sets by how many bytes the log of a group grows between two snapshots. A restart replays the entries after
          * the last snapshot, so a lower value makes restarts faster, at the cost of more snapshots. Default: 64 MiB.
+         *
+         * <p>After a snapshot, the log keeps half of this value for an absent member, whatever the size of the state.
+         * A member that lacks more gets the whole state, so raise the value for a large state.
          */
         public Builder snapshotLogBytes(long bytes) {
             snapshotLogBytes = within("snapshotLogBytes", bytes, 0, Long.MAX_VALUE);
