@@ -1,26 +1,42 @@
 package dev.keelraft.map;
 
+import dev.keelraft.Storage;
+import dev.keelraft.model.Entry;
 import java.util.ArrayDeque;
 import java.util.Queue;
 
 /** Decides when to save a snapshot, and which entries to release. */
 final class Compaction {
+    static final long MIN_KEPT_BYTES = 16 << 20;
+
     private static final long ENTRY_OVERHEAD_BYTES = 64;
     private static final long BYTES_PER_SMALL_SNAPSHOT = 1 << 20;
-    private static final long MIN_CATCH_UP_BYTES = 16 << 20;
 
     private record Position(long index, long appliedBytes) {}
 
-    /** The positions of the snapshots whose entries the log may still have, oldest first. */
+    /** The positions up to which the log can be released later, oldest first. */
     private final Queue<Position> unreleased = new ArrayDeque<>();
 
     private final int entriesPerSnapshot;
+    private final long minKeptBytes;
     private Position lastSnapshot = new Position(0, 0);
     private long snapshotBytes;
     private long appliedBytes;
 
-    Compaction(int entriesPerSnapshot) {
+    Compaction(int entriesPerSnapshot, long minKeptBytes) {
         this.entriesPerSnapshot = entriesPerSnapshot;
+        this.minKeptBytes = minKeptBytes;
+    }
+
+    /** Counts the entries that the snapshot covers, at the start. Otherwise frequent restarts would let the log grow. */
+    void countKeptEntries(Storage log, long snapshotIndex) {
+        for (long index = log.firstIndex() - 1; index < snapshotIndex; ) {
+            for (Entry entry : log.entries(index + 1, snapshotIndex + 1, BYTES_PER_SMALL_SNAPSHOT)) {
+                entryApplied(entry.payloadBytes());
+                index = entry.index();
+            }
+            unreleased.add(new Position(index, appliedBytes));
+        }
     }
 
     void entryApplied(long payloadBytes) {
@@ -43,14 +59,12 @@ final class Compaction {
 
     /**
      * Returns the index up to which to release the log now, or 0. A release syncs, so it goes from snapshot to snapshot.
-     * Entries after the safe index stay: otherwise a member that is receiving a snapshot would then need the next one.
-     * But a member that stays slow must not fill the disk, so they stay only while a bounded log follows them.
+     * The newest entries stay on each member: a silent member may return, and a follower may be the next leader.
      */
-    long takeReleaseIndex(long safeIndex) {
-        long maxBytes = 2 * snapshotBytes + MIN_CATCH_UP_BYTES;
+    long takeReleaseIndex() {
+        long keptBytes = 2 * snapshotBytes + minKeptBytes;
         long index = 0;
-        while (!unreleased.isEmpty()
-                && (unreleased.element().index() <= safeIndex || bytesAfter(unreleased.element()) > maxBytes)) {
+        while (!unreleased.isEmpty() && bytesAfter(unreleased.element()) > keptBytes) {
             index = unreleased.remove().index();
         }
         return index;

@@ -57,6 +57,9 @@ final class Cluster {
     /** Chooses the packets that wait for {@link #deliverDelayed}. */
     Predicate<Packet> isDelayed = packet -> false;
 
+    /** For later starts. By default the logs are short, so that members often need a snapshot. */
+    long minKeptBytes;
+
     int installedSnapshots;
     int startsFromSnapshot;
     int interruptedWrites;
@@ -79,9 +82,9 @@ final class Cluster {
         Flags flags = new Flags(id, Path.of("unused"), address(id), founders);
         Replica.Transport transport = (address, packet) ->
                 !isFault() && (isDelayed.test(packet) ? delayed : network).add(new Sent(address, packet));
+        Compaction compaction = new Compaction(entriesPerSnapshot, minKeptBytes);
         try {
-            Replica replica =
-                    new Replica(flags, new Random(random.nextLong()), wal, transport, entriesPerSnapshot, line -> {});
+            Replica replica = new Replica(flags, new Random(random.nextLong()), wal, transport, compaction, line -> {});
             RawNode node = replica.node;
             Queue<Runnable> inbox = new ArrayDeque<>();
             Executor executor = inbox::add;

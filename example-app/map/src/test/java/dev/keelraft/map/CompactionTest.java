@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -23,17 +22,50 @@ class CompactionTest {
     private long leader;
     private long follower;
 
-    @BeforeEach
-    void startFounders() {
+    private void startFounders(long minKeptBytes) {
+        cluster.minKeptBytes = minKeptBytes;
         Cluster.VOTERS.forEach(cluster::start);
         cluster.settle();
         leader = cluster.leader();
         follower = leader % 3 + 1;
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"the same leader", "another leader", "a restarted leader"})
+    void a_short_absence_costs_entries(String sender) {
+        startFounders(Compaction.MIN_KEPT_BYTES);
+        cluster.crash(follower);
+        cluster.pass(30);
+        write(30, 100);
+        if (!sender.equals("the same leader")) {
+            cluster.crash(leader);
+        }
+        if (sender.equals("a restarted leader")) {
+            cluster.crash(follower % 3 + 1);
+            cluster.start(leader);
+        }
+        cluster.start(follower);
+        cluster.settle();
+        assertThat(cluster.installedSnapshots).isZero();
+    }
+
+    @Test
+    void frequent_restarts_do_not_let_the_log_grow() {
+        startFounders(3 * MIB / 2);
+        for (int i = 0; i < 6; i++) {
+            write(10, Api.MAX_VALUE_BYTES);
+            cluster.crash(follower);
+            cluster.start(follower);
+            cluster.settle();
+        }
+        var log = cluster.wal(follower).storage();
+        assertThat((log.lastIndex() - log.firstIndex()) * Api.MAX_VALUE_BYTES).isBetween(3 * MIB / 2, 3 * MIB);
+    }
+
     @Test
     void a_new_member_under_load_gets_one_slow_snapshot_and_then_entries() {
-        write(20, 100);
+        startFounders(10_000);
+        write(100, 100);
         cluster.isDelayed = Packet::isSnapshot;
         assertThat(cluster.add(leader, 4, cluster.address(4))).isNotCompletedExceptionally();
         cluster.start(4);
@@ -53,6 +85,7 @@ class CompactionTest {
     @Test
     @LongRun
     void a_member_that_stays_slow_holds_back_a_bounded_log() throws IOException {
+        startFounders(Compaction.MIN_KEPT_BYTES);
         cluster.isDelayed = packet -> packet.to() == follower
                 && packet.message()
                         .filter(message -> message.type() != MessageType.HEARTBEAT)
@@ -66,17 +99,19 @@ class CompactionTest {
         assertThat(maxBytes).isBetween(16 * MIB, 22 * MIB); // The files also have unused space.
 
         cluster.crash(leader);
+        cluster.minKeptBytes = 0;
         cluster.start(leader);
         cluster.pass(100); // Each tick deletes 16 of the small segments.
-        assertThat(logBytes(leader)).as("after a restart").isLessThan(MIB);
+        assertThat(logBytes(leader)).as("idle, with a smaller limit").isLessThan(2 * MIB);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"saved", "recovered", "received"})
     void snapshots_cost_about_as_many_bytes_as_the_writes(String lastSnapshot) {
+        startFounders(0);
         if (lastSnapshot.equals("received")) {
             cluster.crash(follower);
-            cluster.pass(20);
+            write(40, 100);
         }
         assertThat(cluster.put(leader, "large", "v".repeat(40_000))).isNotCompletedExceptionally();
         cluster.settle();
@@ -98,7 +133,7 @@ class CompactionTest {
 
     @Test
     void few_large_entries_make_a_snapshot_due_and_so_do_many_empty_ones() {
-        Compaction compaction = new Compaction(100);
+        Compaction compaction = new Compaction(100, 0);
         compaction.entryApplied(MIB / 2);
         assertThat(compaction.isSnapshotDue(1)).isFalse();
         compaction.entryApplied(MIB / 2);
@@ -113,12 +148,12 @@ class CompactionTest {
 
     @Test
     void a_large_snapshot_lets_a_member_lag_further() {
-        Compaction compaction = new Compaction(100);
+        Compaction compaction = new Compaction(100, Compaction.MIN_KEPT_BYTES);
         compaction.snapshotAt(7, 10 * MIB);
         compaction.entryApplied(35 * MIB);
-        assertThat(compaction.takeReleaseIndex(6)).isZero();
+        assertThat(compaction.takeReleaseIndex()).isZero();
         compaction.entryApplied(MIB);
-        assertThat(compaction.takeReleaseIndex(6)).isEqualTo(7);
+        assertThat(compaction.takeReleaseIndex()).isEqualTo(7);
     }
 
     private long snapshotBytesDuring(int writes, int valueBytes) {
