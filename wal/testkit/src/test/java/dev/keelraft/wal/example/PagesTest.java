@@ -6,15 +6,22 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The code on the pages is not compiled, so it must be code of this package. */
 class PagesTest {
-    @Test
-    void the_page_of_the_loop_quotes_this_code() throws IOException {
-        String source = Files.readString(Mistake.SOURCES.resolve("AsyncLoop.java"));
-        String page = Files.readString(Path.of(System.getProperty("basedir", ""), "../../kernel/docs/async.md"));
-        assertThat(Pattern.compile("(?s)```java\\R(.*?)```").matcher(page).results())
+    @ParameterizedTest
+    @CsvSource({
+        "async.md, The class to copy, AsyncLoop",
+        "many-groups.md, A state on disk, DiskMember",
+        "many-groups.md, A follower sends the snapshot, DiskMember"
+    })
+    void a_section_quotes_this_code(String file, String heading, String name) throws IOException {
+        String source = Files.readString(Mistake.SOURCES.resolve(name + ".java"));
+        String page = Files.readString(Path.of(System.getProperty("basedir", ""), "../../kernel/docs", file));
+        String section = page.substring(page.indexOf("## " + heading)).split("\\R## ", 2)[0];
+        assertThat(Pattern.compile("(?s)```java\\R(.*?)```").matcher(section).results())
                 .isNotEmpty()
                 .allSatisfy(block -> assertThat(source).containsIgnoringWhitespaces(block.group(1)));
     }
