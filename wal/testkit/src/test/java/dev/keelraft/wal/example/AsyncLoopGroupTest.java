@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.RaftConfig;
 import dev.keelraft.RawNode;
+import dev.keelraft.model.Body;
 import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.ConfChange.Change;
 import dev.keelraft.model.ConfChange.ChangeType;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
+import dev.keelraft.model.EntryType;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.model.Snapshot;
@@ -16,6 +18,8 @@ import dev.keelraft.testkit.Dice;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalOptions;
 import dev.keelraft.wal.testkit.WalDisk;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,6 +30,8 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs several loops on one queue of jobs. Member 1 leads, and time passes only when a test ticks. */
 class AsyncLoopGroupTest {
@@ -36,6 +42,8 @@ class AsyncLoopGroupTest {
     private final Map<Long, Member> members = new TreeMap<>();
     private final List<String> outcomes = new ArrayList<>();
     private Predicate<Message> isLost = message -> false;
+    private Queue<Runnable> diskJobs = jobs;
+    private boolean compactsEarly;
 
     @Test
     void a_refused_command_is_told_from_one_that_may_take_effect() {
@@ -81,6 +89,7 @@ class AsyncLoopGroupTest {
 
     @Test
     void a_new_member_gets_one_snapshot_and_then_entries() {
+        compactsEarly = true;
         start(List.of(1L));
         write(20, 10);
         add(2, List.of());
@@ -104,6 +113,113 @@ class AsyncLoopGroupTest {
         isLost = message -> message.type() == MessageType.APPEND;
         write(2 * bound, bytes);
         assertThat(keptEntries()).isBetween(bound, bound + 2 * ENTRIES_PER_SNAPSHOT);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2})
+    void a_short_absence_costs_entries_also_from_a_new_leader_that_has_restarted(long leader) {
+        start(List.of(1L, 2L, 3L));
+        isLost = message -> message.to() == 3 || message.from() == 3;
+        write(40, 10);
+        restart(2);
+        write(10, 10);
+        member(1).loop.call(node -> node.transferLeadership(leader));
+        tick(1);
+        isLost = message -> false;
+        tick(5);
+        assertThat(transfers).isEmpty();
+        assertThat(member(3).commands).isEqualTo(50);
+    }
+
+    @Test
+    void frequent_restarts_do_not_let_the_log_grow() {
+        int bytes = 1 << 20;
+        int bound = (int) (AsyncLoop.KEPT_BYTES / bytes);
+        start(List.of(1L));
+        for (int i = 0; i < 3; i++) {
+            restart(1);
+            tick(25);
+            write(10, bytes);
+        }
+        assertThat(keptEntries()).isBetween(bound, bound + 2 * ENTRIES_PER_SNAPSHOT);
+    }
+
+    @Test
+    void an_idle_log_frees_its_released_segments() throws IOException {
+        start(List.of(1L));
+        write(200, WalOptions.MIN_SEGMENT_BYTES / 2);
+        compactsEarly = true;
+        while (keptEntries() > 100) {
+            write(1, 1);
+        }
+        assertThat(logFiles()).isGreaterThan(50);
+        for (int i = 0; i < 200; i++) {
+            member(1).loop.tick();
+            runJobs();
+        }
+        assertThat(logFiles()).isLessThan(10);
+    }
+
+    @Test
+    void one_state_waits_for_a_hung_disk() {
+        hangDiskOfFollower();
+        for (int index = 10; index <= 30; index += 10) {
+            stepSnapshot(index);
+        }
+        resumeDisk();
+        assertThat(member(1).restores).isEqualTo(1);
+        stepSnapshot(40);
+        assertThat(member(1).commands).isEqualTo(40);
+    }
+
+    @Test
+    void the_entries_that_wait_for_a_hung_disk_are_bounded_in_bytes() {
+        hangDiskOfFollower();
+        byte[] command = new byte[(int) (AsyncLoop.MAX_WAITING_BYTES / 16)];
+        for (long last = 2; last < 22; last++) {
+            Body append = new Body.Append(
+                    last, last == 2 ? 1 : 2, 2, List.of(new Entry(2, last + 1, EntryType.NORMAL, command)));
+            member(1).loop.step(new Message(MessageType.APPEND, 2, 1, 2, append));
+            runJobs();
+        }
+        propose(1, 1);
+        resumeDisk();
+        propose(1, 1);
+        assertThat(keptEntries()).isEqualTo(2 + 16);
+        assertThat(outcomes)
+                .containsExactly("refused: too many entries wait for the disk, try 0", "refused: NOT_LEADER, try 2");
+    }
+
+    /** Starts only member 1. The test plays its leader, member 2. */
+    private void hangDiskOfFollower() {
+        isLost = message -> true;
+        add(1, List.of(1L, 2L));
+        tick(1);
+        diskJobs = new ArrayDeque<>();
+    }
+
+    private void resumeDisk() {
+        jobs.addAll(diskJobs);
+        diskJobs = jobs;
+        runJobs();
+    }
+
+    private void stepSnapshot(int index) {
+        Body body = new Body.InstallSnapshot(new Snapshot(index, 2, ConfState.of(List.of(1L, 2L)), new byte[0]));
+        member(1).loop.stepSnapshot(new Message(MessageType.INSTALL_SNAPSHOT, 2, 1, 2, body), new byte[index]);
+        runJobs();
+    }
+
+    private void restart(long id) {
+        member(id).loop.stop();
+        runJobs();
+        members.put(id, new Member(id, List.of(), member(id).disk));
+    }
+
+    private long logFiles() throws IOException {
+        try (var files = Files.list(member(1).wal.snapshotDirectory().resolveSibling("wal"))) {
+            return files.count();
+        }
     }
 
     private int keptEntries() {
@@ -182,6 +298,7 @@ class AsyncLoopGroupTest {
         final Wal wal;
         final AsyncLoop loop;
         int commands;
+        int restores;
         boolean isRemoved;
 
         Member(long id, List<Long> founders, WalDisk disk) {
@@ -190,7 +307,8 @@ class AsyncLoopGroupTest {
             RaftConfig config = RaftConfig.builder(id, new Dice(id))
                     .asyncStorageWrites(true)
                     .build();
-            loop = new AsyncLoop(config, founders, wal, this, jobs::add, jobs::add, ENTRIES_PER_SNAPSHOT);
+            loop = new AsyncLoop(
+                    config, founders, wal, this, jobs::add, job -> diskJobs.add(job), ENTRIES_PER_SNAPSHOT);
         }
 
         @Override
@@ -215,6 +333,12 @@ class AsyncLoopGroupTest {
         @Override
         public void restore(Snapshot snapshot, byte[] state) {
             commands = state.length;
+            restores++;
+        }
+
+        @Override
+        public boolean compactsEarly() {
+            return compactsEarly;
         }
 
         @Override
