@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SlowLeaderTest {
     private static final long APPLY_MILLIS = 20;
 
-    /** Without batches, each command is an entry, so a slow member still gets its ticks. */
+    /** Without batches, because a backlog is measured in entries, and a burst would be one entry. */
     private final VirtualHosts hosts = new VirtualHosts(1, options -> options.holdBackNewFormats(true));
 
     private final Map<Long, RaftGroup<Diary>> groups = new TreeMap<>();

@@ -137,6 +137,14 @@ final class Forwarding implements Writes.Proposer, Reads.Question {
         return backlog.grows() && backlog.waitNanos() > context.timing().electionNanos();
     }
 
+    /**
+     * Returns whether the backlog exceeds two election timeouts. The estimate may be one timeout old, and a successor
+     * must catch up within another one. So a leader that is far behind never chooses an equally slow member.
+     */
+    boolean isFarBehind() {
+        return backlog.waitNanos() > 2 * context.timing().electionNanos();
+    }
+
     @Override
     public long backlogNanos() {
         return backlog.waitNanos();

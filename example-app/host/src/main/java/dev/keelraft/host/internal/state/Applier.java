@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * usual command. A slow command would hold up all groups of that thread. So a group whose commands are slow gets a
  * thread of its own, as long as they are. The host measures this itself: an application cannot always know it before,
  * for example if its own disk becomes slow. A group without others stays there: while a JVM compiles its code, nearly
- * every command is slow for a moment.
+ * every command is slow for a moment. It moves only when it is far behind, because its commands then delay each
+ * acknowledgement, which the leader may need for its quorum.
  *
  * <p>While commands are away on that thread, nothing else looks at the state: reads, snapshots and changes of the
  * members wait until they are back. They are away for about the time of a turn, or for one entry.
@@ -110,6 +111,7 @@ public final class Applier {
     private long owedNanos;
 
     private boolean hasOwnThread;
+    private boolean isFarBehind;
 
     /** Completes when the commands that have left last are executed. */
     private CompletableFuture<Boolean> executed = NONE_AWAY;
@@ -177,9 +179,14 @@ public final class Applier {
         }
     }
 
+    /** Notes whether this member has a long and lasting backlog of committed entries. */
+    public void setFarBehind(boolean isFarBehind) {
+        this.isFarBehind = isFarBehind;
+    }
+
     private void owe(long nanos) {
         owedNanos = Math.min(owedNanos + nanos, MOST_TICKS_OWED * tickNanos);
-        if (!hasOwnThread && owedNanos >= tickNanos && group.sharesLog()) {
+        if (!hasOwnThread && owedNanos >= tickNanos && (group.sharesLog() || isFarBehind)) {
             move(true);
         }
     }
