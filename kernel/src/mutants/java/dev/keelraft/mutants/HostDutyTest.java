@@ -53,18 +53,18 @@ class HostDutyTest {
 
     private static final List<Duty> DUTIES = List.of(
             new Duty(CONTRACT, "| `messages` | send them |", 231, Rule.LIVENESS),
-            new Duty(CONTRACT, "append them as one batch;", 236, Rule.LOG_RECOVERY),
-            new Duty(CONTRACT, "sync if `mustSync`", 206, Rule.LOG_RECOVERY),
+            new Duty(CONTRACT, "Each batch must be atomic", 236, Rule.LOG_RECOVERY),
+            new Duty(CONTRACT, "Sync all of it if `mustSync`", 206, Rule.LOG_RECOVERY),
             new Duty(CONTRACT, "when this Ready and all before it are durable", 202, Rule.DURABLE_BEFORE_PROMISED),
             new Duty(CONTRACT, "store it in the same batch; install it", 205, Rule.STATE_MACHINE_SAFETY),
             new Duty(CONTRACT, "apply each entry once, in order", 211, Rule.STATE_MACHINE_SAFETY),
             new Duty(CONTRACT, "in their order, alike on every member", 233, Rule.MEMBERSHIP),
             new Duty(CONTRACT, "serve the reads | when their `index` is applied", 209, Rule.LINEARIZABILITY),
             new Duty(CONTRACT, "ask again, or tell the client", 235, Rule.LIVENESS),
-            new Duty(CONTRACT, "last, when all of the above is done", 203, Rule.STATE_MACHINE_SAFETY),
+            new Duty(CONTRACT, "when it is stored, sent, installed and applied", 203, Rule.STATE_MACHINE_SAFETY),
             new Duty(HOST, "let it join under a new id", 238, Rule.NO_FAILURE),
             new Duty(READY, "<td>{@link #messages()}</td><td>send</td>", 231, Rule.LIVENESS),
-            new Duty(READY, "<td>make durable, as one batch</td>", 207, Rule.LOG_RECOVERY),
+            new Duty(READY, "<td>store as one batch, which must be atomic</td>", 207, Rule.LOG_RECOVERY),
             new Duty(READY, "<td>{@link #messagesAfterPersist()}</td><td>send</td>", 201, Rule.DURABLE_BEFORE_PROMISED),
             new Duty(READY, "<td>install in the state machine</td>", 205, Rule.STATE_MACHINE_SAFETY),
             new Duty(READY, "<td>{@link #committedEntries()}</td>", 234, Rule.NO_FAILURE),
@@ -77,7 +77,7 @@ class HostDutyTest {
             new Duty(NODE, "Confirms that everything in a Ready is done", 203, Rule.STATE_MACHINE_SAFETY),
             new Duty(NODE, "and then calls {@link #advance}", 232, Rule.LIVENESS),
             new Duty(STORAGE, "and calls {@link RawNode#entriesFetched}", 239, Rule.LIVENESS),
-            new Duty(CONFIG, "<em>before</em> the next read", 237, Rule.LINEARIZABILITY));
+            new Duty(CONFIG, "<em>before any other call</em>", 237, Rule.LINEARIZABILITY));
 
     /** The faults that only few runs show, each with a seed shortly before such a run. */
     private static final Map<Integer, Long> RARE = Map.of(236, 73L, 237, 1676L, 238, 204L);

@@ -70,17 +70,26 @@ class MistakesTest {
         SimulationOptions options = Mistake.NEVER_SYNCS.options(copies);
         String text = String.valueOf(catchThrowable(() -> Simulation.check(options, 1)));
         Matcher hint = Pattern.compile(
-                        "Simulation.check\\(options, 1L, Schedule.parse\\(\"(.*)\"\\)\\);\\R.* open (.*)")
+                        "Simulation.check\\(options(?:.withClients.(\\d+)..withThinkMillis.(\\d+)..withMillis.(\\d+).)?, 1L, Schedule.parse\\(\"(.*)\"\\)\\);\\R.* open (.*)")
                 .matcher(text);
         assertThat(hint.find()).as(text).isTrue();
 
-        Schedule smallest = Schedule.parse(hint.group(1));
+        Schedule smallest = Schedule.parse(hint.group(4));
         assertThat(smallest.faults())
                 .hasSizeLessThan(Simulation.schedule(options, 1).faults().size());
-        assertThat(Files.readString(Path.of(hint.group(2))))
+        assertThat(Files.readString(Path.of(hint.group(5))))
                 .contains(Mistake.NEVER_SYNCS.duty)
                 .doesNotContain("--seed");
-        assertThat(catchThrowable(() -> Simulation.check(options, 1, smallest))).hasToString(text);
+        SimulationOptions lighter = hint.group(1) == null
+                ? options
+                : options.withClients(Integer.parseInt(hint.group(1)))
+                        .withThinkMillis(Integer.parseInt(hint.group(2)))
+                        .withMillis(Integer.parseInt(hint.group(3)));
+        assertThat(text)
+                .contains(Simulation.run(lighter, 1, smallest)
+                        .violation()
+                        .orElseThrow()
+                        .getMessage());
         assertThatThrownBy(() -> Simulation.run(options, 1).check()).hasMessageNotContaining("--seed");
         Simulation.check(SimulatedLoop.OPTIONS, 1, smallest);
     }
