@@ -8,25 +8,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * Entries with consecutive indexes, which can be added and removed at low cost at both ends.
  *
- * <p>The entries are in a ring buffer. It keeps no reference to a removed entry, so that the entry can be freed (a list
+ * <p>The entries are in an array. An empty deque drops all but the smallest array: a store into a young array costs the
+ * collector least. The deque keeps no reference to a removed entry, so that the entry can be freed (a list
  * that is only re-sliced keeps all entries that it ever had: etcd issue 7758).
  */
 sealed class EntryDeque permits Unstable {
-    private static final int SMALLEST = 8;
-
-    /**
-     * The largest array that an empty ring keeps: enough for a busy group, and small enough for a host with many idle
-     * groups.
-     */
-    private static final int KEPT_WHEN_EMPTY = 64;
-
-    private static final @Nullable Entry[] NONE = {};
+    private static final @Nullable Object[] NONE = {};
 
     /** The most that {@link Entry#wireBytes()} adds to a payload: the type, two numbers of 63 bits, and the length. */
     private static final int MOST_OVERHEAD = 2 + 10 + 10 + 6;
 
-    /** The ring buffer. Its length is a power of two, or 0. The lowest bits of an entry's index are its slot. */
-    private @Nullable Entry[] slots = NONE;
+    private @Nullable Object[] slots = NONE;
+
+    /** The index of the first slot. */
+    private long base;
 
     private long firstIndex;
     private long lastIndex;
@@ -45,11 +40,11 @@ sealed class EntryDeque permits Unstable {
 
     private long lastFrom;
 
-    /** How many entries were last removed together. As many are likely to come again, so the ring grows to that length in one step. */
+    /** How many entries were last removed together. As many are likely to come again, so the array grows to that length in one step. */
     private int lastRemoved;
 
     EntryDeque(long firstIndex) {
-        release(firstIndex);
+        reset(firstIndex);
     }
 
     /** Returns the index of the first entry, or the index that the first entry will get. */
@@ -72,7 +67,7 @@ sealed class EntryDeque permits Unstable {
             throw new IndexOutOfBoundsException(
                     "index " + index + " is not in [" + firstIndex + ", " + lastIndex + "]");
         }
-        Entry entry = slots[slot(index)];
+        Entry entry = (Entry) slots[slot(index)];
         assert entry != null && entry.index() == index;
         return entry;
     }
@@ -106,6 +101,7 @@ sealed class EntryDeque permits Unstable {
     }
 
     /** Returns the entries in {@code [low, high)} as an immutable list. */
+    @SuppressWarnings("unchecked") // The slots have only entries.
     private List<Entry> copy(long low, long high) {
         if (high <= low) {
             return List.of();
@@ -114,21 +110,14 @@ sealed class EntryDeque permits Unstable {
         if (high - low == 1) {
             return List.of(end);
         }
-        Entry[] copied = new Entry[(int) (high - low)];
-        int from = slot(get(low).index());
-        int beforeWrap = Math.min(copied.length, slots.length - from);
-        System.arraycopy(slots, from, copied, 0, beforeWrap);
-        System.arraycopy(slots, 0, copied, beforeWrap, copied.length - beforeWrap);
-        return List.of(copied);
+        return (List<Entry>) (List<?>) List.of(Arrays.copyOfRange(slots, slot(get(low).index()), slot(high)));
     }
 
     /** Appends an entry, whose index must be the next. */
     void add(Entry entry) {
         long index = lastIndex + 1;
         checkFollows(lastIndex, entry);
-        if (index - firstIndex == slots.length) {
-            grow();
-        }
+        ensureCapacity(1);
         longestPayload = Math.max(longestPayload, entry.payloadBytes());
         slots[slot(index)] = entry;
         lastIndex = index;
@@ -137,16 +126,22 @@ sealed class EntryDeque permits Unstable {
     /** Appends entries, at least one. The list must be immutable, because {@link #within} may return it. */
     void addAll(List<Entry> entries) {
         int count = entries.size();
-        while (lastIndex + count - firstIndex >= slots.length) {
-            grow();
-        }
         long index = lastIndex;
         int longest = longestPayload;
         for (int i = 0; i < count; i++) {
             Entry entry = entries.get(i);
-            checkFollows(index, entry);
+            checkFollows(index++, entry);
             longest = Math.max(longest, entry.payloadBytes());
-            slots[slot(++index)] = entry;
+        }
+        if (count == 1) {
+            ensureCapacity(1);
+            slots[slot(index)] = entries.get(0);
+        } else if (isEmpty()) {
+            slots = entries.toArray();
+            base = firstIndex;
+        } else {
+            ensureCapacity(count);
+            System.arraycopy(entries.toArray(), 0, slots, slot(lastIndex + 1), count);
         }
         lastIndex = index;
         longestPayload = longest;
@@ -173,43 +168,42 @@ sealed class EntryDeque permits Unstable {
         last = null;
         long end = Math.min(index, lastIndex);
         lastRemoved = (int) Math.max(0, end + 1 - firstIndex);
-        for (int i = 0; i < lastRemoved; i++) {
-            slots[slot(firstIndex + i)] = null;
-        }
-        firstIndex += lastRemoved;
-        if (isEmpty()) {
-            release(firstIndex);
+        if (end == lastIndex) {
+            reset(end + 1);
+        } else {
+            Arrays.fill(slots, slot(firstIndex), slot(firstIndex) + lastRemoved, null);
+            firstIndex += lastRemoved;
         }
     }
 
     /** Removes all entries; the next entry will have the given index. */
     void reset(long nextIndex) {
-        truncateFrom(firstIndex);
-        release(nextIndex);
-    }
-
-    private void release(long nextIndex) {
+        last = null;
+        if (slots.length == 1) {
+            slots[0] = null;
+        } else {
+            slots = NONE;
+        }
+        base = nextIndex;
         firstIndex = nextIndex;
         lastIndex = nextIndex - 1;
         longestPayload = 0;
-        if (slots.length > KEPT_WHEN_EMPTY) {
-            slots = NONE;
-        }
     }
 
     private int slot(long index) {
-        return (int) index & (slots.length - 1);
+        return (int) (index - base);
     }
 
-    private void grow() {
-        int wanted = Math.max(SMALLEST, Math.max(lastRemoved, slots.length + 1));
-        @Nullable Entry[] larger = new Entry[2 * Integer.highestOneBit(wanted - 1)];
-        for (long index = firstIndex; index <= lastIndex; ) {
-            int count = (int) Math.min(lastIndex + 1 - index, slots.length - slot(index));
-            System.arraycopy(slots, slot(index), larger, (int) index & (larger.length - 1), count);
-            index += count;
+    private void ensureCapacity(int count) {
+        if (slot(lastIndex) + count >= slots.length) {
+            int size = (int) (lastIndex + 1 - firstIndex);
+            Object[] larger = new Object[Math.max(lastRemoved, 2 * size + count)];
+            if (size > 0) {
+                System.arraycopy(slots, slot(firstIndex), larger, 0, size);
+            }
+            slots = larger;
+            base = firstIndex;
         }
-        slots = larger;
     }
 
     @Override

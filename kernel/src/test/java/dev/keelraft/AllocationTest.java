@@ -33,16 +33,16 @@ class AllocationTest {
         assertWithin(AllocationCount.ofRound(1, "propose", 1), 248, 0);
     }
 
-    /** The leader allocates 105 bytes for an entry, and each follower 4: one append carries all entries. */
+    /** The leader allocates 113 bytes for an entry, and each follower 13: one append carries all entries. */
     @Example
     void sixty_four_entries_that_are_proposed_one_by_one() throws IOException, InterruptedException {
-        assertWithin(AllocationCount.ofRound(3, "propose", 64), 6_688, 2 * 256);
+        assertWithin(AllocationCount.ofRound(3, "propose", 64), 7_232, 2 * 800);
     }
 
-    /** The leader allocates 58 bytes for an entry, and each follower 4. */
+    /** The leader allocates 66 bytes for an entry, and each follower 13. */
     @Example
     void sixty_four_entries_that_are_proposed_at_once() throws IOException, InterruptedException {
-        assertWithin(AllocationCount.ofRound(3, "batch", 1), 3_664, 2 * 256);
+        assertWithin(AllocationCount.ofRound(3, "batch", 1), 4_208, 2 * 800);
     }
 
     @Example

@@ -19,10 +19,11 @@ import net.jqwik.api.Tuple;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.LongRange;
 
-/** Compares the ring of entries with a plain list. */
+/** Compares the deque of entries with a plain list. */
 class EntryDequeTest {
     private enum Kind {
         ADD,
+        ADD_ALL,
         TRUNCATE,
         REMOVE,
         RESET
@@ -34,7 +35,8 @@ class EntryDequeTest {
     @Provide
     Arbitrary<List<Call>> calls() {
         Arbitrary<Kind> kinds = Arbitraries.frequencyOf(
-                Tuple.of(8, Arbitraries.just(Kind.ADD)),
+                Tuple.of(4, Arbitraries.just(Kind.ADD)),
+                Tuple.of(4, Arbitraries.just(Kind.ADD_ALL)),
                 Tuple.of(3, Arbitraries.just(Kind.TRUNCATE)),
                 Tuple.of(5, Arbitraries.just(Kind.REMOVE)),
                 Tuple.of(1, Arbitraries.just(Kind.RESET)));
@@ -59,6 +61,13 @@ class EntryDequeTest {
                         deque.add(entry);
                         model.add(entry);
                     }
+                }
+                case ADD_ALL -> {
+                    int from = model.size();
+                    for (int i = 0; i <= call.number(); i++) {
+                        model.add(Entry.normal(1, first + model.size(), new byte[i]));
+                    }
+                    deque.addAll(List.copyOf(model.subList(from, model.size())));
                 }
                 case TRUNCATE -> {
                     deque.truncateFrom(first + keep);
@@ -157,9 +166,9 @@ class EntryDequeTest {
         }
     }
 
-    /** Etcd issue 17098: a group that was busy once must not keep a large ring permanently. */
+    /** Etcd issue 17098: a group that was busy once must not keep a large array permanently. */
     @Example
-    void an_empty_ring_lets_go_of_many_slots_and_keeps_few() {
+    void an_empty_deque_keeps_at_most_one_slot() {
         EntryDeque deque = new EntryDeque(1);
         for (long index = 1; index <= 1_000; index++) {
             deque.add(Entry.empty(1, index));
@@ -170,7 +179,7 @@ class EntryDequeTest {
         assertThat(deque).hasToString("[1001, 1000] in []");
         deque.add(Entry.empty(1, 1_001));
         deque.reset(7);
-        assertThat(deque.toString()).startsWith("[7, 6] in [null, ");
+        assertThat(deque).hasToString("[7, 6] in [null]");
     }
 
     @Example

@@ -1,6 +1,7 @@
 package dev.keelraft.search;
 
 import dev.keelraft.RaftConfig;
+import dev.keelraft.model.Entry;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -34,6 +35,7 @@ final class Fingerprint {
             "RawNode.hasNoReady",
             "RawNode.quietTicks",
             "LeavingVoters.next",
+            "EntryDeque.base",
             "EntryDeque.last",
             "EntryDeque.lastFrom",
             "EntryDeque.lastRemoved",
@@ -107,7 +109,9 @@ final class Fingerprint {
         long hash = 0;
         for (int i = 0; i < Array.getLength(array); i++) {
             Object element = array instanceof Object[] objects ? objects[i] : Array.get(array, i);
-            hash += element == null ? 0 : mix(i, of(element));
+            // The slot of an entry depends on when its array last grew.
+            long position = element instanceof Entry entry && entry.index() > 0 ? entry.index() : i;
+            hash += element == null ? 0 : mix(position, of(element));
         }
         return hash;
     }
