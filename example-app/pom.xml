@@ -16,6 +16,7 @@
   <modules>
     <module>host</module>
     <module>map</module>
+    <module>groups</module>
     <module>simulator</module>
     <module>sqlite</module>
     <module>micrometer</module>

@@ -196,7 +196,7 @@ class BytesSentTest {
     }
 
     @Test
-    void groups_share_a_budget_as_the_manual_shows() {
+    void groups_can_share_a_budget() {
         List<TestNode> lagging = new ArrayList<>(
                 Stream.generate(BytesSentTest::leader).limit(100).toList());
         lagging.forEach(group -> group.raw.limitInflightBytes(2, 0));
@@ -213,7 +213,7 @@ class BytesSentTest {
         assertThat(lagging).isEmpty();
     }
 
-    static void share(long budgetBytes, int atOnce, long peer, List<RawNode> lagging) {
+    private static void share(long budgetBytes, int atOnce, long peer, List<RawNode> lagging) {
         for (int i = 0; i < lagging.size(); i++) {
             lagging.get(i).limitInflightBytes(peer, i < atOnce ? budgetBytes / atOnce : 0);
         }

@@ -1,0 +1,133 @@
+package dev.keelraft.groups;
+
+import static java.net.HttpURLConnection.HTTP_OK;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.keelraft.map.Endpoint;
+import dev.keelraft.map.Links;
+import java.io.IOException;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntUnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** Writes the numbers 0, 1, 2 and so on to each group, and checks them. The members have the ids from 1 on. Thread-safe. */
+final class Client {
+    private static final int LINES_PER_POST = 200;
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(2);
+
+    private record Request(int group, String line, String expected) {}
+
+    private final List<String> addresses;
+    private final AtomicLongArray written;
+    private final AtomicIntegerArray leaders;
+
+    Client(List<String> addresses, int groups) {
+        this.addresses = addresses;
+        written = new AtomicLongArray(groups);
+        leaders =
+                new AtomicIntegerArray(IntStream.generate(() -> 1).limit(groups).toArray());
+    }
+
+    static String founders(List<String> addresses) {
+        return IntStream.range(0, addresses.size())
+                .mapToObj(i -> (i + 1) + "=" + addresses.get(i))
+                .collect(Collectors.joining(","));
+    }
+
+    void create(int firstGroup, int endGroup) {
+        List<Request> requests = IntStream.range(firstGroup, endGroup)
+                .mapToObj(group -> new Request(group, "create " + group, "ok created"))
+                .toList();
+        IntStream.rangeClosed(1, addresses.size()).forEach(member -> complete(requests, group -> member));
+    }
+
+    /** Adds the next number to each of these groups. An acknowledged number is never sent again. */
+    void write(IntStream groups, String note) {
+        complete(
+                groups.mapToObj(group -> new Request(
+                                group, "add " + group + " " + written.getAndIncrement(group) + " " + note, "ok added"))
+                        .toList(),
+                this::leader);
+    }
+
+    int leader(int group) {
+        return leaders.get(group);
+    }
+
+    /** Reads each group at one member, while no write runs. Returns the number of writes, or throws if one is missing. */
+    long check(int member) {
+        complete(
+                IntStream.range(0, written.length())
+                        .mapToObj(group -> new Request(
+                                group, "read " + group, "ok all below " + written.get(group) + ", and 0 more"))
+                        .toList(),
+                group -> member);
+        return IntStream.range(0, written.length()).mapToLong(written::get).sum();
+    }
+
+    private void complete(List<Request> requests, IntUnaryOperator memberOf) {
+        long start = System.nanoTime();
+        for (List<Request> open = requests; !open.isEmpty(); ) {
+            Map<Request, String> failed = new LinkedHashMap<>();
+            open.stream()
+                    .collect(Collectors.groupingBy(request -> memberOf.applyAsInt(request.group())))
+                    .forEach((member, its) -> {
+                        for (int from = 0; from < its.size(); from += LINES_PER_POST) {
+                            attempt(member, its.subList(from, Math.min(its.size(), from + LINES_PER_POST)), failed);
+                        }
+                    });
+            open = List.copyOf(failed.keySet());
+            if (!open.isEmpty() && System.nanoTime() - start > TIMEOUT_NANOS) {
+                throw new IllegalStateException(
+                        "'" + open.get(0).line() + "' keeps failing: " + failed.get(open.get(0)));
+            }
+            LockSupport.parkNanos(open.isEmpty() ? 0 : PAUSE_NANOS);
+        }
+    }
+
+    private void attempt(int member, List<Request> requests, Map<Request, String> failed) {
+        Iterator<String> answers =
+                post(member, requests.stream().map(Request::line).toList()).iterator();
+        for (Request request : requests) {
+            String answer = answers.next();
+            if (!answer.startsWith("ok ")) {
+                failed.put(request, answer);
+                leaders.set(
+                        request.group(),
+                        answer.startsWith("leader ")
+                                ? Integer.parseInt(answer.substring("leader ".length()))
+                                : member % addresses.size() + 1);
+            } else if (!answer.equals(request.expected())) {
+                throw new IllegalStateException("member " + member + " answers '" + request.line() + "' with '" + answer
+                        + "', not with '" + request.expected() + "'");
+            }
+        }
+    }
+
+    /** Returns an answer for each line. */
+    List<String> post(int member, List<String> lines) {
+        try {
+            Endpoint.Answer answer = Links.call(
+                    founders(addresses),
+                    "POST",
+                    addresses.get(member - 1) + "/",
+                    String.join("\n", lines).getBytes(UTF_8));
+            String text = new String(answer.body(), UTF_8);
+            return answer.status() == HTTP_OK
+                    ? text.lines().toList()
+                    : Collections.nCopies(lines.size(), "refused " + text.strip());
+        } catch (IOException e) {
+            return Collections.nCopies(lines.size(), "unknown " + e);
+        }
+    }
+}

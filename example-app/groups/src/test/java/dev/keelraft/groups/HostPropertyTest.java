@@ -1,0 +1,17 @@
+package dev.keelraft.groups;
+
+import dev.keelraft.testkit.Simulation;
+import dev.keelraft.testsupport.Sampled;
+import java.util.Random;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+
+/** The host keeps all rules of the simulator, in each of its groups. */
+@Sampled
+class HostPropertyTest {
+    @Property(tries = 100)
+    void no_rule_is_violated(@ForAll Random random) {
+        long seed = random.nextLong();
+        Simulation.check(SimulatedHost.options(seed), seed);
+    }
+}

@@ -1,0 +1,365 @@
+package dev.keelraft.groups;
+
+import static dev.keelraft.groups.VirtualCluster.TICK;
+import static dev.keelraft.groups.VirtualCluster.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.keelraft.RawNode;
+import dev.keelraft.groups.VirtualCluster.Member;
+import dev.keelraft.model.Body;
+import dev.keelraft.model.ConfState;
+import dev.keelraft.model.Message;
+import dev.keelraft.model.MessageType;
+import dev.keelraft.model.Snapshot;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Counts what the host costs, and what it refuses. The simulator checks neither. */
+class HostTest {
+    private static final int GROUPS = 120;
+    private static final long BUDGET = 16 << 10;
+    private static final Host.Limits NO_SNAPSHOTS = new Host.Limits(BUDGET, Integer.MAX_VALUE, Integer.MAX_VALUE);
+    private static final byte[] COMMAND = Numbers.add(0, "");
+
+    private static VirtualCluster cluster() {
+        return new VirtualCluster(GROUPS, NO_SNAPSHOTS);
+    }
+
+    @Test
+    void idle_groups_get_no_ticks_and_send_nothing_even_with_a_member_down() {
+        VirtualCluster cluster = cluster();
+        cluster.losePower(3);
+        cluster.writeAll(0);
+        cluster.pass(2 * TIMEOUT);
+        cluster.running().forEach(member -> member.sent.clear());
+        cluster.pass(10 * TIMEOUT);
+
+        assertThat(cluster.running()).allSatisfy(member -> {
+            assertThat(member.host.quiescence.awakeCount()).isZero();
+            assertThat(member.sent)
+                    .hasSize(100)
+                    .allMatch(packet -> packet.items().isEmpty());
+        });
+    }
+
+    @Test
+    void a_call_that_gives_no_work_wakes_no_group() {
+        VirtualCluster cluster = cluster();
+        for (int i = 0; i < 5; i++) {
+            cluster.member(1).host.groups.all().forEach(group -> group.call(RawNode::status));
+            cluster.pass(1);
+            assertThat(cluster.member(1).host.quiescence.awakeCount()).isZero();
+        }
+    }
+
+    @Test
+    void the_writes_of_all_groups_share_their_syncs_and_packets() {
+        VirtualCluster cluster = cluster();
+        Member member = cluster.member(1);
+        member.syncs = 0;
+        member.sent.clear();
+        cluster.writeAll(0);
+
+        assertThat(member.syncs).isBetween(1L, 4L);
+        assertThat(member.sent).hasSizeBetween(2, 12);
+    }
+
+    @Test
+    void a_client_at_each_follower_causes_no_election() {
+        VirtualCluster cluster = cluster();
+        long terms = cluster.member(1).sumOfTerms();
+        cluster.members.forEach(member -> member.host.groups.all().stream()
+                .filter(group -> !group.leads())
+                .forEach(group -> member.host.write(group.id, COMMAND, outcome -> {})));
+        cluster.pass(5 * TIMEOUT);
+
+        assertThat(cluster.member(1).sumOfTerms()).isEqualTo(terms);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void quiescence_delays_no_election(boolean restartsAtOnce) {
+        VirtualCluster cluster = cluster();
+        cluster.losePower(1);
+        if (restartsAtOnce) {
+            cluster.start(1);
+        }
+        cluster.pass(2 * TIMEOUT + 2 * TICK);
+
+        assertThat(cluster.running().mapToLong(Member::leads).sum()).isEqualTo(GROUPS);
+    }
+
+    @Test
+    void a_waiting_client_is_served_soon_after_one_timeout() {
+        VirtualCluster cluster = cluster();
+        cluster.losePower(1);
+
+        assertThat(cluster.writeAll(0)).isLessThan(TIMEOUT + 4 * TICK);
+    }
+
+    @Test
+    void a_returning_peer_catches_up_within_the_budget_and_deposes_no_leader() {
+        VirtualCluster cluster = cluster();
+        cluster.losePower(3);
+        for (int i = 0; i < 10; i++) {
+            cluster.writeAll(200);
+        }
+        cluster.pass(5 * TIMEOUT);
+        long terms = cluster.member(1).sumOfTerms();
+        cluster.member(1).maxPayloadInFlight.clear();
+        cluster.start(3);
+        cluster.member(3).receiveMillis = 30;
+
+        assertThat(cluster.until(TIMEOUT, () -> cluster.hasAll(3))).isTrue();
+        cluster.pass(3 * TIMEOUT);
+        assertThat(cluster.member(1).maxPayloadInFlight.get(3L)).isBetween(BUDGET / 2, BUDGET + BUDGET / 4);
+        assertThat(cluster.member(1).sumOfTerms()).isEqualTo(terms);
+    }
+
+    @Test
+    void groups_that_the_peer_lacks_do_not_keep_the_budget() {
+        VirtualCluster cluster = new VirtualCluster(6, new Host.Limits(1, 100, 100));
+        LongStream.range(0, 5)
+                .forEach(group -> cluster.ask(reply -> cluster.member(3).host.remove(group, reply)));
+        cluster.losePower(3);
+        cluster.writeAll(0);
+        cluster.pass(3 * TIMEOUT);
+        cluster.start(3);
+        cluster.pass(8 * TIMEOUT);
+
+        assertThat(cluster.ask(reply -> cluster.member(3).host.read(5, new byte[0], reply)))
+                .isEqualTo("ok all below 1, and 0 more");
+    }
+
+    @Test
+    void nor_does_a_group_that_the_peer_removes_while_it_catches_up() {
+        VirtualCluster cluster = lagging(6);
+        Host peer = cluster.member(3).host;
+        cluster.pass(TIMEOUT);
+        List<Long> begun = peer.groups.all().stream()
+                .filter(group -> group.appliedIndex > 8)
+                .map(group -> group.id)
+                .toList();
+        assertThat(begun).hasSizeBetween(1, 2);
+        begun.forEach(group -> peer.remove(group, outcome -> {}));
+        cluster.member(3).receiveMillis = 1;
+        cluster.pass(5 * TIMEOUT);
+
+        assertThat(peer.groups.all()).allMatch(group -> group.appliedIndex > 200);
+    }
+
+    @Test
+    void a_member_that_lags_gives_up_a_read() {
+        VirtualCluster cluster = lagging(1);
+        cluster.pass(TIMEOUT);
+
+        assertThat(cluster.ask(reply -> cluster.member(3).host.read(0, new byte[0], reply)))
+                .startsWith("refused this member lags");
+    }
+
+    /** Returns a cluster whose member 3 needs ten seconds for each group. */
+    private static VirtualCluster lagging(int groups) {
+        VirtualCluster cluster = new VirtualCluster(groups, new Host.Limits(1, 100, 1000));
+        cluster.losePower(3);
+        for (int i = 0; i < 200; i++) {
+            cluster.writeAll(0);
+        }
+        cluster.pass(2 * TIMEOUT);
+        cluster.start(3);
+        cluster.member(3).receiveMillis = 50;
+        return cluster;
+    }
+
+    @Test
+    void starts_in_a_wrong_directory_do_not_shut_a_member_out() {
+        VirtualCluster cluster = new VirtualCluster(3, NO_SNAPSHOTS);
+        cluster.losePower(2);
+        cluster.member(1).host.receive(new Packet(3, 1, 99, List.of()));
+
+        assertThat(cluster.writeAll(0)).isLessThan(5 * TIMEOUT);
+    }
+
+    @Test
+    void an_unreadable_snapshot_is_dropped() {
+        VirtualCluster cluster = new VirtualCluster(1, NO_SNAPSHOTS);
+        Snapshot snapshot = new Snapshot(50, 9, ConfState.of(List.of(1L, 2L, 3L)), new byte[0]);
+        Message message = new Message(MessageType.INSTALL_SNAPSHOT, 1, 2, 9, new Body.InstallSnapshot(snapshot));
+        cluster.member(2).host.receive(new Packet(1, 2, 1, List.of(new Packet.Raft(0, message))));
+        cluster.pass(TIMEOUT);
+
+        assertThat(cluster.member(2).warnings).singleElement().asString().contains("unreadable snapshot of group 0");
+    }
+
+    @Test
+    void leaders_spread_again_after_a_rolling_restart() {
+        VirtualCluster cluster = cluster();
+        for (int id = 1; id <= 3; id++) {
+            cluster.losePower(id);
+            cluster.writeAll(0);
+            cluster.start(id);
+            cluster.pass(TIMEOUT);
+        }
+        assertThat(cluster.member(3).leads()).isZero();
+        cluster.pass(20 * TIMEOUT);
+
+        assertThat(cluster.members)
+                .allSatisfy(member -> assertThat(member.leads()).isBetween(GROUPS * 3L / 10, GROUPS * 4L / 10));
+    }
+
+    @Test
+    void snapshots_are_paced_share_their_syncs_and_reach_a_member_that_was_down() {
+        VirtualCluster cluster = new VirtualCluster(GROUPS, new Host.Limits(BUDGET, 100, 10));
+        cluster.losePower(3);
+        cluster.pass(3 * TIMEOUT);
+        for (int i = 0; i < 8; i++) {
+            cluster.writeAll(0);
+        }
+        cluster.pass(TIMEOUT);
+        cluster.start(3);
+        cluster.pass(3 * TIMEOUT);
+
+        assertThat(cluster.member(1).saveTimes).hasSize(GROUPS);
+        assertThat(Set.copyOf(cluster.member(1).saveTimes)).hasSizeBetween(GROUPS / SnapshotFiles.MAX_PER_ROUND, 6);
+        assertThat(cluster.member(3).restores).isGreaterThan(GROUPS / 2);
+        assertThat(cluster.hasAll(3)).isTrue();
+    }
+
+    @Test
+    void the_log_and_its_snapshot_files_stay_small() throws IOException {
+        VirtualCluster cluster = new VirtualCluster(4, new Host.Limits(BUDGET, 4, Integer.MAX_VALUE));
+        for (int i = 0; i < 300; i++) {
+            cluster.writeAll(1000);
+            cluster.pass(TICK);
+        }
+
+        try (Stream<Path> files =
+                Files.walk(cluster.member(1).host.wal.snapshotDirectory().getParent())) {
+            assertThat(files.count())
+                    .as("300 writes to each group fill 80 segments")
+                    .isLessThan(35);
+        }
+        Host host = cluster.member(1).host;
+        cluster.pass(3 * TIMEOUT);
+        LongStream.range(0, 4).forEach(group -> host.remove(group, outcome -> {}));
+        cluster.pass(TICK);
+        assertThat(host.wal.snapshotDirectory()).isEmptyDirectory();
+    }
+
+    @Test
+    void a_removed_group_never_returns_and_its_other_members_continue() {
+        VirtualCluster cluster = new VirtualCluster(1, NO_SNAPSHOTS);
+        Host leader = cluster.member(1).host;
+        List<Outcome> outcomes = new ArrayList<>();
+        leader.write(0, COMMAND, outcomes::add);
+        leader.read(0, new byte[0], outcomes::add);
+        leader.remove(0, outcomes::add);
+        leader.create(0, outcomes::add);
+        cluster.pass(3 * TIMEOUT);
+
+        assertThat(outcomes)
+                .map(Outcome::toString)
+                .containsExactly(
+                        "unknown this member no longer leads",
+                        "refused group 0 was removed",
+                        "refused group 0 was removed: use a new id",
+                        "ok removed");
+        assertThat(cluster.running().mapToLong(Member::leads).sum()).isOne();
+        cluster.losePower(1);
+        cluster.start(1);
+        assertThat(cluster.ask(reply -> cluster.member(1).host.create(0, reply)))
+                .contains("use a new id");
+    }
+
+    @Test
+    void a_created_group_survives_a_power_loss() {
+        VirtualCluster cluster = new VirtualCluster(0, NO_SNAPSHOTS);
+        cluster.ask(reply -> cluster.member(1).host.create(7, reply));
+        cluster.losePower(1);
+        cluster.start(1);
+
+        assertThat(cluster.member(1).host.groups.all())
+                .extracting(group -> group.id)
+                .containsExactly(7L);
+    }
+
+    @Test
+    void a_member_with_a_full_disk_says_so_gives_up_its_groups_and_loses_nothing() {
+        VirtualCluster cluster = cluster();
+        Member full = cluster.member(1);
+        full.disk.fill(true);
+        for (int i = 0; i < 5; i++) {
+            cluster.writeAll(500);
+        }
+
+        assertThat(cluster.ask(reply -> full.host.write(0, COMMAND, reply))).startsWith("refused the disk is full");
+        assertThat(full.warnings).singleElement().asString().contains("until its disk has space");
+        full.disk.fill(false);
+        assertThat(cluster.until(3 * TIMEOUT, () -> cluster.hasAll(1))).isTrue();
+    }
+
+    @Test
+    void a_member_whose_disk_hangs_gives_up_its_quiescent_groups() {
+        VirtualCluster cluster = cluster();
+        cluster.member(1).diskMillis = 1000 * TIMEOUT;
+        cluster.pass(6 * TIMEOUT);
+
+        assertThat(cluster.writeAll(0)).isLessThan(TICK);
+        assertThat(cluster.ask(reply -> cluster.member(1).host.write(0, COMMAND, reply)))
+                .startsWith("refused the disk is too slow");
+    }
+
+    @Test
+    void a_peer_that_takes_nothing_is_sent_a_bounded_amount() {
+        VirtualCluster cluster = new VirtualCluster(1, NO_SNAPSHOTS);
+        cluster.member(3).receiveMillis = 1000 * TIMEOUT;
+        for (int i = 0; i < 12; i++) {
+            cluster.writeAll(1 << 20);
+        }
+
+        assertThat(cluster.member(1).maxPayloadInFlight.get(3L)).isBetween(1L << 20, Outbox.MAX_BYTES / 2 + (2 << 20));
+    }
+
+    @Test
+    void lost_packets_leave_the_queue_of_their_peer() {
+        VirtualCluster cluster = new VirtualCluster(10, NO_SNAPSHOTS);
+        cluster.losePower(3);
+        cluster.member(1)
+                .host
+                .outbox
+                .add(
+                        3,
+                        new Packet.Raft(
+                                0,
+                                new Message(MessageType.TIMEOUT_NOW, 1, 3, 1, new Body.TimeoutNow()),
+                                new byte[(int) Outbox.MAX_BYTES]));
+        cluster.writeAll(0);
+        cluster.start(3);
+
+        assertThat(cluster.until(TIMEOUT, () -> cluster.hasAll(3))).isTrue();
+    }
+
+    @Test
+    void too_many_requests_are_refused_and_the_others_are_served() {
+        VirtualCluster cluster = new VirtualCluster(1, NO_SNAPSHOTS);
+        Map<String, Integer> outcomes = new TreeMap<>();
+        for (int i = 0; i < Host.MAX_REQUESTS + 5; i++) {
+            cluster.member(1).host.write(0, COMMAND, outcome -> outcomes.merge(outcome.toString(), 1, Integer::sum));
+        }
+        cluster.pass(TICK);
+
+        assertThat(outcomes)
+                .isEqualTo(Map.of("ok added", Host.MAX_REQUESTS, "refused overloaded: 10000 requests are waiting", 5));
+        assertThat(cluster.writeAll(0)).isLessThan(TICK);
+    }
+}
