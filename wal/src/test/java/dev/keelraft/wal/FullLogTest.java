@@ -161,7 +161,7 @@ class FullLogTest {
         assertThat(log.files.count(log.wal::sync).freedSegments).isGreaterThan(5);
     }
 
-    /** The recipe of {@code wal/README.md} for a loop that holds a refused Ready. */
+    /** The recipe of {@code wal/docs/disk-space.md} for a loop that holds a refused Ready. */
     @Example
     void the_plain_loop_describes_its_snapshot_itself() {
         SteadyLog log = new SteadyLog(1, OPTIONS);

@@ -17,7 +17,8 @@ class PagesTest {
 
     @ParameterizedTest
     @CsvSource({
-        "kernel/docs/host.md, node.hasReady(), main, Replica",
+        "kernel/docs/host.md, void handleReadys, main, Replica",
+        "kernel/docs/host.md, void apply, main, Replica",
         "kernel/docs/host.md, readInBackground, test, Cluster",
         "kernel/docs/rescue.md, void rescue, test, ReplicaTest",
         "README.md, node.hasReady(), main, Replica"
