@@ -23,6 +23,12 @@ final class CatchUpBudget {
         this.peer = peer;
     }
 
+    void add(Group group) {
+        if (host.detector.isDown(peer)) {
+            limit(group, 0);
+        }
+    }
+
     void peerFailed() {
         waiting.clear();
         shares.clear();

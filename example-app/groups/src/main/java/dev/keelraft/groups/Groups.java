@@ -41,7 +41,7 @@ final class Groups {
     private void start(long id) {
         Group group = new Group(host, id);
         running.put(id, group);
-        host.quiescence.add(group);
+        host.started(group);
         group.handleReadys();
         group.storage.readInBackground(
                 host.environment::onFiles, () -> host.post(() -> group.call(RawNode::entriesFetched)));

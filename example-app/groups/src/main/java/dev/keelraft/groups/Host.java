@@ -197,6 +197,11 @@ final class Host {
         return ticks;
     }
 
+    void started(Group group) {
+        quiescence.add(group);
+        budgets.values().forEach(budget -> budget.add(group));
+    }
+
     void peerFailed(long peer) {
         quiescence.peerFailed(peer);
         Objects.requireNonNull(budgets.get(peer)).peerFailed();

@@ -128,6 +128,21 @@ class HostTest {
     }
 
     @Test
+    void the_budget_covers_a_group_that_is_created_while_the_peer_is_down() {
+        VirtualCluster cluster = cluster();
+        cluster.losePower(3);
+        cluster.pass(2 * TIMEOUT);
+        cluster.running().forEach(member -> member.host.create(cluster.groups, outcome -> {}));
+        cluster.pass(4 * TIMEOUT);
+
+        assertThat(cluster.running().flatMap(member -> member.host.groups.all().stream()))
+                .flatMap(group -> group.node.status().peers())
+                .filteredOn(peer -> peer.id() == 3)
+                .hasSize(cluster.groups + 1)
+                .allMatch(peer -> peer.maxInflightBytes() == 0);
+    }
+
+    @Test
     void groups_that_the_peer_lacks_do_not_keep_the_budget() {
         VirtualCluster cluster = new VirtualCluster(6, new Host.Limits(1, 100, 100));
         LongStream.range(0, 5)
