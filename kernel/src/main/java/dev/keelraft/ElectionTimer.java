@@ -80,12 +80,14 @@ final class ElectionTimer {
         expiredTerm = term;
     }
 
-    /** Notes a vote for this node. The first one that is too late for a campaign extends the timeout. */
-    void voteArrived(long term, long maxExtension) {
-        if (term <= expiredTerm) {
-            expiredTerm = 0;
-            extension = Math.min(2 * extension + electionTicks, maxExtension);
+    /** Notes a vote for this node. Returns whether it is the first that is too late, which extends the timeout. */
+    boolean voteArrived(long term, long maxExtension) {
+        if (term > expiredTerm) {
+            return false;
         }
+        expiredTerm = 0;
+        extension = Math.min(2 * extension + electionTicks, maxExtension);
+        return true;
     }
 
     /** Returns to the usual timeouts. */

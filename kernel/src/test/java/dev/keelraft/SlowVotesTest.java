@@ -92,4 +92,16 @@ class SlowVotesTest {
 
         assertThat(node.raw.quietTicks() + 1).isBetween(10, 19);
     }
+
+    @Test
+    void only_a_late_vote_without_an_effect_counts_as_dropped() {
+        TestNode node = TestNode.of(1, 5);
+        node.tick(node.raw.quietTicks() + 1);
+        node.tick(node.raw.quietTicks() + 1);
+
+        node.step(MessageType.VOTE_RESPONSE, 2, node.term() - 1, Body.VoteResponse.GRANTED);
+        assertThat(node.raw.status().dropped()).isEmpty();
+        node.step(MessageType.VOTE_RESPONSE, 3, node.term() - 1, Body.VoteResponse.GRANTED);
+        assertThat(node.raw.status().dropped()).containsOnlyKeys(StepResult.OLD_TERM);
+    }
 }
