@@ -2,19 +2,32 @@ package dev.keelraft.testkit;
 
 import java.nio.ByteBuffer;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A state machine of registers. Each command writes a value and returns the previous one, so the answers show the order
  * of the commands, and a command that took effect twice. A command carries the client's name and a number, and takes
  * effect once, however often it is repeated.
  */
-public sealed class Registers implements StateMachine permits WatchedRegisters {
+public final class Registers implements StateMachine {
     private static final int COMMAND_BYTES = 8 + 8 + 4 + 8;
 
     private final TreeMap<Integer, Long> values = new TreeMap<>();
 
     /** The number and the result of each client's last command. */
     private final TreeMap<Long, long[]> sessions = new TreeMap<>();
+
+    /** Takes all calls, if the simulator watches them. Hosts may cast their state machine to this final class. */
+    private final @Nullable StateMachine watched;
+
+    /** Creates empty registers. */
+    public Registers() {
+        this(null);
+    }
+
+    Registers(@Nullable StateMachine watched) {
+        this.watched = watched;
+    }
 
     static byte[] command(long client, long number, int key, long value) {
         return ByteBuffer.allocate(COMMAND_BYTES)
@@ -55,6 +68,9 @@ public sealed class Registers implements StateMachine permits WatchedRegisters {
 
     @Override
     public byte[] apply(long index, byte[] command) {
+        if (watched != null) {
+            return watched.apply(index, command);
+        }
         ByteBuffer in = ByteBuffer.wrap(command);
         long client = in.getLong();
         long number = in.getLong();
@@ -70,11 +86,17 @@ public sealed class Registers implements StateMachine permits WatchedRegisters {
 
     @Override
     public byte[] query(byte[] question) {
+        if (watched != null) {
+            return watched.query(question);
+        }
         return answer(values.getOrDefault(ByteBuffer.wrap(question).getInt(), 0L));
     }
 
     @Override
     public byte[] snapshot() {
+        if (watched != null) {
+            return watched.snapshot();
+        }
         ByteBuffer out = ByteBuffer.allocate(8 + 12 * values.size() + 24 * sessions.size());
         out.putInt(values.size());
         values.forEach((key, value) -> out.putInt(key).putLong(value));
@@ -85,6 +107,10 @@ public sealed class Registers implements StateMachine permits WatchedRegisters {
 
     @Override
     public void restore(byte[] snapshot) {
+        if (watched != null) {
+            watched.restore(snapshot);
+            return;
+        }
         values.clear();
         sessions.clear();
         ByteBuffer in = ByteBuffer.wrap(snapshot);

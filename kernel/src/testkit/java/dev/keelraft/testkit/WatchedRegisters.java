@@ -2,8 +2,8 @@ package dev.keelraft.testkit;
 
 import java.util.Arrays;
 
-/** The registers that a user's host gets. The host may cast them to their class, and may answer repeated commands from a cache of its own. */
-final class WatchedRegisters extends Registers {
+/** Watches the registers of a user's host, which may answer repeated commands from a cache of its own. */
+final class WatchedRegisters implements StateMachine {
     private final Registers plain;
     private final WatchedMachine watched;
     private long lastIndex;
