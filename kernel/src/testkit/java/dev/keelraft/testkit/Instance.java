@@ -63,6 +63,15 @@ record Instance(
         }
     }
 
+    /** Checks the invariant of a copy. The original has kept it, so a failure names the duty. */
+    void checkInvariant(Supplier<String> when, Duty duty) {
+        try {
+            checkInvariant(when);
+        } catch (Violation broken) {
+            throw broken.explained(duty.text());
+        }
+    }
+
     /** Calls the user's code, and turns what it throws into a violation. */
     static <T> T call(Supplier<String> what, Supplier<T> code) {
         try {

@@ -190,11 +190,7 @@ final class Script {
     }
 
     private void checkInvariantOfB() {
-        try {
-            b.checkInvariant(() -> "in B after the last call");
-        } catch (Violation broken) {
-            throw broken.explained(duty().text());
-        }
+        b.checkInvariant(() -> "in B after the last call", duty());
     }
 
     private Duty duty() {
