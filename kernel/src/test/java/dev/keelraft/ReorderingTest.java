@@ -110,7 +110,19 @@ class ReorderingTest {
     }
 
     @Test
-    void a_second_loss_at_the_end_of_a_window_costs_one_round_trip() {
+    void a_second_loss_at_the_end_of_a_window_costs_nothing() {
+        TestNode leader = withFullWindow();
+        for (long index = 2; index <= 6; index++) {
+            leader.reject(3, index, 1, leader.term());
+        }
+
+        leader.acknowledge(2, 3);
+
+        assertThat(leader.peer(3).inflightMessages()).isEqualTo(10);
+    }
+
+    @Test
+    void a_second_loss_that_takes_most_of_a_window_costs_one_round_trip() {
         TestNode leader = withFullWindow();
         leader.reject(3, 2, 1, leader.term());
         leader.reject(3, 3, 1, leader.term());

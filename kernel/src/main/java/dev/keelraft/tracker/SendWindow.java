@@ -8,20 +8,20 @@ package dev.keelraft.tracker;
  *
  * <ul>
  *   <li>A rejection that arrives out of order shrinks the window to one append. Acknowledgements let it grow again.
- *   <li>If appends from before a probe are unanswered at its end, they are lost or late. One append finds out
+ *   <li>If most appends from before a probe are unanswered at its end, they are lost or late. One append finds out
  *       which. If none of them was rejected, the gap has closed before them, and the window stays small.
  *   <li>If an empty append gets ahead of the same entries twice, the window is halved.
  * </ul>
  */
 final class SendWindow {
     /** A window that doubles in each round trip, as TCP's does, loses about as many appends as it delivers. */
-    private static final int ACKNOWLEDGEMENTS_PER_STEP = 4;
+    private static final int ACKNOWLEDGEMENTS_PER_STEP = 5;
 
     private final int maxAppends;
     private int appends;
     private int acknowledgements;
 
-    /** The last append before the last probe had the entries in {@code (sentAfter, sentThrough]}. */
+    /** The later half of the appends before the last probe had the entries in {@code (sentAfter, sentThrough]}. */
     private long sentAfter;
 
     private long sentThrough;
@@ -40,7 +40,7 @@ final class SendWindow {
         return rejected < sentAfter ? 1 : appends;
     }
 
-    /** Notes a rejection that starts a probe. The last of {@code count} appends in flight has the entries in {@code (after, through]}. */
+    /** Notes a rejection that starts a probe. The later half of {@code count} appends in flight has the entries in {@code (after, through]}. */
     void probeStarts(long index, long match, int count, long after, long through) {
         if (index == through && match < sentThrough) {
             appends = Math.max(1, count / 2);
