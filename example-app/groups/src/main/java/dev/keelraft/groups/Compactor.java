@@ -15,12 +15,16 @@ final class Compactor {
     private final Host host;
     private final Set<Group> due = new LinkedHashSet<>();
 
+    /** False if no group has had work since the log was last asked for its holders. */
+    private boolean hasNews;
+
     Compactor(Host host) {
         this.host = host;
     }
 
     /** Limits the entries that a restart must apply. */
     void check(Group group) {
+        hasNews = true;
         if (group.appliedIndex - group.snapshotIndex >= host.limits.entriesPerSnapshot()) {
             due.add(group);
         }
@@ -30,7 +34,8 @@ final class Compactor {
         if (!host.files.isIdle() || host.log.isStuck()) {
             return;
         }
-        if (host.now() % host.timeouts.electionTicks() == 0) {
+        if (hasNews && host.now() % host.timeouts.electionTicks() == 0) {
+            hasNews = false;
             for (long id : host.wal.groupsHolding(host.limits.keptSegments())) {
                 host.groups
                         .find(id)
@@ -48,8 +53,7 @@ final class Compactor {
 
     private void save(Group group, Snapshot snapshot, SnapshotFiles.Stored stored) {
         due.remove(group);
-        if (group.isRemoved
-                || snapshot.index() <= group.snapshotIndex) { // A leader's snapshot may have overtaken this one.
+        if (group.isRemoved || snapshot.index() <= group.snapshotIndex) { // It may be in the log's queue already.
             host.files.close(stored);
             return;
         }

@@ -11,6 +11,7 @@ import dev.keelraft.model.Message;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.wal.Recovered;
 import dev.keelraft.wal.WalStorage;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -37,6 +38,9 @@ final class Group {
 
     private final Host host;
     private long largestPayloadBytes;
+
+    /** The last Ready in the queue of the log, and the Readys without data after it. */
+    private List<Ready> lastQueued = List.of();
 
     Group(Host host, long id) {
         this.host = host;
@@ -90,8 +94,9 @@ final class Group {
     }
 
     private void handle(Ready ready, Runnable append, Runnable install) {
-        boolean hasData = ready.mustSync() || !ready.hardState().isEmpty();
-        if (hasData || node.readysOut() > 1) {
+        if (ready.mustSync() || !ready.hardState().isEmpty()) {
+            List<Ready> queued = new ArrayList<>(List.of(ready));
+            lastQueued = queued;
             host.log.announce(() -> host.environment.appends(id, ready));
             host.log.add(
                     append,
@@ -100,8 +105,11 @@ final class Group {
                     () -> call(raft -> {
                         storage.catchUp();
                         install.run();
-                        persisted(ready);
+                        queued.forEach(this::persisted);
+                        queued.clear();
                     }));
+        } else if (!lastQueued.isEmpty()) {
+            lastQueued.add(ready); // In the queue it would make the next one wait too, and so on without end.
         } else {
             persisted(ready); // A heartbeat need not wait for the sync of other groups.
         }

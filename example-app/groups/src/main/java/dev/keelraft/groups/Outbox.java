@@ -5,8 +5,10 @@ import dev.keelraft.model.Entry;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /** Gathers the items of all groups into one packet for each peer, and bounds the bytes that wait for a peer. */
@@ -20,6 +22,14 @@ final class Outbox {
 
         /** Includes the packets whose outcome is not known yet. */
         long bytes;
+
+        /** The heartbeats in these bytes. */
+        final Set<Packet.Item> heartbeats = new HashSet<>();
+
+        /** Refuses a heartbeat while an equal one is on its way. Copies would keep a slow peer from ever catching up. */
+        boolean admit(Packet.Item item) {
+            return !isHeartbeat(item) || heartbeats.add(item);
+        }
     }
 
     private final Host host;
@@ -37,7 +47,7 @@ final class Outbox {
         long limit = bytes > ITEM_OVERHEAD_BYTES ? MAX_BYTES / 2 : MAX_BYTES;
         if (lane == null || lane.bytes >= limit || host.log.isStuck()) {
             report(item, false);
-        } else {
+        } else if (lane.admit(item)) {
             lane.items.add(item);
             lane.bytes += bytes;
         }
@@ -62,6 +72,9 @@ final class Outbox {
     private void sent(Lane lane, Packet packet, boolean arrived) {
         for (Packet.Item item : packet.items()) {
             lane.bytes -= bytesOf(item);
+            if (isHeartbeat(item)) {
+                lane.heartbeats.remove(item);
+            }
             report(item, arrived);
         }
     }
@@ -74,7 +87,13 @@ final class Outbox {
             } else if (message.type() == MessageType.APPEND && !arrived) {
                 host.groups.call(item.group(), node -> node.reportUnreachable(message.to()));
             }
+        } else if (item instanceof Packet.Rest && !arrived) {
+            host.groups.find(item.group()).filter(Group::leads).ifPresent(host.quiescence::wake);
         }
+    }
+
+    private static boolean isHeartbeat(Packet.Item item) {
+        return item instanceof Packet.Raft raft && raft.message().type() == MessageType.HEARTBEAT;
     }
 
     private static long bytesOf(Packet.Item item) {

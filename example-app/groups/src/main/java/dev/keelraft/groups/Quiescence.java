@@ -40,14 +40,14 @@ final class Quiescence {
 
     void tick() {
         for (Group group : List.copyOf(asking.keySet())) {
-            if (host.now() - group.restTick >= host.timeouts.electionTicks() / 3) {
-                wake(group); // A follower that has not agreed needs heartbeats.
+            if (host.now() - group.restTick >= 2L * host.timeouts.electionTicks()) {
+                wake(group); // A follower that has not agreed may lack entries, or the commit index.
             }
         }
         boolean hasQuorum = hasQuorum();
         for (Group group : List.copyOf(awake)) {
-            boolean isIdleLeader = group.leads() && host.now() - group.wakeTick > 1;
-            if (!(isIdleLeader && hasQuorum && ask(group))) {
+            boolean isIdleLeader = group.leads() && host.now() - group.wakeTick > host.timeouts.heartbeatTicks();
+            if (!(isIdleLeader && hasQuorum && ask(group)) && !isAboutToAgree(group)) {
                 group.call(RawNode::tick);
             }
         }
@@ -63,7 +63,7 @@ final class Quiescence {
             return false;
         }
         for (long peer : host.peers) {
-            if (!host.detector.isDown(peer)) {
+            if (!host.detector.isDown(peer) && !awake.contains(leader)) { // A full outbox wakes it.
                 asking.computeIfAbsent(leader, group -> new HashSet<>()).add(peer);
                 host.outbox.add(peer, positionOf(leader));
             }
@@ -102,17 +102,23 @@ final class Quiescence {
         }
     }
 
-    /** Lets a follower agree, as soon as it has stored and applied all that its leader has. */
+    /** Lets a follower agree, as soon as it has stored and applied all that its leader has. One that lags or reads refuses. */
     void afterReadys(Group group) {
-        Packet.Rest request = asked.get(group);
-        if (request != null
-                && !group.leads()
-                && request.equals(positionOf(group))
-                && !host.detector.isDown(group.leader)
-                && rest(group)) {
+        if (isAboutToAgree(group) && rest(group)) {
             asked.remove(group);
-            host.outbox.add(group.leader, request);
+            host.outbox.add(group.leader, positionOf(group));
+        } else if (!isAboutToAgree(group) && asked.remove(group) != null && !group.leads()) {
+            host.outbox.add(group.leader, new Packet.Wake(group.id));
         }
+    }
+
+    /** Such a follower gets no ticks, because its leader sends no heartbeats. */
+    private boolean isAboutToAgree(Group group) {
+        return asked.containsKey(group)
+                && asked.get(group).equals(positionOf(group))
+                && host.peers.contains(group.leader)
+                && !host.detector.isDown(group.leader)
+                && !group.requests.hasReads();
     }
 
     /** Resumes the ticks of a node, before it gets an input. Returns whether it was quiescent. */
@@ -131,7 +137,8 @@ final class Quiescence {
 
     /** Wakes a node for an input that does not come from its leader. A follower then needs heartbeats again. */
     void wakeWithLeader(Group group) {
-        if (wake(group) && !group.leads()) {
+        boolean wasAsked = asked.containsKey(group);
+        if ((wake(group) || wasAsked) && !group.leads()) {
             host.outbox.add(group.leader, new Packet.Wake(group.id));
         }
     }

@@ -77,6 +77,10 @@ final class Requests {
         }
     }
 
+    boolean hasReads() {
+        return !unconfirmed.isEmpty() || !confirmed.isEmpty();
+    }
+
     void serveReads() {
         while (!confirmed.isEmpty() && confirmed.element().index() <= group.appliedIndex) {
             Read read = confirmed.remove();

@@ -128,12 +128,15 @@ public final class Benchmark {
         return children == null ? Stream.of(folder) : Stream.of(children).flatMap(Benchmark::filesIn);
     }
 
+    /** Measures several periods: at first, the log still frees space, and the JVM still compiles. */
     private void idle() throws InterruptedException {
-        SECONDS.sleep(IDLE_SECONDS / 2);
-        long before = processorNanos();
-        SECONDS.sleep(IDLE_SECONDS);
-        System.out.printf(
-                "idle: %.1f %% of a core for each process%n", (processorNanos() - before) / 3e7 / IDLE_SECONDS);
+        for (int from = 0; from < 4 * IDLE_SECONDS; from += IDLE_SECONDS) {
+            long before = processorNanos();
+            SECONDS.sleep(IDLE_SECONDS);
+            System.out.printf(
+                    "idle from %d s after the load: %.1f %% of a core for each process%n",
+                    from, (processorNanos() - before) / 3e7 / IDLE_SECONDS);
+        }
     }
 
     private long processorNanos() {

@@ -23,6 +23,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Counts what the host costs, and what it refuses. The simulator checks neither. */
@@ -51,6 +52,65 @@ class HostTest {
                     .hasSize(100)
                     .allMatch(packet -> packet.items().isEmpty());
         });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"250, 1", "1, 250", "1, 400", "250, 250"})
+    void groups_become_quiescent_although_disks_or_packets_take_several_ticks(int diskMillis, int receiveMillis) {
+        VirtualCluster cluster = cluster();
+        long terms = cluster.member(1).sumOfTerms();
+        for (Member member : cluster.members) {
+            member.diskMillis = diskMillis;
+            member.receiveMillis = receiveMillis;
+        }
+
+        cluster.writeAll(0);
+        cluster.pass(5 * TIMEOUT);
+
+        assertThat(cluster.until(
+                        3 * TIMEOUT,
+                        () -> cluster.running().anyMatch(member -> member.host.quiescence.awakeCount() > 0)))
+                .isFalse();
+        assertThat(cluster.member(1).sumOfTerms()).isEqualTo(terms);
+    }
+
+    @Test
+    void lost_requests_to_become_quiescent_cause_no_election() {
+        VirtualCluster cluster = new VirtualCluster(1, NO_SNAPSHOTS);
+        long terms = cluster.member(1).sumOfTerms();
+        cluster.member(1).loses = packet -> packet.items().stream().anyMatch(Packet.Rest.class::isInstance);
+
+        cluster.writeAll(0);
+        cluster.pass(5 * TIMEOUT);
+
+        assertThat(cluster.member(1).sumOfTerms()).isEqualTo(terms);
+    }
+
+    @Test
+    void followers_whose_disks_delay_their_agreement_cause_no_election() {
+        VirtualCluster cluster = new VirtualCluster(1, NO_SNAPSHOTS);
+        long terms = cluster.member(1).sumOfTerms();
+
+        cluster.writeAll(0);
+        cluster.member(2).diskMillis = 19 * TICK;
+        cluster.member(3).diskMillis = 19 * TICK;
+        cluster.pass(10 * TIMEOUT);
+
+        assertThat(cluster.member(1).sumOfTerms()).isEqualTo(terms);
+    }
+
+    @Test
+    void a_peer_gets_what_quiescent_groups_wrote_while_it_was_cut_off() {
+        VirtualCluster cluster = new VirtualCluster(1, NO_SNAPSHOTS);
+        cluster.member(3).loses =
+                packet -> packet.from() == 3 || !packet.items().isEmpty();
+        cluster.pass(2 * TIMEOUT);
+        cluster.writeAll(0);
+        cluster.pass(2 * TIMEOUT);
+
+        cluster.member(3).loses = packet -> false;
+
+        assertThat(cluster.until(TIMEOUT, () -> cluster.hasAll(3))).isTrue();
     }
 
     @Test
@@ -172,6 +232,17 @@ class HostTest {
         cluster.pass(5 * TIMEOUT);
 
         assertThat(peer.groups.all()).allMatch(group -> group.appliedIndex > 200);
+    }
+
+    @Test
+    void nor_does_a_peer_that_fails_again_while_it_catches_up() {
+        VirtualCluster cluster = lagging(1);
+        cluster.pass(TIMEOUT);
+
+        cluster.losePower(3);
+        cluster.start(3);
+
+        assertThat(cluster.until(3 * TIMEOUT, () -> cluster.hasAll(3))).isTrue();
     }
 
     @Test
@@ -343,6 +414,23 @@ class HostTest {
         }
 
         assertThat(cluster.member(1).maxPayloadInFlight.get(3L)).isBetween(1L << 20, Outbox.MAX_BYTES / 2 + (2 << 20));
+    }
+
+    @Test
+    void heartbeats_do_not_pile_up_for_a_slow_peer() {
+        VirtualCluster cluster = new VirtualCluster(1, NO_SNAPSHOTS);
+        cluster.member(3).receiveMillis = 1000 * TIMEOUT;
+        cluster.member(1).sent.clear();
+
+        cluster.writeAll(0);
+        cluster.pass(5 * TIMEOUT);
+
+        assertThat(cluster.member(1).sent)
+                .filteredOn(packet -> packet.to() == 3)
+                .flatMap(Packet::items)
+                .filteredOn(item ->
+                        item instanceof Packet.Raft raft && raft.message().type() == MessageType.HEARTBEAT)
+                .hasSize(1);
     }
 
     @Test

@@ -18,6 +18,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -134,6 +135,7 @@ final class VirtualCluster {
         long restores;
         long diskMillis = 1;
         long receiveMillis = 1;
+        Predicate<Packet> loses = packet -> false;
         private final RaftConfig config;
         private final Map<Long, Long> payloadInFlight = new HashMap<>();
         private boolean isUp = true;
@@ -208,10 +210,11 @@ final class VirtualCluster {
             Member receiver = member((int) packet.to());
             after(receiver.receiveMillis, () -> {
                 payloadInFlight.merge(packet.to(), -payload, Long::sum);
-                if (receiver.isUp) {
+                boolean arrives = receiver.isUp && !loses.test(packet) && !receiver.loses.test(packet);
+                if (arrives) {
                     receiver.host.receive(packet);
                 }
-                arrived.accept(receiver.isUp);
+                arrived.accept(arrives);
             });
         }
 
