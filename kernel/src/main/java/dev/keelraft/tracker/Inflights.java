@@ -99,7 +99,11 @@ public final class Inflights {
     /** Notes that the appends in flight are given up, because the peer has rejected one. */
     void probeStarts(long rejected, long match, long sentThrough) {
         window().probeStarts(
-                        rejected, match, count, count < 2 ? match : ring[2 * wrapped(head + count / 2 - 1)], sentThrough);
+                        rejected,
+                        match,
+                        count,
+                        count < 2 ? match : ring[2 * wrapped(head + count / 2 - 1)],
+                        sentThrough);
     }
 
     SendWindow window() {
