@@ -11,6 +11,9 @@ import java.util.Set;
 
 /** Ticks the groups that have work. An idle group stops its ticks and heartbeats, and relies on the {@link FailureDetector}. */
 final class Quiescence {
+    /** More elections at once would delay those for which a client waits. */
+    static final int MAX_ORPHANS_PER_TICK = 100;
+
     private final Host host;
     private final Set<Group> awake = new LinkedHashSet<>();
 
@@ -19,6 +22,9 @@ final class Quiescence {
 
     /** The followers that were asked, and have not agreed yet. */
     private final Map<Group, Packet.Rest> asked = new HashMap<>();
+
+    /** The followers whose leader's process has failed, until they wake. */
+    private final Set<Group> orphans = new LinkedHashSet<>();
 
     Quiescence(Host host) {
         this.host = host;
@@ -39,6 +45,7 @@ final class Quiescence {
     }
 
     void tick() {
+        orphans.stream().limit(MAX_ORPHANS_PER_TICK).toList().forEach(this::wake);
         for (Group group : List.copyOf(asking.keySet())) {
             if (host.now() - group.restTick >= 2L * host.timeouts.electionTicks()) {
                 wake(group); // A follower that has not agreed may lack entries, or the commit index.
@@ -124,6 +131,7 @@ final class Quiescence {
     /** Resumes the ticks of a node, before it gets an input. Returns whether it was quiescent. */
     boolean wake(Group group) {
         group.wakeTick = host.now();
+        orphans.remove(group);
         asked.remove(group);
         if (!awake.add(group)) {
             return false;
@@ -146,7 +154,9 @@ final class Quiescence {
     void peerFailed(long peer) {
         boolean hasQuorum = hasQuorum();
         for (Group group : host.groups.all()) {
-            if (group.leader == peer || (group.leads() && !hasQuorum)) {
+            if (group.leader == peer) {
+                orphans.add(group);
+            } else if (group.leads() && !hasQuorum) {
                 wake(group);
             }
         }

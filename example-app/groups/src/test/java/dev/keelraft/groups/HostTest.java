@@ -161,6 +161,21 @@ class HostTest {
     }
 
     @Test
+    void the_followers_of_a_failed_process_wake_in_turns() {
+        VirtualCluster cluster = new VirtualCluster(450, NO_SNAPSHOTS);
+        cluster.losePower(1);
+
+        cluster.until(2 * TIMEOUT, () -> cluster.running().anyMatch(member -> member.host.detector.isDown(1)));
+
+        assertThat(cluster.running()
+                        .mapToInt(member -> member.host.quiescence.awakeCount())
+                        .max())
+                .hasValue(Quiescence.MAX_ORPHANS_PER_TICK);
+        cluster.pass(TIMEOUT + 2 * TICK);
+        assertThat(cluster.running().mapToLong(Member::leads).sum()).isEqualTo(cluster.groups);
+    }
+
+    @Test
     void a_waiting_client_is_served_soon_after_one_timeout() {
         VirtualCluster cluster = cluster();
         cluster.losePower(1);
