@@ -36,6 +36,9 @@ final class Group {
     long restTick;
     long wakeTick;
 
+    /** How long the {@link LeaderBalancer} waits between two attempts. */
+    long transferPauseTicks;
+
     private final Host host;
     private long largestPayloadBytes;
 

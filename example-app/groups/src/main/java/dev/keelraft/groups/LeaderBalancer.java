@@ -13,7 +13,7 @@ final class LeaderBalancer {
     /** A process must have run for so many election timeouts, and a leader must have led for as long. */
     private static final int STEADY_TIMEOUTS = 5;
 
-    private record Attempt(Group group, long tick, long pauseTicks) {}
+    private record Attempt(Group group, long tick) {}
 
     private final Host host;
     private final long steadyTicks;
@@ -28,7 +28,9 @@ final class LeaderBalancer {
 
     void elected(Group group) {
         if (preferred(group) != host.id && planned.add(group)) {
-            plan(group, steadyTicks);
+            // If the preferred member has lost the group while it ran, it is slow, and the long pause stays.
+            boolean isSlow = host.detector.upTicks(preferred(group)) >= steadyTicks;
+            plan(group, isSlow ? Math.max(steadyTicks, group.transferPauseTicks) : steadyTicks);
         }
     }
 
@@ -45,23 +47,23 @@ final class LeaderBalancer {
     void tick() {
         long limit = transfers + MAX_TRANSFERS_PER_TICK;
         while (transfers < limit && !attempts.isEmpty() && attempts.element().tick() <= host.now()) {
-            Attempt attempt = attempts.remove();
-            Group group = attempt.group();
+            Group group = attempts.remove().group();
             long target = preferred(group);
             if (!group.leads()) {
                 planned.remove(group);
             } else if (host.detector.upTicks(target) < steadyTicks || group.lacks(target, group.appliedIndex)) {
-                plan(group, attempt.pauseTicks());
+                plan(group, group.transferPauseTicks);
             } else {
                 transfers++;
                 group.call(node -> node.transferLeadership(target));
                 // A transfer that fails blocks writes for an election timeout.
-                plan(group, Math.min(2 * attempt.pauseTicks(), 64 * steadyTicks));
+                plan(group, Math.min(2 * group.transferPauseTicks, 64 * steadyTicks));
             }
         }
     }
 
     private void plan(Group group, long pauseTicks) {
-        attempts.add(new Attempt(group, host.now() + pauseTicks, pauseTicks));
+        group.transferPauseTicks = pauseTicks;
+        attempts.add(new Attempt(group, host.now() + pauseTicks));
     }
 }

@@ -2,12 +2,12 @@ package dev.keelraft.groups;
 
 import dev.keelraft.RawNode;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 
 /** Ticks the groups that have work. An idle group stops its ticks and heartbeats, and relies on the {@link FailureDetector}. */
 final class Quiescence {
@@ -45,18 +45,23 @@ final class Quiescence {
     }
 
     void tick() {
-        orphans.stream().limit(MAX_ORPHANS_PER_TICK).toList().forEach(this::wake);
-        for (Group group : List.copyOf(asking.keySet())) {
-            if (host.now() - group.restTick >= 2L * host.timeouts.electionTicks()) {
-                wake(group); // A follower that has not agreed may lack entries, or the commit index.
-            }
-        }
+        orphans.stream().limit(MAX_ORPHANS_PER_TICK).toList().forEach(this::wakeWithLeader);
+        new LinkedHashMap<>(asking).forEach(this::awaitAgreement);
         boolean hasQuorum = hasQuorum();
         for (Group group : List.copyOf(awake)) {
             boolean isIdleLeader = group.leads() && host.now() - group.wakeTick > host.timeouts.heartbeatTicks();
             if (!(isIdleLeader && hasQuorum && ask(group)) && !isAboutToAgree(group)) {
                 group.call(RawNode::tick);
             }
+        }
+    }
+
+    private void awaitAgreement(Group leader, Set<Long> missing) {
+        long ticks = host.now() - leader.restTick;
+        if (ticks >= 2L * host.timeouts.electionTicks()) {
+            wake(leader); // A follower that has not agreed may lack entries, or the commit index.
+        } else if (ticks == host.timeouts.electionTicks() / 2) {
+            missing.forEach(peer -> host.outbox.add(peer, positionOf(leader)));
         }
     }
 
@@ -71,7 +76,7 @@ final class Quiescence {
         }
         for (long peer : host.peers) {
             if (!host.detector.isDown(peer) && !awake.contains(leader)) { // A full outbox wakes it.
-                asking.computeIfAbsent(leader, group -> new HashSet<>()).add(peer);
+                asking.computeIfAbsent(leader, group -> new TreeSet<>()).add(peer);
                 host.outbox.add(peer, positionOf(leader));
             }
         }

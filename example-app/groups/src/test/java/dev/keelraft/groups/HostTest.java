@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -84,6 +85,40 @@ class HostTest {
         cluster.pass(5 * TIMEOUT);
 
         assertThat(cluster.member(1).sumOfTerms()).isEqualTo(terms);
+    }
+
+    @Test
+    void nor_do_such_requests_whose_loss_is_not_reported() {
+        VirtualCluster cluster = new VirtualCluster(1, NO_SNAPSHOTS);
+        long terms = cluster.member(1).sumOfTerms();
+        Set<Long> askedOnce = new HashSet<>();
+        cluster.member(1).reportsLoss = false;
+        cluster.member(1).loses = packet -> packet.from() == 1
+                && packet.items().stream().anyMatch(Packet.Rest.class::isInstance)
+                && askedOnce.add(packet.to());
+
+        cluster.writeAll(0);
+        cluster.pass(5 * TIMEOUT);
+
+        assertThat(askedOnce).hasSize(2);
+        assertThat(cluster.member(1).sumOfTerms()).isEqualTo(terms);
+    }
+
+    @Test
+    void a_process_that_was_mute_for_one_timeout_keeps_most_of_its_groups() {
+        VirtualCluster cluster = cluster();
+        Member mute = cluster.member(3);
+        long led = mute.leads();
+        mute.loses = packet -> packet.from() == 3;
+        cluster.until(
+                2 * TIMEOUT,
+                () -> Stream.of(1, 2)
+                        .allMatch(id -> cluster.member(id).host.detector.isDown(3)));
+
+        mute.loses = packet -> false;
+        cluster.pass(3 * TIMEOUT);
+
+        assertThat(mute.leads()).isGreaterThan(led / 2);
     }
 
     @Test
@@ -316,6 +351,21 @@ class HostTest {
 
         assertThat(cluster.members)
                 .allSatisfy(member -> assertThat(member.leads()).isBetween(GROUPS * 3L / 10, GROUPS * 4L / 10));
+    }
+
+    @Test
+    void a_member_that_keeps_losing_a_group_gets_it_ever_more_rarely() {
+        VirtualCluster cluster = new VirtualCluster(1, NO_SNAPSHOTS);
+        List<Boolean> returnsSoon = new ArrayList<>();
+        for (int i = 0; i < 4; i++) {
+            cluster.member(1).host.groups.call(0, node -> node.transferLeadership(2));
+            cluster.pass(10 * TIMEOUT);
+            returnsSoon.add(cluster.member(1).leads() == 1);
+            cluster.pass(100 * TIMEOUT);
+        }
+
+        assertThat(returnsSoon).endsWith(false, false);
+        assertThat(cluster.member(1).leads()).isOne();
     }
 
     @Test

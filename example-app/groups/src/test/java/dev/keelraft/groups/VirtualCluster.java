@@ -136,6 +136,7 @@ final class VirtualCluster {
         long diskMillis = 1;
         long receiveMillis = 1;
         Predicate<Packet> loses = packet -> false;
+        boolean reportsLoss = true;
         private final RaftConfig config;
         private final Map<Long, Long> payloadInFlight = new HashMap<>();
         private boolean isUp = true;
@@ -214,7 +215,7 @@ final class VirtualCluster {
                 if (arrives) {
                     receiver.host.receive(packet);
                 }
-                arrived.accept(arrives);
+                arrived.accept(arrives || !reportsLoss);
             });
         }
 
