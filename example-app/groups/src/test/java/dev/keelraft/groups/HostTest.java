@@ -122,16 +122,25 @@ class HostTest {
     }
 
     @Test
-    void followers_whose_disks_delay_their_agreement_cause_no_election() {
+    void followers_that_cannot_agree_for_lack_of_the_commit_index_cause_no_election() {
         VirtualCluster cluster = new VirtualCluster(1, NO_SNAPSHOTS);
-        long terms = cluster.member(1).sumOfTerms();
+        Member leader = cluster.member(1);
+        Group follower = cluster.member(2).host.groups.find(0).orElseThrow();
+        long terms = leader.sumOfTerms();
+        long index = follower.appliedIndex + 1;
+        leader.host.write(0, COMMAND, outcome -> {});
+        cluster.until(TICK, () -> follower.storage.lastIndex() == index);
 
-        cluster.writeAll(0);
-        cluster.member(2).diskMillis = 19 * TICK;
-        cluster.member(3).diskMillis = 19 * TICK;
-        cluster.pass(10 * TIMEOUT);
+        leader.reportsLoss = false;
+        leader.loses = packet -> packet.from() == 1 && packet.items().stream().anyMatch(Packet.Raft.class::isInstance);
+        cluster.until(TIMEOUT, () -> leader.host.quiescence.awakeCount() == 0);
+        leader.loses = packet -> false;
+        cluster.pass(TIMEOUT);
+        assertThat(follower.appliedIndex).isLessThan(index);
+        cluster.pass(2 * TIMEOUT);
 
-        assertThat(cluster.member(1).sumOfTerms()).isEqualTo(terms);
+        assertThat(leader.sumOfTerms()).isEqualTo(terms);
+        assertThat(follower.appliedIndex).isEqualTo(index);
     }
 
     @Test
