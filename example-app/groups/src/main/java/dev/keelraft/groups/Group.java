@@ -112,7 +112,8 @@ final class Group {
                         queued.clear();
                     }));
         } else if (!lastQueued.isEmpty()) {
-            lastQueued.add(ready); // In the queue it would make the next one wait too, and so on without end.
+            lastQueued.add(ready); // With a write of its own it would make the next one wait too, without end.
+            host.log.add(() -> {}, false, 0, () -> {}); // counts towards the bound of the queue
         } else {
             persisted(ready); // A heartbeat need not wait for the sync of other groups.
         }

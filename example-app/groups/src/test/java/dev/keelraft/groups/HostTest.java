@@ -480,6 +480,27 @@ class HostTest {
     }
 
     @Test
+    void a_disk_that_hangs_leaves_a_bounded_number_of_readys() {
+        VirtualCluster cluster = new VirtualCluster(1, NO_SNAPSHOTS);
+        Host host = cluster.member(2).host;
+        Group group = host.groups.find(0).orElseThrow();
+        cluster.member(2).diskMillis = 1000 * TIMEOUT;
+        cluster.writeAll(0);
+        long term = group.storage.hardState().term();
+        Message heartbeat = new Message(MessageType.HEARTBEAT, 1, 2, term, new Body.Heartbeat(0, new byte[0]));
+
+        for (int i = 0; i < 200_000; i++) {
+            host.receive(new Packet(1, 2, 1, List.of(new Packet.Raft(0, heartbeat))));
+            group.handleReadys();
+        }
+        int readys = group.node.readysOut();
+        cluster.pass(100 * TIMEOUT);
+
+        assertThat(readys).isBetween(1000, 150_000);
+        assertThat(group.node.readysOut()).isLessThan(readys + 10);
+    }
+
+    @Test
     void a_peer_that_takes_nothing_is_sent_a_bounded_amount() {
         VirtualCluster cluster = new VirtualCluster(1, NO_SNAPSHOTS);
         cluster.member(3).receiveMillis = 1000 * TIMEOUT;
