@@ -135,6 +135,35 @@ class LostCommitTest {
     }
 
     @Test
+    void a_rescue_is_refused_if_others_are_a_quorum_of_the_proven_members() {
+        TestCluster group = group(UnaryOperator.identity());
+        add(group, 4);
+        add(group, 5);
+        group.node(1).propose(removalOf(3, 4, 5));
+        MemoryStorage disk = withCommit(group.node(1), 4);
+
+        assertThatThrownBy(() -> RawNode.forceConfiguration(1, disk, NOTHING, List.of(2L)))
+                .hasMessageContaining("the members [3, 4, 5] could elect a leader");
+    }
+
+    @Test
+    void a_rescue_is_refused_if_others_are_a_quorum_at_the_stored_commit_index() {
+        TestCluster group = group(UnaryOperator.identity());
+        add(group, 4);
+        group.node(1).propose(removalOf(2, 3));
+        MemoryStorage disk = withCommit(group.node(1), 4);
+
+        assertThatThrownBy(() -> RawNode.forceConfiguration(1, disk, NOTHING, List.of(4L)))
+                .hasMessageContaining("the members [2, 3] could elect a leader");
+    }
+
+    private static ConfChange removalOf(long... ids) {
+        return ConfChange.of(LongStream.of(ids)
+                .mapToObj(id -> new Change(ChangeType.REMOVE, id))
+                .toArray(Change[]::new));
+    }
+
+    @Test
     void a_rescue_that_has_lost_its_hard_state_can_be_repeated() {
         TestNode node = group(UnaryOperator.identity()).node(1);
         node.storage.append(RawNode.forceConfiguration(1, node.storage, NOTHING, List.of(2L, 3L))
