@@ -220,6 +220,18 @@ class HostTest {
     }
 
     @Test
+    void a_quiescent_leader_without_a_majority_steps_down() {
+        VirtualCluster cluster = new VirtualCluster(1, NO_SNAPSHOTS);
+        assertThat(cluster.member(1).leads()).isOne();
+
+        cluster.losePower(2);
+        cluster.losePower(3);
+        cluster.pass(4 * TIMEOUT);
+
+        assertThat(cluster.member(1).leads()).isZero();
+    }
+
+    @Test
     void a_waiting_client_is_served_soon_after_one_timeout() {
         VirtualCluster cluster = cluster();
         cluster.losePower(1);
