@@ -143,7 +143,8 @@ final class Quiescence {
         }
         asking.remove(group);
         long silentTicks = group.leads() ? host.detector.quorumSilentTicks() : host.detector.silentTicks(group.leader);
-        int missedTicks = (int) Math.min(silentTicks, host.now() - group.restTick);
+        long restedTicks = host.now() - group.restTick + (group.leads() ? 1 : 0); // A leader rests in place of a tick.
+        int missedTicks = (int) Math.min(silentTicks, restedTicks);
         group.call(node -> node.passTicks(missedTicks));
         return true;
     }

@@ -232,6 +232,28 @@ class HostTest {
     }
 
     @Test
+    void a_leader_that_is_woken_again_and_again_loses_no_tick() {
+        VirtualCluster cluster = new VirtualCluster(1, NO_SNAPSHOTS);
+        Member leader = cluster.member(1);
+        Group group = leader.host.groups.find(0).orElseThrow();
+        cluster.writeAll(0);
+        cluster.pass(10);
+        long cutTick = leader.host.now();
+        leader.reportsLoss = false;
+        leader.loses = packet -> true;
+
+        int wakes = 0;
+        while (cluster.until(TIMEOUT / 2, () -> leader.host.quiescence.awakeCount() == 0)) {
+            leader.host.quiescence.wake(group);
+            wakes++;
+        }
+        cluster.until(3 * TIMEOUT, () -> !group.leads());
+
+        assertThat(wakes).isPositive();
+        assertThat(leader.host.now() - cutTick).isLessThanOrEqualTo(2 * TIMEOUT / TICK);
+    }
+
+    @Test
     void a_waiting_client_is_served_soon_after_one_timeout() {
         VirtualCluster cluster = cluster();
         cluster.losePower(1);
