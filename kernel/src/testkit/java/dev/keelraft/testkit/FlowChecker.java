@@ -204,7 +204,7 @@ final class FlowChecker {
         if (flow.emptyAppends++ == 0) {
             flow.firstEmptyTick = member.ticks();
         }
-        long ticks = member.ticks() - flow.firstEmptyTick;
+        long ticks = member.maxTicksSince(flow.firstEmptyTick);
         if (flow.emptyAppends > ticks + SPARE_EMPTY_APPENDS) {
             throw violation(message, flow.emptyAppends + " empty appends in " + ticks + " ticks without any news");
         }

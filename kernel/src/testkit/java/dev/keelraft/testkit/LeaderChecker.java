@@ -79,7 +79,7 @@ final class LeaderChecker {
         switch (message.type()) {
             case APPEND_RESPONSE, HEARTBEAT_RESPONSE -> {
                 Map<Long, Long> answers = of.heard.computeIfAbsent(message.term(), term -> new HashMap<>());
-                long silence = member.ticks() - of.lastOf(message.from(), answers);
+                long silence = member.maxTicksSince(of.lastOf(message.from(), answers));
                 if (silence > member.electionTicks()) {
                     cluster.snapshotChecker().answersAfterSilence(member, message.from());
                 }
@@ -285,7 +285,7 @@ final class LeaderChecker {
         long now = member.ticks();
         // Answers since the last check may have arrived after the node stepped down.
         long last = quorum(status, id -> of.lastOf(id, of.heardThen), now);
-        if (last > now - config.electionTicks()) {
+        if (member.maxTicksSince(last) < config.electionTicks()) {
             throw new Violation(
                     Rule.LIVENESS,
                     "node " + member.id() + " has stepped down although a majority of " + status.confState()

@@ -9,7 +9,9 @@ import dev.keelraft.model.Message;
 import dev.keelraft.model.RaftRole;
 import dev.keelraft.testkit.Violation.Rule;
 import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -67,6 +69,9 @@ final class SimulatedMember {
     private int clockPercent = 100;
     private int ticker;
     private long ticks;
+
+    /** For the tick at which a pause ended: how many further ticks came together with it. */
+    private final Map<Long, Integer> overdueTicks = new HashMap<>();
 
     /** True if the process gets its ticks by {@link Host#passTicks}. */
     private boolean passesTicks;
@@ -191,6 +196,14 @@ final class SimulatedMember {
     /** Returns the number of ticks of all processes together. */
     long ticks() {
         return ticks;
+    }
+
+    /**
+     * Returns how many ticks the node may have had since an input at this tick. After a pause, a host without leases may
+     * handle the waiting inputs before the overdue ticks.
+     */
+    long maxTicksSince(long tick) {
+        return ticks - tick + overdueTicks.getOrDefault(tick, 0);
     }
 
     /** Returns whether the disk is slow, or was so a moment ago. */
@@ -461,6 +474,8 @@ final class SimulatedMember {
         missedTicks = 0;
         if (promiseTicks() > 0 && ticks > 0) {
             cluster.diagnosis().ticksWereOverdue();
+        } else if (ticks > 1) {
+            overdueTicks.put(this.ticks + ticks, ticks - 1);
         }
         tick(ticks);
         while (!paused && !deferred.isEmpty()) {

@@ -37,8 +37,8 @@ final class SnapshotChecker {
         private boolean isOver;
         private boolean isLost;
 
-        /** From this tick on, the leader may assume that a restart has lost the snapshot. */
-        private long retryTick = Long.MAX_VALUE;
+        /** An election timeout after this tick, the leader may assume that a restart has lost the snapshot. */
+        private long returnTick = Long.MAX_VALUE;
 
         Sent(long startedAt, long term, long index, long tick, long at) {
             this.startedAt = startedAt;
@@ -76,14 +76,16 @@ final class SnapshotChecker {
         for (Sent sent : earlier) {
             // A process that crashed may have received the snapshot without stepping it. It may still be down.
             sent.isLost |= !sent.isOver && sent.at <= restartedAt;
-            if (ageIsKnown && !sent.isOver && !sent.isLost && now - sent.tick < timeout && now < sent.retryTick) {
+            long age = leader.maxTicksSince(sent.tick);
+            boolean mayRetry = age >= timeout || leader.maxTicksSince(sent.returnTick) >= leader.electionTicks();
+            if (ageIsKnown && !sent.isOver && !sent.isLost && !mayRetry) {
                 throw new Violation(
                         Rule.BOUNDED_FLOW,
                         "node " + leader.id() + " sends node " + message.to() + " the snapshot at index " + index
-                                + " although the one at index " + sent.index + ", sent " + (now - sent.tick)
+                                + " although the one at index " + sent.index + ", sent " + age
                                 + " ticks ago, is not installed yet");
             }
-            boolean isRecent = now - sent.tick < leader.electionTicks();
+            boolean isRecent = age < leader.electionTicks();
             same += isRecent && !sent.isLost && sent.index == index ? 1 : 0;
         }
         if (same >= SAME_SNAPSHOT) {
@@ -112,8 +114,7 @@ final class SnapshotChecker {
 
     /** Handles the end of a long silence. The leader cannot tell it from a restart, and waits only for an election timeout. */
     void answersAfterSilence(SimulatedMember leader, long receiver) {
-        long tick = leader.ticks() + leader.electionTicks();
-        earlier(leader.id(), receiver).forEach(sent -> sent.retryTick = Math.min(sent.retryTick, tick));
+        earlier(leader.id(), receiver).forEach(sent -> sent.returnTick = Math.min(sent.returnTick, leader.ticks()));
     }
 
     /**

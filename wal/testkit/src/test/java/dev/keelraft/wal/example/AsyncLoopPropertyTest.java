@@ -31,6 +31,17 @@ class AsyncLoopPropertyTest {
         Simulation.check(Accounts.in(SimulatedLoop.OPTIONS, Accounts::new), random.nextLong());
     }
 
+    /** The leader is cut off during its pause. So it steps down soon after it has handled the last answer. */
+    @Example
+    void without_leases_the_waiting_answers_may_come_before_the_overdue_ticks() {
+        SimulationOptions options = SimulatedLoop.OPTIONS
+                .withMillis(7_000)
+                .withThinkMillis(5)
+                .withConfig(config ->
+                        config.asyncStorageWrites(true).leaseReads(false).checkQuorum(true));
+        Simulation.check(options, 26, Schedule.parse("3449:PAUSE:0:0:0:1548,3500:ISOLATION:0:0:0:3000"));
+    }
+
     @Example
     void readys_share_a_sync_and_are_durable_before_they_are_visible() {
         AtomicInteger shared = new AtomicInteger();
