@@ -39,6 +39,9 @@ final class LeaderChecker {
         /** The tick at which each member was added. */
         private final Map<Long, Long> joined = new HashMap<>();
 
+        /** The tick of the last packet whose sender had restarted since, or -1. */
+        private long earlierProcessAt = -1;
+
         private long configuredAt;
         private long lookedAt;
         private long transferAskedAt;
@@ -99,6 +102,11 @@ final class LeaderChecker {
     /** Records a call of {@link Site#heardWhileResting}. */
     void heardWhileResting(SimulatedMember member, long other) {
         seen(member).heardWhileResting.put(other, member.ticks());
+    }
+
+    /** Records a packet whose sender has restarted since. A host may drop it, so its answers prove nothing. */
+    void hearsEarlierProcess(SimulatedMember member) {
+        seen(member).earlierProcessAt = member.ticks();
     }
 
     /** Checks the node after it has handled a message. */
@@ -285,7 +293,7 @@ final class LeaderChecker {
         long now = member.ticks();
         // Answers since the last check may have arrived after the node stepped down.
         long last = quorum(status, id -> of.lastOf(id, of.heardThen), now);
-        if (member.maxTicksSince(last) < config.electionTicks()) {
+        if (member.maxTicksSince(last) < config.electionTicks() && of.earlierProcessAt < last) {
             throw new Violation(
                     Rule.LIVENESS,
                     "node " + member.id() + " has stepped down although a majority of " + status.confState()

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 final class Packets {
     private static final int REMEMBERED = 400;
 
-    private record Packet(long from, long to, byte[] bytes, List<Message> messages) {}
+    private record Packet(long from, long senderStartedAt, long to, byte[] bytes, List<Message> messages) {}
 
     private final SimulatedCluster cluster;
     private final Dice dice;
@@ -50,7 +50,7 @@ final class Packets {
     }
 
     void send(long from, long to, byte[] bytes, List<Message> messages, Consumer<Boolean> arrived) {
-        Packet packet = new Packet(from, to, bytes.clone(), List.copyOf(messages));
+        Packet packet = new Packet(from, startedAt(from), to, bytes.clone(), List.copyOf(messages));
         if (old.size() == REMEMBERED) {
             old.remove();
         }
@@ -68,6 +68,11 @@ final class Packets {
         } else {
             cluster.network().travel(from, to, millis, delay -> endIn(delay, packet, false, once));
         }
+    }
+
+    private long startedAt(long id) {
+        SimulatedMember member = cluster.members().get(id);
+        return member == null ? -1 : member.startedAt();
     }
 
     /** Repeats earlier packets. */
@@ -113,6 +118,9 @@ final class Packets {
     private void deliver(Packet packet, SimulatedMember receiver) {
         receiver.call(host -> {
             cluster.leaderChecker().heardWhileResting(receiver, packet.from());
+            if (packet.senderStartedAt() != startedAt(packet.from())) {
+                cluster.leaderChecker().hearsEarlierProcess(receiver);
+            }
             packet.messages().forEach(message -> cluster.network().announce(receiver, message));
             host.receivePacket(packet.from(), packet.bytes().clone());
         });
