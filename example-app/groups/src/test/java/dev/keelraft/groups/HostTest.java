@@ -347,6 +347,21 @@ class HostTest {
                 .startsWith("refused this member lags");
     }
 
+    @Test
+    void a_follower_keeps_its_ticks_until_its_read_has_an_outcome() {
+        VirtualCluster cluster = new VirtualCluster(1, NO_SNAPSHOTS);
+        cluster.member(1).reportsLoss = false;
+        cluster.member(1).loses = packet -> packet.items().stream()
+                .anyMatch(item ->
+                        item instanceof Packet.Raft raft && raft.message().type() == MessageType.READ_INDEX_RESPONSE);
+        List<Outcome> outcomes = new ArrayList<>();
+
+        cluster.member(2).host.read(0, new byte[0], outcomes::add);
+        cluster.pass(3 * TIMEOUT);
+
+        assertThat(outcomes).extracting(Outcome::kind).containsExactly(Outcome.Kind.REFUSED);
+    }
+
     /** Returns a cluster whose member 3 needs ten seconds for each group. */
     private static VirtualCluster lagging(int groups) {
         VirtualCluster cluster = new VirtualCluster(groups, new Host.Limits(1, 100, 1000));
