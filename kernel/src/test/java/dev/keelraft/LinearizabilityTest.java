@@ -70,6 +70,20 @@ class LinearizabilityTest {
                 .isFalse();
     }
 
+    /** A search that tries each subset of the reads never ends. */
+    @Test
+    void many_concurrent_reads_get_a_verdict() {
+        List<Operation> history = new ArrayList<>(List.of(swap(1, 7, 0, 1, 1000)));
+        for (int client = 2; client < 200; client++) {
+            history.add(get(client, client % 2 * 7, client, 1000));
+        }
+        assertThat(Linearizability.violation(history)).isEmpty();
+
+        Operation stale = get(1, 0, 1001, 1002);
+        history.add(stale);
+        assertThat(Linearizability.violation(history).orElseThrow()).endsWith(stale);
+    }
+
     @Test
     void registers_are_independent() {
         Operation other = new Operation(1, 1, true, 9, 0, 1, 2);

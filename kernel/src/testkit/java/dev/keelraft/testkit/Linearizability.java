@@ -20,6 +20,9 @@ import java.util.TreeMap;
  * The candidates for the next operation are those that were called before any other remaining operation returned. A
  * state is the set of operations done so far and the value; no state is searched twice. Registers are independent, so
  * each is checked separately.
+ *
+ * <p>A candidate that reads the current value is taken at once, and no other order is tried: it changes nothing, so a later place
+ * cannot be better. Only concurrent writes can make the search take exponential time.
  */
 public final class Linearizability {
     private final List<Operation> operations;
@@ -111,8 +114,8 @@ public final class Linearizability {
                 continue;
             }
             step.chosen = candidate;
-            step.next = candidate + 1;
             Operation operation = operations.get(candidate);
+            step.next = operation.write() ? candidate + 1 : operations.size();
             long value = operation.write() ? operation.value() : step.value;
             taken.set(candidate);
             int first = taken.nextClearBit(0);
@@ -127,21 +130,25 @@ public final class Linearizability {
     }
 
     /*
-     * An operation cannot come before one that returned before its call. The operations are sorted by call, so the
-     * search ends there.
+     * Returns a read if there is one, or else the next write, or -1. An operation cannot come before one that returned
+     * before its call. The operations are sorted by call, so the search ends there.
      */
     private int candidate(Step step) {
         long earliestReturn = Operation.NEVER;
+        int write = -1;
         for (int i = taken.nextClearBit(0); i < operations.size(); i = taken.nextClearBit(i + 1)) {
             Operation operation = operations.get(i);
             if (operation.invoked() > earliestReturn) {
-                return -1;
+                break;
             }
             earliestReturn = Math.min(earliestReturn, operation.returned());
             if (i >= step.next && (operation.result() == Operation.UNKNOWN || operation.result() == step.value)) {
-                return i;
+                if (!operation.write()) {
+                    return i;
+                }
+                write = write < 0 ? i : write;
             }
         }
-        return -1;
+        return write;
     }
 }
