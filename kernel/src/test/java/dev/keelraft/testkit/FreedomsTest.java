@@ -46,6 +46,12 @@ class FreedomsTest {
                 .forEach(seed -> Simulation.run(lostCommits(seed, false), seed).check());
     }
 
+    @Test
+    void a_second_power_loss_does_not_bring_a_lost_commit_index_back() {
+        long seed = 19_668_614_472_918L;
+        Simulation.run(lostCommits(seed, false), seed).check();
+    }
+
     /** Such a log ignores {@code mustSync}, so its group may wait permanently for a removed voter. */
     @Test
     @Sampled

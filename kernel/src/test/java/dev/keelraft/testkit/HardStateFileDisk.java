@@ -9,7 +9,7 @@ import java.util.stream.LongStream;
 
 /** A log whose hard state has its own file. No batch is torn, but a sync of entries does not cover that file. */
 final class HardStateFileDisk implements LaggingCommitDisk {
-    private final SimulatedDisk disk;
+    private SimulatedDisk disk;
 
     /** If true, only a new term, a vote or a snapshot syncs the file; otherwise each hard state with {@code mustSync}. */
     private final boolean syncsRarely;
@@ -36,7 +36,8 @@ final class HardStateFileDisk implements LaggingCommitDisk {
         MemoryLogs.limitCommit((MemoryStorage) log.storage(), writtenCommit);
         writtenCommit = log.storage().hardState().commit();
         syncedCommit = writtenCommit;
-        return new Log(log);
+        disk = disk.copy(); // This makes the loss durable: the next power loss must not bring the old index back.
+        return new Log(disk.open());
     }
 
     private void countLoss(Storage log) {
