@@ -40,6 +40,12 @@ class FreedomsTest {
     }
 
     @Test
+    void new_voters_may_catch_up_slowly() {
+        long seed = 19_668_689_473_141L;
+        Simulation.run(freeHosts(seed), seed).check();
+    }
+
+    @Test
     @Sampled
     void a_log_may_lose_commit_indexes_while_the_members_change() {
         Seeds.of(10, 150)
