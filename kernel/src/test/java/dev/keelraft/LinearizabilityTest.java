@@ -75,7 +75,7 @@ class LinearizabilityTest {
     void many_concurrent_reads_get_a_verdict() {
         List<Operation> history = new ArrayList<>(List.of(swap(1, 7, 0, 1, 1000)));
         for (int client = 2; client < 200; client++) {
-            history.add(get(client, client % 2 * 7, client, 1000));
+            history.add(get(client, client % 2 * 7L, client, 1000));
         }
         assertThat(Linearizability.violation(history)).isEmpty();
 
