@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntFunction;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -45,19 +46,15 @@ final class Client {
     }
 
     void create(int firstGroup, int endGroup) {
-        List<Request> requests = IntStream.range(firstGroup, endGroup)
-                .mapToObj(group -> new Request(group, "create " + group, "ok created"))
-                .toList();
-        IntStream.rangeClosed(1, addresses.size()).forEach(member -> complete(requests, group -> member));
+        IntFunction<Request> create = group -> new Request(group, "create " + group, "ok created");
+        IntStream.rangeClosed(1, addresses.size())
+                .forEach(member -> complete(IntStream.range(firstGroup, endGroup), create, group -> member));
     }
 
     /** Adds the next number to each of these groups. An acknowledged number is never sent again. */
     void write(IntStream groups, String note) {
-        complete(
-                groups.mapToObj(group -> new Request(
-                                group, "add " + group + " " + written.getAndIncrement(group) + " " + note, "ok added"))
-                        .toList(),
-                this::leader);
+        IntFunction<String> line = group -> "add " + group + " " + written.getAndIncrement(group) + " " + note;
+        complete(groups, group -> new Request(group, line.apply(group), "ok added"), this::leader);
     }
 
     int leader(int group) {
@@ -66,18 +63,15 @@ final class Client {
 
     /** Reads each group at one member, while no write runs. Returns the number of writes, or throws if one is missing. */
     long check(int member) {
-        complete(
-                IntStream.range(0, written.length())
-                        .mapToObj(group -> new Request(
-                                group, "read " + group, "ok all below " + written.get(group) + ", and 0 more"))
-                        .toList(),
-                group -> member);
+        IntFunction<Request> read =
+                group -> new Request(group, "read " + group, "ok all below " + written.get(group) + ", and 0 more");
+        complete(IntStream.range(0, written.length()), read, group -> member);
         return IntStream.range(0, written.length()).mapToLong(written::get).sum();
     }
 
-    private void complete(List<Request> requests, IntUnaryOperator memberOf) {
+    private void complete(IntStream groups, IntFunction<Request> requestOf, IntUnaryOperator memberOf) {
         long start = System.nanoTime();
-        for (List<Request> open = requests; !open.isEmpty(); ) {
+        for (List<Request> open = groups.mapToObj(requestOf).toList(); !open.isEmpty(); ) {
             Map<Request, String> failed = new LinkedHashMap<>();
             open.stream()
                     .collect(Collectors.groupingBy(request -> memberOf.applyAsInt(request.group())))
@@ -116,12 +110,9 @@ final class Client {
 
     /** Returns an answer for each line. */
     List<String> post(int member, List<String> lines) {
+        byte[] body = String.join("\n", lines).getBytes(UTF_8);
         try {
-            Endpoint.Answer answer = Links.call(
-                    founders(addresses),
-                    "POST",
-                    addresses.get(member - 1) + "/",
-                    String.join("\n", lines).getBytes(UTF_8));
+            Endpoint.Answer answer = Links.call(founders(addresses), "POST", addresses.get(member - 1) + "/", body);
             String text = new String(answer.body(), UTF_8);
             return answer.status() == HTTP_OK
                     ? text.lines().toList()

@@ -62,13 +62,10 @@ final class Compactor {
         long safeIndex = Math.min(group.node.safeCompactIndex(), snapshot.index());
         long index = group.bytesAfter(safeIndex) > KEPT_BYTES + 2 * group.snapshotBytes ? snapshot.index() : safeIndex;
         host.log.announce(() -> host.environment.saves(group.id, snapshot, index));
-        host.log.add(
-                () -> host.wal.compact(group.id, snapshot, stored.prepared(), index),
-                true,
-                stored.state().length,
-                () -> {
-                    group.call(node -> group.storage.catchUp()); // Until then the log keeps the segments.
-                    host.files.close(stored);
-                });
+        Runnable compact = () -> host.wal.compact(group.id, snapshot, stored.prepared(), index);
+        host.log.add(compact, true, stored.state().length, () -> {
+            group.call(node -> group.storage.catchUp()); // Until then the log keeps the segments.
+            host.files.close(stored);
+        });
     }
 }

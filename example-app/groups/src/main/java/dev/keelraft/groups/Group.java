@@ -78,7 +78,6 @@ final class Group {
 
     /** Steps a snapshot whose file is durable. Takes the Ready at once, so that its snapshot belongs to this file. */
     void install(Message message, SnapshotFiles.Stored file) {
-        Runnable close = () -> host.files.close(file);
         if (!isRemoved) {
             host.quiescence.wake(this);
             call(raft -> raft.step(message));
@@ -87,13 +86,11 @@ final class Group {
                 handle(ready, () -> host.wal.append(id, ready), () -> {});
             } else {
                 snapshotIndex = ready.snapshot().index();
-                handle(
-                        ready,
-                        () -> host.wal.append(id, ready, file.prepared()),
-                        () -> restore(ready.snapshot(), file.state()));
+                Runnable append = () -> host.wal.append(id, ready, file.prepared());
+                handle(ready, append, () -> restore(ready.snapshot(), file.state()));
             }
         }
-        host.log.add(() -> {}, false, file.state().length, close);
+        host.log.add(() -> {}, false, file.state().length, () -> host.files.close(file));
     }
 
     private void handle(Ready ready, Runnable append, Runnable install) {
@@ -101,16 +98,13 @@ final class Group {
             List<Ready> queued = new ArrayList<>(List.of(ready));
             lastQueued = queued;
             host.log.announce(() -> host.environment.appends(id, ready));
-            host.log.add(
-                    append,
-                    ready.mustSync(),
-                    Entry.payloadBytes(ready.entries()),
-                    () -> call(raft -> {
-                        storage.catchUp();
-                        install.run();
-                        queued.forEach(this::persisted);
-                        queued.clear();
-                    }));
+            Consumer<RawNode> whenWritten = raft -> {
+                storage.catchUp();
+                install.run();
+                queued.forEach(this::persisted);
+                queued.clear();
+            };
+            host.log.add(append, ready.mustSync(), Entry.payloadBytes(ready.entries()), () -> call(whenWritten));
         } else if (!lastQueued.isEmpty()) {
             lastQueued.add(ready); // With a write of its own it would make the next one wait too, without end.
             host.log.add(() -> {}, false, 0, () -> {}); // counts towards the bound of the queue

@@ -169,10 +169,8 @@ final class Host {
 
     private void admit(Consumer<Outcome> reply, Consumer<Consumer<Outcome>> request) {
         if (log.isStuck()) {
-            reply.accept(Outcome.refused(
-                    log.isFull()
-                            ? "the disk is full: ask another member"
-                            : "the disk is too slow: ask another member"));
+            String problem = log.isFull() ? "full" : "too slow";
+            reply.accept(Outcome.refused("the disk is " + problem + ": ask another member"));
         } else if (openRequests >= MAX_REQUESTS) {
             reply.accept(Outcome.refused("overloaded: " + MAX_REQUESTS + " requests are waiting"));
         } else {

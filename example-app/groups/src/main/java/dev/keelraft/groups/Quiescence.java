@@ -116,10 +116,11 @@ final class Quiescence {
 
     /** Lets a follower agree, as soon as it has stored and applied all that its leader has. One that lags or reads refuses. */
     void afterReadys(Group group) {
-        if (isAboutToAgree(group) && rest(group)) {
+        boolean agrees = isAboutToAgree(group);
+        if (agrees && rest(group)) {
             asked.remove(group);
             host.outbox.add(group.leader, positionOf(group));
-        } else if (!isAboutToAgree(group) && asked.remove(group) != null && !group.leads()) {
+        } else if (!agrees && asked.remove(group) != null && !group.leads()) {
             host.outbox.add(group.leader, new Packet.Wake(group.id));
         }
     }
