@@ -67,7 +67,7 @@ final class IdleScenarios {
         follower.start();
         BooleanSupplier hasCaughtUp =
                 () -> cluster.safetyChecker().progress(follower).applied() >= index;
-        cluster.queue().runFor(limitMillis(), setup.tickMillis(), hasCaughtUp);
+        newDeadline().await(setup.tickMillis(), hasCaughtUp);
         String returned = "node " + follower.id() + " has returned to an idle group, and ";
         if (!hasCaughtUp.getAsBoolean()) {
             throw new Violation(
@@ -111,8 +111,9 @@ final class IdleScenarios {
     /** Asks all members, because a host may leave a group quiescent until a client needs it. */
     private void awaitWrite(String fault) {
         long before = commands;
-        for (long end = cluster.queue().now() + limitMillis(); lastAnswered <= before; ) {
-            if (cluster.queue().now() >= end) {
+        Deadline deadline = newDeadline();
+        while (lastAnswered <= before) {
+            if (deadline.isOver()) {
                 throw new Violation(
                         Rule.LIVENESS,
                         fault + " while the group was idle, and no command is committed since: " + cluster.states(),
@@ -120,6 +121,7 @@ final class IdleScenarios {
             }
             voters().forEach(this::write);
             cluster.queue().runFor(setup.timeoutMillis() / 2, 1, () -> lastAnswered > before);
+            deadline.observe();
         }
     }
 
@@ -137,8 +139,8 @@ final class IdleScenarios {
         }));
     }
 
-    private long limitMillis() {
-        return (long) PROGRESS_TIMEOUTS * setup.timeoutMillis() + setup.snapshotWaitMillis();
+    private Deadline newDeadline() {
+        return new Deadline(cluster, (long) PROGRESS_TIMEOUTS * setup.timeoutMillis());
     }
 
     private void idle() {

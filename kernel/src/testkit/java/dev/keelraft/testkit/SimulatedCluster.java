@@ -19,7 +19,7 @@ final class SimulatedCluster {
     /** The time limit of a healed group to elect a leader and to commit, in election timeouts. */
     private static final int RECOVERY_TIMEOUTS = 10;
 
-    /** The time limit for all members to catch up and all open work to finish, in election timeouts. */
+    /** The {@link Deadline} for all members to catch up and all open work to finish, in election timeouts. */
     private static final int SETTLING_TIMEOUTS = 60;
 
     private final SimulationOptions options;
@@ -301,8 +301,8 @@ final class SimulatedCluster {
                 || setup.mayHavePriorities()
                 || members.size() > safetyChecker.newestConfiguration().voters().size();
         long patience = disturbed ? 6 : 1;
-        queue.runFor(
-                patience * RECOVERY_TIMEOUTS * timeout + options.thinkMillis() + setup.snapshotWaitMillis(),
+        Deadline deadline = new Deadline(this, patience * RECOVERY_TIMEOUTS * timeout + options.thinkMillis());
+        deadline.await(
                 setup.tickMillis(),
                 () -> leader().isPresent()
                         && (setup.clients() == 0 || clients.completed() > before)
@@ -333,8 +333,10 @@ final class SimulatedCluster {
 
     private void settle(long timeout) {
         String left = "";
-        for (long end = queue.now() + SETTLING_TIMEOUTS * timeout + setup.snapshotWaitMillis(); queue.now() < end; ) {
+        Deadline deadline = new Deadline(this, SETTLING_TIMEOUTS * timeout);
+        while (!deadline.isOver()) {
             queue.runUntil(queue.now() + timeout);
+            deadline.observe();
             operator.finish();
             left = unsettled();
             if (left.isEmpty()) {
