@@ -3,12 +3,17 @@ package dev.keelraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.keelraft.MemoryStorage;
+import dev.keelraft.RaftConfig;
+import dev.keelraft.RawNode;
+import dev.keelraft.Ready;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.model.Snapshot;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** The checkers accept correct behaviour that few runs reach. A seed would lose it with the next change of the kernel. */
@@ -35,6 +40,65 @@ class RareRunsTest {
         cluster.leaderChecker().hears(first, answer(2, 5));
         pass(1_500);
         sendSnapshot();
+    }
+
+    @Test
+    void the_wait_for_a_snapshot_may_begin_before_the_overdue_ticks() {
+        sendSnapshot();
+        pauseUntilTicksAreOverdue();
+        assertThatThrownBy(this::sendSnapshot).hasMessageContaining("is not installed yet");
+
+        cluster.snapshotChecker().answersAfterSilence(first, 2);
+        sendSnapshot();
+    }
+
+    @Test
+    void each_overdue_tick_allows_an_empty_append() {
+        Ready probe = readyWithProbe();
+        long ticks = pauseUntilTicksAreOverdue();
+        Runnable probeAtEachTick = () ->
+                LongStream.range(0, ticks).forEach(tick -> first.flowChecker().taken(probe));
+
+        probeAtEachTick.run();
+        assertThatThrownBy(probeAtEachTick::run).hasMessageContaining("empty appends");
+    }
+
+    /** Returns the number of overdue ticks. After some pauses, the simulator drops them. */
+    private long pauseUntilTicksAreOverdue() {
+        long before;
+        do {
+            before = first.ticks();
+            first.pause(1_500);
+            pass(1_500);
+        } while (first.ticks() - before <= first.electionTicks());
+        return first.ticks() - before;
+    }
+
+    private static Ready readyWithProbe() {
+        MemoryStorage storage = new MemoryStorage();
+        RaftConfig config = RaftConfig.builder(1, new Dice(1)).preVote(false).build();
+        RawNode node = RawNode.bootstrap(config, storage, List.of(1L, 2L));
+        node.limitInflightBytes(2, 0);
+        drain(node, storage);
+        node.campaign();
+        drain(node, storage);
+        long term = storage.hardState().term();
+        node.step(new Message(MessageType.VOTE_RESPONSE, 2, 1, term, Body.VoteResponse.GRANTED));
+        drain(node, storage);
+        node.tick();
+        node.step(answer(2, term));
+        return node.ready();
+    }
+
+    private static void drain(RawNode node, MemoryStorage storage) {
+        while (node.hasReady()) {
+            Ready ready = node.ready();
+            storage.append(ready.snapshot(), ready.hardState(), ready.entries());
+            ready.committedEntries().stream()
+                    .filter(entry -> entry.type().isConfChange())
+                    .forEach(node::applyConfChange);
+            node.advance(ready);
+        }
     }
 
     private static SimulatedCluster isolatedMembers() {
