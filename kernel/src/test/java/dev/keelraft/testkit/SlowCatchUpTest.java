@@ -33,10 +33,26 @@ class SlowCatchUpTest {
 
     @Test
     void a_restarted_member_may_apply_its_log_slowly() {
-        SimulationOptions options = OPTIONS.withHosts(site -> new PipelinedHost(withoutSnapshots(site)))
+        SimulationOptions options = OPTIONS.withHosts(
+                        site -> new PipelinedHost(answering(withoutSnapshots(site), "applyMillis", 50L)))
                 .withConfig(config -> config.asyncStorageWrites(true).maxCommittedBytes(1));
         Simulation.run(options, 1, Schedule.parse("199000:POWER_LOSS_OF_ALL:0:0:0:500"))
                 .check();
+    }
+
+    /** The next leader commits nothing until the follower has all entries of the old term. */
+    @Test
+    void a_member_may_lack_many_entries_that_are_not_committed() {
+        SimulationOptions options = OPTIONS.withMembers(2)
+                .withConfig(config -> config.asyncStorageWrites(false)
+                        .leaseReads(false)
+                        .checkQuorum(false)
+                        .maxUncommittedBytes(1 << 30)
+                        .maxInflightMessages(1)
+                        .maxMessageBytes(1))
+                .withMillis(600_000);
+        Schedule schedule = Schedule.parse("5000:ISOLATION:1:0:0:595000,599000:POWER_LOSS_OF_ALL:0:0:0:500");
+        Simulation.run(options, 1, schedule).check();
     }
 
     @Test
@@ -54,12 +70,14 @@ class SlowCatchUpTest {
     }
 
     private static Site withoutSnapshots(Site site) {
+        return answering(site, "snapshotEntries", Integer.MAX_VALUE);
+    }
+
+    private static Site answering(Site site, String name, Object answer) {
         return (Site) Proxy.newProxyInstance(
                 Site.class.getClassLoader(), new Class<?>[] {Site.class}, (proxy, method, args) -> {
                     try {
-                        return method.getName().equals("snapshotEntries")
-                                ? Integer.MAX_VALUE
-                                : method.invoke(site, args);
+                        return method.getName().equals(name) ? answer : method.invoke(site, args);
                     } catch (InvocationTargetException e) {
                         throw Objects.requireNonNull(e.getCause());
                     }
