@@ -2,9 +2,13 @@ package dev.keelraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.model.Message;
+import dev.keelraft.model.MessageType;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.Objects;
+import java.util.Set;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -67,6 +71,33 @@ class SlowCatchUpTest {
 
         assertThat(cluster.safetyChecker().decidedIndex()).isGreaterThan(decided + 50);
         assertThat(cluster.queue().now()).isBetween(15_000L, 16_000L);
+    }
+
+    /** Without faults, only the last scenarios of a run need a snapshot. */
+    @Test
+    void a_member_that_drops_each_snapshot_is_reported() {
+        SimulationOptions options = SimulationOptions.defaults()
+                .withMembers(3)
+                .withClients(1)
+                .withMillis(2_000)
+                .withKinds(Set.of(Fault.Kind.ISOLATION))
+                .withHostChoices(HostChoices.CAREFUL)
+                .withConfig(config -> config.asyncStorageWrites(false))
+                .withHosts(site -> droppingSnapshots(new SerialHost(site)));
+        assertThat(LongStream.rangeClosed(1, 5)
+                        .mapToObj(seed ->
+                                Simulation.run(options, seed, Schedule.NONE).toString()))
+                .anyMatch(report -> report.contains("a member that fell behind under load does not reach"));
+    }
+
+    private static Host droppingSnapshots(Host host) {
+        return (Host) Proxy.newProxyInstance(
+                Host.class.getClassLoader(), new Class<?>[] {Host.class}, (proxy, method, args) -> {
+                    boolean isSnapshot = args != null
+                            && args[0] instanceof Message message
+                            && message.type() == MessageType.INSTALL_SNAPSHOT;
+                    return isSnapshot ? null : method.invoke(host, args);
+                });
     }
 
     private static Site withoutSnapshots(Site site) {

@@ -56,8 +56,8 @@ final class Omissions {
     /** Returns what the host has omitted, with its duty. */
     Optional<String> describe() {
         if (observedAt - confirmedAt > CONFIRM_TIMEOUT_MILLIS) {
-            return Optional.of(
-                    "has had a Ready out for " + (observedAt - confirmedAt) + " ms. " + Duty.CONFIRM_READYS.text());
+            return Optional.of("has had at least one Ready out at each moment of the last " + (observedAt - confirmedAt)
+                    + " ms. " + Duty.CONFIRM_READYS.text());
         }
         for (Map.Entry<MessageType, Count> each : counts.entrySet()) {
             Count count = each.getValue();
