@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Real processes and real faults: a few seconds in each build, ten minutes with {@code -Pchaos}. The system properties {@code
+ * Real processes and real faults: a few seconds by default. The system properties {@code
  * keel.chaos.seconds} and {@code keel.chaos.seed} choose the run.
  */
 @LongRun
