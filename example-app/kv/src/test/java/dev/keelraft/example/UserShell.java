@@ -3,6 +3,7 @@ package dev.keelraft.example;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.host.tcp.FreePorts;
+import dev.keelraft.testsupport.Checkout;
 import dev.keelraft.testsupport.Needs;
 import java.io.File;
 import java.io.IOException;

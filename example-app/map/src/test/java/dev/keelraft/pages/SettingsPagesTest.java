@@ -1,9 +1,10 @@
-package dev.keelraft.example;
+package dev.keelraft.pages;
 
 import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.RaftConfig;
+import dev.keelraft.testsupport.Checkout;
 import dev.keelraft.wal.WalOptions;
 import java.io.IOException;
 import java.lang.reflect.Method;

@@ -1,7 +1,8 @@
-package dev.keelraft.example;
+package dev.keelraft.pages;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.testsupport.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +26,7 @@ class ReadmeChartTest {
     @Test
     void the_chart_has_each_ratio_for_default_options() throws IOException {
         String drawn = draw();
-        Path copy = Files.writeString(Checkout.ROOT.resolve("example-app/kv/target/comparison.svg"), drawn);
+        Path copy = Files.writeString(Checkout.ROOT.resolve("example-app/map/target/comparison.svg"), drawn);
         Path chart = Checkout.ROOT.resolve("kernel/docs/comparison.svg");
         assertThat(Checkout.read(chart))
                 .withFailMessage("the figures have changed: copy %s to %s, and update README.md", copy, chart)

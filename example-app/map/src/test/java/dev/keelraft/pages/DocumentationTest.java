@@ -1,6 +1,6 @@
-package dev.keelraft.example;
+package dev.keelraft.pages;
 
-import static dev.keelraft.example.Checkout.ROOT;
+import static dev.keelraft.testsupport.Checkout.ROOT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 

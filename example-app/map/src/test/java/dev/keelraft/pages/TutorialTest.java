@@ -1,0 +1,24 @@
+package dev.keelraft.pages;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.keelraft.testsupport.Checkout;
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+
+/** Compares the kernel's tutorial with its project. {@code .ci/run bundle} follows the page. */
+class TutorialTest {
+    @Test
+    void the_readme_quotes_the_property_of_the_kernels_tutorial() throws IOException {
+        String source = Checkout.read(Checkout.ROOT.resolve("kernel/tutorial/src/test/java/tickets/TicketsTest.java"));
+        assertThat(Checkout.blocksOf("README.md"))
+                .filteredOn(block -> block.content().contains("@Property"))
+                .isNotEmpty()
+                .allSatisfy(block -> assertThat(source).containsIgnoringWhitespaces(block.content()));
+    }
+
+    @Test
+    void the_page_shows_each_file_of_the_project() throws IOException {
+        Checkout.assertTutorialShowsItsProject("kernel");
+    }
+}
