@@ -3,6 +3,7 @@ package dev.keelraft.mutants;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.testkit.Violation.Rule;
+import dev.keelraft.testsupport.Checkout;
 import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -89,7 +90,7 @@ class HostDutyTest {
     @ParameterizedTest(name = "{0}")
     @MethodSource("duties")
     void a_host_that_neglects_a_duty_breaks_a_rule(Duty duty) throws IOException, ReflectiveOperationException {
-        Path root = MutantCatalog.root();
+        Path root = Checkout.ROOT;
         Mutant mutant = MutantCatalog.read(root).stream()
                 .filter(one -> one.number() == duty.fault())
                 .findFirst()
@@ -144,7 +145,7 @@ class HostDutyTest {
 
     /** Returns the text of a file, without the stars and line breaks of comments. */
     private static String page(String name) throws IOException {
-        Path file = MutantCatalog.root().resolve("kernel").resolve(name);
+        Path file = Checkout.ROOT.resolve("kernel").resolve(name);
         return Files.readString(file).replaceAll("\\R\\s*\\* ?", " ").replaceAll("\\s+", " ");
     }
 }

@@ -1,18 +1,23 @@
 package dev.keelraft.mutants;
 
+import dev.keelraft.testsupport.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Reads the files of {@code kernel/src/mutants}; the README there explains the format. */
+/** Reads and checks the files of planted faults. The README in {@code kernel/src/mutants} explains the format. */
 final class MutantCatalog {
-    private static final Path HERE = Path.of("kernel", "src", "mutants");
+    private static final Path CORE = Path.of("kernel", "src", "mutants");
+    private static final Path HOST_AND_SERVERS = Path.of("example-app", "src", "mutants");
 
     private final List<Mutant> mutants = new ArrayList<>();
 
@@ -28,29 +33,71 @@ final class MutantCatalog {
 
     private MutantCatalog() {}
 
-    /** Returns the root of the repository that contains the current directory. */
-    static Path root() {
-        for (Path at = Path.of("").toAbsolutePath(); at != null; at = at.getParent()) {
-            if (Files.isDirectory(at.resolve(HERE))) {
-                return at;
+    /** Checks that all planted faults fit the sources, also those of keel-host and the servers. */
+    public static void main(String[] args) throws IOException {
+        List<String> problems = problems(Checkout.ROOT, readAll(Checkout.ROOT));
+        problems.forEach(System.err::println);
+        System.exit(problems.isEmpty() ? 0 : 1);
+    }
+
+    /** Returns what keeps these mutants from being planted or tested. */
+    static List<String> problems(Path root, List<Mutant> mutants) throws IOException {
+        List<String> problems = new ArrayList<>();
+        Map<String, Set<String>> filesOfModules = new HashMap<>();
+        for (Mutant mutant : mutants) {
+            try {
+                mutant.patched(root);
+            } catch (IllegalArgumentException | IOException e) {
+                problems.add(e.toString());
+            }
+            if (mutant.edits().stream().map(Edit::module).distinct().count() > 1) {
+                problems.add("mutant " + mutant + " changes several modules");
+            }
+            if (mutant.isForSimulation() && !mutant.module().equals("kernel")) {
+                problems.add("mutant " + mutant + " names the simulation, which runs only the kernel's mutants");
+            }
+            if (!filesOfModules.containsKey(mutant.module())) {
+                filesOfModules.put(mutant.module(), fileNames(root.resolve(mutant.module() + "/src")));
+            }
+            for (String test : mutant.tests()) {
+                if (!filesOfModules.get(mutant.module()).contains(test + ".java")) {
+                    problems.add("mutant " + mutant + " names the test " + test + ", which its module lacks");
+                }
             }
         }
-        throw new IllegalStateException(
-                "the current directory is not in the repository: " + Path.of("").toAbsolutePath());
+        return problems;
+    }
+
+    private static Set<String> fileNames(Path folder) throws IOException {
+        try (Stream<Path> files = Files.walk(folder)) {
+            return files.map(file -> String.valueOf(file.getFileName())).collect(Collectors.toSet());
+        }
     }
 
     /**
-     * Returns all mutants, ordered by number.
+     * Returns the mutants of the core, ordered by number.
      *
      * @throws IllegalArgumentException if a file is invalid
      */
     static List<Mutant> read(Path root) throws IOException {
+        return readFolders(List.of(root.resolve(CORE)));
+    }
+
+    /** Returns the mutants of the core and, if the checkout has them, those of keel-host and the servers. */
+    static List<Mutant> readAll(Path root) throws IOException {
+        return readFolders(Stream.of(CORE, HOST_AND_SERVERS)
+                .map(root::resolve)
+                .filter(Files::isDirectory)
+                .toList());
+    }
+
+    private static List<Mutant> readFolders(List<Path> folders) throws IOException {
         List<Mutant> all = new ArrayList<>();
-        List<Path> files;
-        try (Stream<Path> listed = Files.list(root.resolve(HERE))) {
-            files = listed.filter(path -> path.toString().endsWith(".txt"))
-                    .sorted()
-                    .toList();
+        List<Path> files = new ArrayList<>();
+        for (Path folder : folders) {
+            try (Stream<Path> listed = Files.list(folder)) {
+                listed.filter(path -> path.toString().endsWith(".txt")).sorted().forEach(files::add);
+            }
         }
         for (Path path : files) {
             all.addAll(read(path.getFileName().toString(), Files.readAllLines(path)));

@@ -3,18 +3,16 @@ package dev.keelraft.mutants;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.keelraft.testsupport.Checkout;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import net.jqwik.api.Example;
 
-/** Tests that each planted fault still fits the sources. {@link MutantsMain} tests whether the faults are found. */
+/** Tests that each planted fault of the core still fits the sources. {@link MutantsMain} tests whether the faults are found. */
 class MutantCatalogTest {
-    private final Path root = MutantCatalog.root();
+    private final Path root = Checkout.ROOT;
     private final List<Mutant> mutants;
 
     MutantCatalogTest() throws IOException {
@@ -22,16 +20,32 @@ class MutantCatalogTest {
     }
 
     @Example
-    void every_mutants_original_text_is_there_once_and_is_changed() throws IOException {
-        List<String> broken = new ArrayList<>();
-        for (Mutant mutant : mutants) {
-            try {
-                mutant.patched(root);
-            } catch (IllegalArgumentException | IOException e) {
-                broken.add(e.toString());
-            }
-        }
-        assertThat(broken).isEmpty();
+    void every_mutant_fits_the_sources_and_names_tests_that_exist() throws IOException {
+        assertThat(MutantCatalog.problems(root, mutants)).isEmpty();
+    }
+
+    @Example
+    void each_reason_why_a_mutant_does_not_fit_is_found() throws IOException {
+        List<Mutant> wrong = MutantCatalog.read("a.txt", """
+                mutant 1: all is wrong
+                breaks: DU
+                caught by: simulation, GoneTest
+                file: wal/src/main/java/module-info.java
+                -gone();
+                +other();
+                file: kernel/src/main/java/module-info.java
+                -gone();
+                +other();
+                """.lines().toList());
+
+        assertThat(String.join("\n", MutantCatalog.problems(root, wrong)))
+                .contains("0 times", "several modules", "names the simulation", "GoneTest");
+    }
+
+    @Example
+    void the_core_has_no_mutant_of_keel_host_or_a_server() {
+        assertThat(mutants)
+                .allMatch(mutant -> mutant.module().matches("kernel|wal(/testkit)?|example-app/(map|loop|groups)"));
     }
 
     @Example
@@ -40,30 +54,6 @@ class MutantCatalogTest {
                 .extracting(Mutant::number)
                 .containsAll(IntStream.rangeClosed(1, 122).boxed().toList());
         assertThat(mutants).hasSizeGreaterThanOrEqualTo(180);
-    }
-
-    @Example
-    void every_mutant_changes_one_module_and_only_those_of_the_kernel_are_for_the_simulation() {
-        for (Mutant mutant : mutants) {
-            assertThat(mutant.edits().stream().map(Edit::module).distinct()).hasSize(1);
-            assertThat(mutant.isForSimulation() && !mutant.module().equals("kernel"))
-                    .as("%s", mutant)
-                    .isFalse();
-        }
-    }
-
-    @Example
-    void every_named_test_exists() throws IOException {
-        for (Mutant mutant : mutants) {
-            for (String test : mutant.tests()) {
-                try (Stream<Path> files =
-                        Files.walk(root.resolve(mutant.module()).resolve("src"))) {
-                    assertThat(files.anyMatch(path -> path.endsWith(test + ".java")))
-                            .as("%s of %s", test, mutant)
-                            .isTrue();
-                }
-            }
-        }
     }
 
     @Example

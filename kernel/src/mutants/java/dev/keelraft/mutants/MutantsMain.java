@@ -1,5 +1,6 @@
 package dev.keelraft.mutants;
 
+import dev.keelraft.testsupport.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,9 +27,9 @@ public final class MutantsMain {
 
     /** Runs the mutants that the system properties select. */
     public static void main(String[] args) throws Exception {
-        Path root = MutantCatalog.root();
+        Path root = Checkout.ROOT;
         String module = root.relativize(Path.of("").toAbsolutePath()).toString();
-        List<Mutant> chosen = chosen(MutantCatalog.read(root), module, System.getProperty("keel.mutants", ""));
+        List<Mutant> chosen = chosen(MutantCatalog.readAll(root), module, System.getProperty("keel.mutants", ""));
         MutantRunner runner = new MutantRunner(
                 root,
                 Integer.getInteger("keel.mutants.seconds", 60),

@@ -3,6 +3,7 @@ package dev.keelraft.mutants;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.search.Start;
+import dev.keelraft.testsupport.Checkout;
 import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -15,7 +16,7 @@ class SearchFindsTest {
     @ParameterizedTest(name = "{0}")
     @MethodSource("dev.keelraft.search.Starts#all")
     void each_start_finds_its_planted_fault(Start start) throws IOException, ReflectiveOperationException {
-        Path root = MutantCatalog.root();
+        Path root = Checkout.ROOT;
         Mutant mutant = MutantCatalog.read(root).stream()
                 .filter(one -> one.number() == start.fault())
                 .findFirst()
