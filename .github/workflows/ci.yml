@@ -19,7 +19,7 @@ jobs:
         # The argument of .ci/run. Without one, it runs the list for each change. The others run every night, and on request.
         stage: >-
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
-          && '[""]' || '["", "full", "soak", "mutants", "coverage"]') }}
+          && '[""]' || '["", "full", "soak", "busy", "mutants", "coverage"]') }}
     name: .ci/run ${{ matrix.stage }}
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ (matrix.stage == '' || matrix.stage == 'coverage') && 60 || 240 }}
@@ -49,6 +49,7 @@ jobs:
             **/target/fuzz/**/crash-*
             example-app/kv/target/**/*.log
             target/soak
+            target/busy
 
   other-systems:
     if: github.event_name == 'push' || github.event_name == 'pull_request'
