@@ -25,6 +25,9 @@ jobs:
     timeout-minutes: ${{ (matrix.stage == '' || matrix.stage == 'coverage') && 60 || 240 }}
     steps:
       - uses: actions/checkout@v6
+        with:
+          # Earlier releases are built from their commits.
+          fetch-depth: 0
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
