@@ -232,4 +232,48 @@ class AsyncStorageTest {
         assertThat(back.status().lastIndex()).isEqualTo(1);
         assertThat(back.hasReady()).isFalse();
     }
+
+    private Ready heartbeat(long commit) {
+        node.step(new Message(MessageType.HEARTBEAT, 2, 1, 2, new Body.Heartbeat(commit, new byte[0])));
+        return take();
+    }
+
+    @Test
+    void a_ready_with_nothing_to_store_or_to_send_afterwards_needs_no_call_and_allows_any() {
+        append(2, 2, 0, 0, entries(1, 2).get(0));
+        Ready first = take();
+        Ready skipped = heartbeat(0);
+        Ready confirmed = heartbeat(0);
+        append(2, 2, 1, 2);
+        Ready answer = take();
+        assertThat(List.of(first, skipped, confirmed, answer))
+                .extracting(Ready::needsPersist)
+                .containsExactly(true, false, false, true);
+
+        node.persisted(confirmed);
+        assertThat(node.readysOut()).isEqualTo(2);
+        assertThat(log().durableIndex()).isZero();
+        persist(first);
+        persist(answer);
+
+        assertThat(node.readysOut()).isZero();
+        heartbeat(0);
+        node.tick();
+        assertThat(node.status().diskStallTicks()).isZero();
+    }
+
+    @Test
+    void a_ready_with_only_entries_to_apply_is_out_until_they_are_applied() {
+        node.step(new Message(MessageType.APPEND, 2, 1, 2, new Body.Append(0, 0, 1, entries(1, 2))));
+        persist(take());
+        Ready toApply = take();
+        assertThat(toApply.needsPersist()).isFalse();
+        assertThat(node.readysOut()).isOne();
+        assertThat(node.rest()).isFalse();
+
+        node.applied(toApply);
+
+        assertThat(node.readysOut()).isZero();
+        assertThat(node.rest()).isTrue();
+    }
 }

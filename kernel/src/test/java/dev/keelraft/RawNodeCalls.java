@@ -53,6 +53,9 @@ final class RawNodeCalls {
             Map.entry("applyConfChange", node -> node.applyConfChange(CHANGE)),
             Map.entry("rejectConfChange", node -> node.rejectConfChange(CHANGE)),
             Map.entry("status", RawNode::status),
+            Map.entry("leader", RawNode::leader),
+            Map.entry("term", RawNode::term),
+            Map.entry("matchIndex", node -> node.matchIndex(2)),
             Map.entry("isRemoved", RawNode::isRemoved),
             Map.entry("readysOut", RawNode::readysOut)));
 

@@ -379,4 +379,25 @@ class RawNodeTest {
             return new Applied(index, THREE);
         }
     }
+
+    @Test
+    void the_cheap_answers_are_those_of_the_status() {
+        TestNode node = TestNode.of(1, 3);
+        assertThat(node.raw.leader()).isZero();
+        assertThat(node.raw.matchIndex(2)).isEmpty();
+
+        node.win().acknowledge(1, 2);
+
+        assertThat(node.raw.leader()).isOne();
+        assertThat(node.raw.term()).isEqualTo(node.term()).isPositive();
+        assertThat(node.raw.matchIndex(2)).hasValue(1);
+        assertThat(node.raw.matchIndex(3)).hasValue(0);
+        assertThat(node.raw.matchIndex(4)).isEmpty();
+
+        node.follow(3, 9);
+
+        assertThat(node.raw.leader()).isEqualTo(3);
+        assertThat(node.raw.term()).isEqualTo(9);
+        assertThat(node.raw.matchIndex(2)).isEmpty();
+    }
 }

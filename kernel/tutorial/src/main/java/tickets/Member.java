@@ -33,8 +33,10 @@ final class Member implements AsyncLoop.Application {
         WalIdentity identity = new WalIdentity(CLUSTER_ID, id);
         WalOptions options = WalOptions.defaults().onItsOwnThread();
         Wal wal = Wal.exists(data) ? Wal.open(data, identity, options) : Wal.create(data, identity, options);
-        RaftConfig config =
-                RaftConfig.builder(id, new Random()).asyncStorageWrites(true).build();
+        RaftConfig config = RaftConfig.builder(id, new Random())
+                .asyncStorageWrites(true)
+                .applyBeforeSync(true) // The state is on the heap.
+                .build();
         Executor disk = Executors.newFixedThreadPool(3);
         loop = new AsyncLoop(config, FOUNDERS, wal, this, thread, disk, ENTRIES_PER_SNAPSHOT);
     }

@@ -60,6 +60,10 @@ final class FreeHost extends HostLoop {
     private void handle(Ready ready) {
         taken(ready);
         counts.count(Freedom.SEVERAL_READYS_OUT, !toPersist.isEmpty());
+        if (isAsync && !ready.needsPersist() && dice.chance(700)) {
+            handleWithoutLog(ready);
+            return;
+        }
         toPersist.add(ready);
         Queue<Message> unsent = new ArrayDeque<>(ready.messages());
         if (!choices.sendsAfterSync() || dice.chance(300)) {
@@ -82,6 +86,16 @@ final class FreeHost extends HostLoop {
             }
             pump();
         });
+    }
+
+    private void handleWithoutLog(Ready ready) {
+        send(new ArrayDeque<>(ready.messages()), Freedom.SENT_BEFORE_WRITE);
+        noteReads(ready);
+        planApplying(ready);
+        if (!counts.count(Freedom.NOT_PERSISTED, dice.nextBoolean())) {
+            counts.count(Freedom.PERSISTED_OUT_OF_ORDER, !toPersist.isEmpty());
+            node.persisted(ready);
+        }
     }
 
     private void send(Queue<Message> unsent, Freedom moment) {
@@ -120,9 +134,11 @@ final class FreeHost extends HostLoop {
     private void planApplying(Ready ready) {
         List<Entry> entries = ready.committedEntries();
         if (!entries.isEmpty()) {
-            assertThat(entries.get(entries.size() - 1).index())
-                    .as("an entry that may be applied before the write of its Ready is durable")
-                    .isLessThanOrEqualTo(durableIndex);
+            boolean isEarly = entries.get(entries.size() - 1).index() > durableIndex;
+            assertThat(counts.count(Freedom.APPLIED_BEFORE_SYNC, isEarly)
+                            && !site.config().applyBeforeSync())
+                    .as("without applyBeforeSync, an entry may be applied before it is durable")
+                    .isFalse();
             toApply.add(ready);
             site.later(dice.chance(300) ? dice.between(0, longDelayMillis) : site.applyMillis(), this::applyOldest);
         } else if (counts.count(Freedom.APPLIED_WITHOUT_ENTRIES, dice.nextBoolean())) {

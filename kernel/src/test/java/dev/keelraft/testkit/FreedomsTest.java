@@ -103,6 +103,10 @@ class FreedomsTest {
                     .withHostChoices(KEEPS_NO_ENTRIES)
                     .withConfig(config -> config.asyncStorageWrites(true));
         }
+        if (seed % 3 == 1) {
+            options =
+                    options.withConfig(config -> config.asyncStorageWrites(true).applyBeforeSync(true));
+        }
         return options.withHostsOfRun(() -> {
             Dice dice = new Dice(seed);
             Map<Long, Integer> timeouts = new TreeMap<>();

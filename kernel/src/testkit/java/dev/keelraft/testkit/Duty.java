@@ -44,6 +44,9 @@ enum Duty {
     SAME_CHANGES("apply or reject each configuration change alike on all members"),
     JOIN("call bootstrap only on the first members, with the same voters, and join on later ones"),
     RESTART_WITH_STORED_MEMBERS("give restart the members that were stored with the state"),
+    STATE_ON_HEAP(
+            "With applyBeforeSync, a host",
+            "keep its state on the heap, and start from the snapshot in its log. Turn the setting off for a state on disk"),
     APPLY_COMMANDS(
             "give its state machine only the entries of the type NORMAL that have a payload, each with its index"),
     DETERMINISM(

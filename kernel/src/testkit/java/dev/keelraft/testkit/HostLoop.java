@@ -15,7 +15,6 @@ import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.EntryType;
 import dev.keelraft.model.Message;
-import dev.keelraft.model.RaftRole;
 import dev.keelraft.model.Snapshot;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -207,8 +206,7 @@ abstract class HostLoop implements Host {
     }
 
     private long ledTerm() {
-        Status status = node.status();
-        return status.softState().role() == RaftRole.LEADER ? status.hardState().term() : 0;
+        return node.leader() == site.config().id() ? node.term() : 0;
     }
 
     /** Sends the messages that need not wait for the disk. */

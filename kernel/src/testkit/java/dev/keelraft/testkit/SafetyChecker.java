@@ -432,18 +432,20 @@ final class SafetyChecker {
 
     /* The member that first shows a commit has counted it, under the configuration that it has applied. */
     private void checkQuorum(SimulatedMember member, Entry newest) {
-        Progress of = progress(member);
-        if (newest.index() <= founders
-                || cluster.disksWereExchanged()
-                || of.known().stream().anyMatch(members -> isOnQuorum(members, newest))
-                || configurations.holdsOfRecent(members -> isOnQuorum(members, newest))) {
-            return;
+        if (!mayCount(member, newest)) {
+            throw new Violation(
+                    Rule.COMMITTED_ON_A_QUORUM,
+                    "node " + member.id() + " has committed " + newest + ", which is not durable on a majority of "
+                            + progress(member).members,
+                    Duty.KEEP_WHAT_IS_DURABLE);
         }
-        throw new Violation(
-                Rule.COMMITTED_ON_A_QUORUM,
-                "node " + member.id() + " has committed " + newest + ", which is not durable on a majority of "
-                        + of.members,
-                Duty.KEEP_WHAT_IS_DURABLE);
+    }
+
+    private boolean mayCount(SimulatedMember member, Entry entry) {
+        return entry.index() <= founders
+                || cluster.disksWereExchanged()
+                || progress(member).known().stream().anyMatch(members -> isOnQuorum(members, entry))
+                || configurations.holdsOfRecent(members -> isOnQuorum(members, entry));
     }
 
     private boolean isOnQuorum(ConfState members, Entry entry) {
@@ -487,6 +489,13 @@ final class SafetyChecker {
                     member,
                     entry.index(),
                     member.expectedLog().written().hardState().term());
+            if (entry.index() == decided.size() + 1
+                    && leaderOf(entry.term()) == member.id()
+                    && mayCount(member, entry)) {
+                // With applyBeforeSync, a leader applies what only its followers have written.
+                decide(member, entry, entry.term());
+                cluster.coverage().count(Situation.APPLIED_BEFORE_OWN_WRITE);
+            }
             if (entry.index() > decided.size()) {
                 throw new Violation(
                         Rule.STATE_MACHINE_SAFETY,

@@ -185,6 +185,11 @@ final class SimulatedCluster {
                 setup.config(member, setup.choices().equalSeeds() ? new Dice(queue.now()) : random);
         setup.memberSettings().drawInto(builder, setup, new Dice(settingsSeed));
         options.configure().accept(builder);
+        if (!options.hasOwnHosts() && !options.hasOwnConfig()) {
+            // A user's host may keep its state on disk. This takes no random number, so the faults of a seed stay.
+            boolean isDrawn = (member.id() + member.startedAt() + setup.pipelined()) % 2 == 0;
+            builder.applyBeforeSync(isDrawn && builder.build().asyncStorageWrites());
+        }
         return builder.build();
     }
 

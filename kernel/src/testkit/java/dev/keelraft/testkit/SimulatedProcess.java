@@ -476,7 +476,20 @@ final class SimulatedProcess implements Site {
     @Override
     public void restored(Snapshot snapshot) {
         if (!isOver()) {
+            checkStateIsOnHeap(snapshot);
             cluster.safetyChecker().restored(member, snapshot);
+        }
+    }
+
+    /* This need not wait for the rare crash that leaves such a state ahead of its log. */
+    private void checkStateIsOnHeap(Snapshot restored) {
+        long stored = member.expectedLog().written().snapshot().index();
+        if (host == null && config.applyBeforeSync() && restored.index() > stored) {
+            throw new Violation(
+                    Rule.LOG_RECOVERY,
+                    "node " + member.id() + " starts with the state of index " + restored.index()
+                            + ", but the snapshot in its log has index " + stored,
+                    Duty.STATE_ON_HEAP);
         }
     }
 

@@ -19,6 +19,7 @@ public final class SimulationOptions implements Cloneable {
             () -> site -> site.config().asyncStorageWrites() ? new PipelinedHost(site) : new SerialHost(site);
     private SimulatedDisk.Factory disks = (member, dice) -> new MemoryDisk();
     private boolean hasOwnHosts;
+    private boolean hasOwnConfig;
     private Optional<Supplier<StateMachine>> machines = Optional.empty();
     private Optional<Supplier<Instance>> service = Optional.empty();
     private Consumer<RaftConfig.Builder> configure = builder -> {};
@@ -167,7 +168,10 @@ public final class SimulationOptions implements Cloneable {
 
     /** Changes the drawn settings of every node. */
     public SimulationOptions withConfig(Consumer<RaftConfig.Builder> change) {
-        return with(options -> options.configure = change);
+        return with(options -> {
+            options.configure = change;
+            options.hasOwnConfig = true;
+        });
     }
 
     /** Sets the choices of all hosts; by default each run draws them. */
@@ -247,6 +251,10 @@ public final class SimulationOptions implements Cloneable {
 
     Optional<Supplier<StateMachine>> machines() {
         return machines;
+    }
+
+    boolean hasOwnConfig() {
+        return hasOwnConfig;
     }
 
     Consumer<RaftConfig.Builder> configure() {

@@ -41,6 +41,10 @@ enum Situation {
     SNAPSHOT_WITHOUT_RECEIVER,
     /** A member got a snapshot while it had a committed configuration change to apply. */
     SNAPSHOT_OVER_UNAPPLIED_CHANGE,
+    /** A member got a snapshot that it needs, from the leader of an earlier term. */
+    SNAPSHOT_OF_EARLIER_TERM,
+    /** A leader applied an entry that it had not written yet. */
+    APPLIED_BEFORE_OWN_WRITE,
     /** A host got several ticks in one call. */
     TICKS_PASSED_AT_ONCE,
     /** A learner had the entry of its removal, and missed the commit. */

@@ -528,25 +528,29 @@ class HostTest {
                 .startsWith("refused the disk is too slow");
     }
 
-    @Test
-    void a_disk_that_hangs_leaves_a_bounded_number_of_readys() {
+    /** The answer to an append waits for the disk, and the answer to a heartbeat does not. */
+    @ParameterizedTest
+    @CsvSource({"APPEND, 1000, 150000, 10", "HEARTBEAT, 1, 10, 30"})
+    void a_disk_that_hangs_leaves_a_bounded_number_of_readys(MessageType type, int least, int most, int later) {
         VirtualCluster cluster = new VirtualCluster(1, NO_SNAPSHOTS);
         Host host = cluster.member(2).host;
         Group group = host.groups.find(0).orElseThrow();
         cluster.member(2).diskMillis = 1000 * TIMEOUT;
         cluster.writeAll(0);
         long term = group.storage.hardState().term();
-        Message heartbeat = new Message(MessageType.HEARTBEAT, 1, 2, term, new Body.Heartbeat(0, new byte[0]));
+        Body body =
+                type == MessageType.APPEND ? new Body.Append(0, 0, 0, List.of()) : new Body.Heartbeat(0, new byte[0]);
+        Message message = new Message(type, 1, 2, term, body);
 
         for (int i = 0; i < 200_000; i++) {
-            host.receive(new Packet(1, 2, 1, List.of(new Packet.Raft(0, heartbeat))));
+            host.receive(new Packet(1, 2, 1, List.of(new Packet.Raft(0, message))));
             group.handleReadys();
         }
         int readys = group.node.readysOut();
         cluster.pass(100 * TIMEOUT);
 
-        assertThat(readys).isBetween(1000, 150_000);
-        assertThat(group.node.readysOut()).isLessThan(readys + 10);
+        assertThat(readys).isBetween(least, most);
+        assertThat(group.node.readysOut()).isLessThan(readys + later);
     }
 
     @Test

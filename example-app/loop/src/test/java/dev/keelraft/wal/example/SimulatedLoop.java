@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 public final class SimulatedLoop implements Host, AsyncLoop.Application {
     public static final SimulationOptions OPTIONS = SimulationOptions.defaults()
             .withHosts(SimulatedLoop::new)
-            .withConfig(config -> config.asyncStorageWrites(true))
+            .withConfig(config -> config.asyncStorageWrites(true).applyBeforeSync(true))
             .withDisks((id, dice) -> new WalDisk(id, dice, WalOptions.defaults().onItsOwnThread()));
 
     private final Site site;

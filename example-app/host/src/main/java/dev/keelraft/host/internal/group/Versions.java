@@ -224,7 +224,7 @@ final class Versions {
     /* A founder that never starts must not keep the time from a new group. */
     private boolean hasNeverStarted(long member) {
         return context.applied().incarnationOf(member) == 0
-                && context.node().status().peers().stream().noneMatch(peer -> peer.id() == member && peer.match() > 0);
+                && context.node().matchIndex(member).orElse(0) == 0;
     }
 
     private Map<Long, Report> askAll() {

@@ -84,7 +84,7 @@ public final class Campaigns {
 
     private void hurry(Turn first, long goneLeader) {
         ticksLeft = context.timing().electionTicks();
-        term = context.node().status().hardState().term();
+        term = context.node().term();
         turn = first;
         isChosen = first == Turn.OWN;
         gone = goneLeader;
