@@ -27,7 +27,7 @@ class ApplyBeforeSyncTest {
 
     private final MemoryStorage disk = new MemoryStorage();
     private final Queue<Ready> writing = new ArrayDeque<>();
-    private RawNode node;
+    private RawNode node = RawNode.join(settings(false).build(), disk);
     private long applied;
 
     private static RaftConfig.Builder settings(boolean on) {

@@ -270,13 +270,12 @@ class CommitByVoteTest {
         TestNode node = member(1, confState(3), 0, entries(1, 1, 1), on, false);
         node.raw.campaign();
         node.run();
-        long term = node.term();
         for (long peer = 2; peer <= 3; peer++) {
             node.answer(MessageType.VOTE_RESPONSE, peer, new Body.VoteResponse(true, commit, 1));
         }
         assertThat(node.role()).isEqualTo(RaftRole.FOLLOWER);
         int ticks = 0;
-        while (node.term() == term) {
+        while (node.role() == RaftRole.FOLLOWER) {
             node.tick(1);
             ticks++;
         }

@@ -89,7 +89,8 @@ class DroppedMessageTest {
         assertRow(MessageType.VOTE, handled, handled, handled, handled);
         assertRow(MessageType.PRE_VOTE, handled, handled, handled, handled);
         assertRow(MessageType.VOTE_RESPONSE, unexpected, unexpected, handled, unexpected);
-        assertRow(MessageType.PRE_VOTE_RESPONSE, unexpected, handled, unexpected, unexpected);
+        // This candidate has no pre-vote, so the refusal changes its next campaign.
+        assertRow(MessageType.PRE_VOTE_RESPONSE, unexpected, handled, handled, unexpected);
         assertRow(MessageType.TIMEOUT_NOW, handled, unexpected, unexpected, unexpected);
         StepResult refused = StepResult.PROPOSAL_REFUSED;
         assertRow(MessageType.PROPOSE, refused, refused, refused, handled);
@@ -169,7 +170,7 @@ class DroppedMessageTest {
         assertThat(leader.peer(3).match()).isEqualTo(1);
     }
 
-    /** The node answers appends, heartbeats and pre-votes of earlier terms; other tests cover these. */
+    /** The node answers appends, heartbeats and pre-votes of earlier terms, and can use their snapshots and refusals; other tests cover these. */
     @Test
     void a_message_of_a_term_that_is_over_is_dropped() {
         for (RaftRole role : RaftRole.values()) {
@@ -177,7 +178,9 @@ class DroppedMessageTest {
             for (MessageType type : MessageType.values()) {
                 boolean answered =
                         type == MessageType.APPEND || type == MessageType.HEARTBEAT || type == MessageType.PRE_VOTE;
-                if (!answered && !WITHOUT_TERM.contains(type) && node.term() > 1) {
+                boolean isUsed = (type == MessageType.INSTALL_SNAPSHOT && role != RaftRole.LEADER)
+                        || (body(type) instanceof Body.VoteResponse && role == RaftRole.CANDIDATE);
+                if (!answered && !isUsed && !WITHOUT_TERM.contains(type) && node.term() > 1) {
                     assertDropped(node, message(type, 3, 1, node.term() - 1), StepResult.OLD_TERM);
                 }
             }

@@ -12,6 +12,7 @@ import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
+import dev.keelraft.model.RaftRole;
 import dev.keelraft.model.Snapshot;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,7 +54,7 @@ class LostCommitTest {
         MemoryStorage disk = new MemoryStorage();
         disk.append(
                 Snapshot.NONE,
-                new HardState(node.term(), node.vote(), commit),
+                new HardState(node.term(), node.storage.hardState().vote(), commit),
                 node.storage.entries(1, node.storage.lastIndex() + 1, Long.MAX_VALUE));
         return disk;
     }
@@ -111,15 +112,67 @@ class LostCommitTest {
         assertThat(node.commit()).isEqualTo(3);
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {1, 2})
-    void a_torn_bootstrap_elects_no_leader(int entries) {
+    private static TestNode founderWith(HardState state, int entries, List<Long> founders) {
         MemoryStorage disk = new MemoryStorage();
-        disk.append(FirstVoters.entries(List.of(1L, 2L, 3L)).subList(0, entries));
-        TestNode node = TestNode.restarted(TestNode.defaults(1).build(), disk, ConfState.EMPTY)
+        disk.append(Snapshot.NONE, state, FirstVoters.entries(founders).subList(0, entries));
+        return TestNode.restarted(TestNode.defaults(1).build(), disk, ConfState.EMPTY)
                 .run();
+    }
 
-        assertThat(node.raw.campaign()).isEqualTo(CampaignResult.NOT_PROMOTABLE);
+    @ParameterizedTest
+    @CsvSource({"1, 1", "1, 3", "2, 1", "2, 3"})
+    void founders_that_have_all_lost_their_first_commit_index_elect_a_leader(long term, int count) {
+        List<Long> founders = LongStream.rangeClosed(1, count).boxed().toList();
+        List<TestNode> nodes = new ArrayList<>();
+        for (long id : founders) {
+            MemoryStorage disk = new MemoryStorage();
+            disk.append(Snapshot.NONE, new HardState(term, 0, 0), FirstVoters.entries(founders));
+            nodes.add(TestNode.restarted(TestNode.defaults(id).build(), disk, ConfState.EMPTY));
+        }
+        TestCluster group = new TestCluster(nodes);
+
+        group.tick(100);
+
+        assertThat(group.leaders()).hasSize(1);
+        assertThat(nodes).allSatisfy(node -> assertThat(node.members().voters()).isEqualTo(founders));
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2})
+    void a_founder_without_its_commit_index_that_gets_only_the_first_entry_does_not_lead(long term) {
+        List<Long> founders = List.of(1L, 2L, 3L);
+        TestNode node = founderWith(new HardState(term, 0, 0), 3, founders);
+
+        node.step(
+                MessageType.APPEND,
+                2,
+                2,
+                new Body.Append(0, 0, 6, FirstVoters.entries(founders).subList(0, 1)));
+        node.tick(100);
+
+        assertThat(node.role()).isEqualTo(RaftRole.PRE_CANDIDATE);
+        assertThat(node.members().voters()).isEqualTo(founders);
+    }
+
+    /** Such a log breaks the rule that a batch is atomic. The founder restarts after each entry that it gets. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 4})
+    void a_founder_with_a_torn_bootstrap_campaigns_only_when_it_has_all_founders(int entries) {
+        List<Long> founders = List.of(1L, 2L, 3L, 4L, 5L);
+        List<Entry> bootstrap = FirstVoters.entries(founders);
+        TestNode node = founderWith(HardState.EMPTY, entries, founders);
+
+        for (int index = 0; index < founders.size(); index++) {
+            assertThat(node.raw.campaign()).isEqualTo(CampaignResult.NOT_PROMOTABLE);
+            node = TestNode.restarted(node.config, withCommit(node, 0), ConfState.EMPTY)
+                    .run();
+            assertThat(node.raw.campaign()).isEqualTo(CampaignResult.NOT_PROMOTABLE);
+            Body append = new Body.Append(index, Math.min(index, 1), 5, bootstrap.subList(index, index + 1));
+            node.step(MessageType.APPEND, 2, 2, append);
+        }
+
+        assertThat(node.raw.campaign()).isEqualTo(CampaignResult.STARTED);
+        assertThat(node.members().voters()).isEqualTo(founders);
     }
 
     @Test

@@ -1,5 +1,7 @@
 package dev.keelraft;
 
+import java.util.EnumSet;
+
 /** What the search of small cases needs of a node beyond its API. */
 public final class NodeProbe {
     private NodeProbe() {}
@@ -18,5 +20,15 @@ public final class NodeProbe {
     /** Throws if the node's log or its view of the peers is inconsistent. */
     public static void checkInvariants(RawNode node) {
         node.raft().checkInvariants();
+    }
+
+    /** Makes a node behave as one of etcd's library. */
+    public static void turnDeviationsOff(RaftConfig.Builder settings) {
+        settings.deviations(EnumSet.noneOf(Deviation.class));
+    }
+
+    /** Returns by how much a rescue raises the term. */
+    public static long termsOfRescue() {
+        return ForcedConfiguration.TERMS_SKIPPED;
     }
 }

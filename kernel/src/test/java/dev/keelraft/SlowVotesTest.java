@@ -4,6 +4,7 @@ import static dev.keelraft.TimedCluster.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.model.Body;
+import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -77,6 +78,52 @@ class SlowVotesTest {
                     .as("seed %d", seed)
                     .isEqualTo(timeToCommit(group(seed, false, preVote, syncs), 2));
         }
+    }
+
+    /** Member 1 is lost. Only member 2, whose syncs take 1.5 s, has its last entry. Returns the longest of 20 failovers. */
+    private static long failoverToSlowMember(boolean on, boolean knowsCommit) {
+        long longest = 0;
+        for (long seed = 1; seed <= 20; seed++) {
+            TimedCluster group = new TimedCluster(
+                    seed,
+                    3,
+                    config -> Deviations.with(Deviation.REFUSED_CANDIDATE_ASKS_FIRST, on)
+                            .apply(config)
+                            .preVote(false));
+            group.member(1).node.campaign();
+            group.run(SECOND / 2);
+            group.member(3).isCutOff = true;
+            long index = group.member(1).node.propose(new byte[] {1}).index();
+            MemoryStorage complete = group.member(2).storage;
+            group.runUntil(SECOND, () -> (knowsCommit ? complete.hardState().commit() : complete.lastIndex()) == index);
+            group.member(1).isCutOff = true;
+            group.member(2).syncMicros = 1_500_000;
+            group.member(3).isCutOff = false;
+            longest = Math.max(longest, timeToCommit(group, index + 1));
+        }
+        return longest;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void without_pre_vote_a_short_log_lets_the_slow_member_with_the_complete_log_win(boolean knowsCommit) {
+        assertThat(failoverToSlowMember(true, knowsCommit)).isLessThan(30 * SECOND);
+        assertThat(failoverToSlowMember(false, knowsCommit)).isGreaterThan(100 * SECOND);
+    }
+
+    @Test
+    void a_refused_candidate_still_asks_voters_that_ignore_pre_votes() {
+        TestNode node = TestNode.of(1, 3);
+        node.raw.campaign();
+        node.answer(MessageType.VOTE_RESPONSE, 2, new Body.VoteResponse(true));
+        node.sent();
+
+        node.tick(60);
+
+        assertThat(node.sent())
+                .filteredOn(message -> message.to() == 3)
+                .extracting(Message::type)
+                .startsWith(MessageType.PRE_VOTE, MessageType.VOTE, MessageType.VOTE);
     }
 
     @Test

@@ -161,6 +161,9 @@ class TermTest {
         for (RaftRole role : RaftRole.values()) {
             for (boolean check : List.of(false, true)) {
                 for (MessageType type : OF_A_LEADER) {
+                    if (type == MessageType.INSTALL_SNAPSHOT && role != RaftRole.LEADER) {
+                        continue; // See OldSnapshotTest.
+                    }
                     TestNode node = node(role, config -> config.checkQuorum(check));
                     assertThat(node.step(type, 3, node.term() - 1, body(type, false)))
                             .isEqualTo(StepResult.OLD_TERM);

@@ -44,7 +44,8 @@ class UnequalMembersTest {
     void the_slow_member_with_the_whole_log_leads_only_if_a_refused_vote_keeps_its_timer(boolean on) {
         TestNode slow = founder(
                 Deviations.settings(3, Deviation.REFUSED_VOTE_KEEPS_TIMER, on).electionTicks(50));
-        TestCluster group = new TestCluster(List.of(founder(TestNode.plain(1)), founder(TestNode.plain(2)), slow));
+        TestNode fast = founder(Deviations.settings(2, Deviation.REFUSED_CANDIDATE_ASKS_FIRST, false));
+        TestCluster group = new TestCluster(List.of(founder(TestNode.plain(1)), fast, slow));
         group.isolate(2);
         group.elect(1);
         group.isolate(1);

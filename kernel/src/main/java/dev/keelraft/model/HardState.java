@@ -8,7 +8,8 @@ package dev.keelraft.model;
  *     changes once it is given. Store all 64 bits: a joining member stores a mark here instead, see
  *     {@link #catchUpIndex}
  * @param commit the highest index that the node knows to be committed; it never decreases. Unless its Ready has
- *     {@code mustSync}, it may be written without a sync, even in its own file: after a crash the leader sends it again
+ *     {@code mustSync}, it may be written without a sync: after a crash the leader sends it again. It may have its own
+ *     file, which is written after the rest of the batch
  */
 public record HardState(long term, long vote, long commit) {
     /** The state of a new node. In a {@code Ready} it means that the hard state has not changed. */

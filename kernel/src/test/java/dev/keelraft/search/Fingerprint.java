@@ -84,7 +84,7 @@ final class Fingerprint {
     }
 
     long of(@Nullable Object object) {
-        if (object == null || object instanceof RaftConfig) {
+        if (object == null || object instanceof RaftConfig || object instanceof Start) {
             return 0;
         } else if (object instanceof Long || object instanceof Integer || object instanceof Byte) {
             return ((Number) object).longValue();

@@ -80,6 +80,11 @@ final class Group {
         return this;
     }
 
+    Group loseMessages(Predicate<Message> isLost) {
+        network.removeIf(isLost);
+        return this;
+    }
+
     Group play(int id, Kind kind) {
         return play(new Input(id, kind));
     }
@@ -88,8 +93,10 @@ final class Group {
         View before = view(input.member());
         played.add(input);
         network.addAll(members.get(input.member() - 1).handle(input));
-        history = history.after(
-                before, view(input.member()), members.stream().map(Member::view).toList());
+        View now = view(input.member());
+        history = input.kind() == Kind.RESCUE
+                ? history.afterRescue(now)
+                : history.after(before, now, members.stream().map(Member::view).toList());
         return this;
     }
 

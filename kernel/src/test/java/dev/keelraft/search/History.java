@@ -43,6 +43,13 @@ record History(long wonTerms, String committed, String committedIn) {
         return next;
     }
 
+    /** Returns the history after a rescue: the rescued log is committed, and nothing else. */
+    History afterRescue(View rescued) {
+        String terms =
+                String.valueOf(View.digit(rescued.term())).repeat(rescued.log().length());
+        return new History(wonTerms, rescued.log(), terms);
+    }
+
     private History afterElection(View before, View winner) {
         long term = 1L << winner.term();
         if ((wonTerms & term) != 0) {

@@ -39,6 +39,10 @@ record Input(int member, Kind kind, @Nullable Object argument, boolean isSlow) {
         LOST_COMMIT,
         /** The host completes the Ready at which it has stopped. The budget of this kind counts the slow inputs. */
         SLOW_READY,
+        /** Only in openings: the member stops permanently. */
+        LOSS,
+        /** Only in openings: the member is rescued without the member that the argument names. */
+        RESCUE,
         /** Only in openings: the disk is copied. */
         BACKUP,
         /** Only in openings: the member starts with the backup or an empty disk, and its next incarnation, if any. */

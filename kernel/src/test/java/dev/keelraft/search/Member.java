@@ -1,6 +1,7 @@
 package dev.keelraft.search;
 
 import dev.keelraft.Applied;
+import dev.keelraft.ForcedConfiguration;
 import dev.keelraft.MemoryStorage;
 import dev.keelraft.NodeProbe;
 import dev.keelraft.RaftConfig;
@@ -22,11 +23,12 @@ import java.util.Objects;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** A real node with default settings, and the smallest host that keeps the contract of Ready. */
+/** A real node, and the smallest host that keeps the contract of Ready. */
 final class Member {
     private static final int MAX_READYS_PER_INPUT = 100;
 
     private final int id;
+    private final Start start;
     private long incarnation;
     private RaftConfig config;
     private RawNode node;
@@ -36,10 +38,12 @@ final class Member {
     private Applied applied = new Applied(0, ConfState.EMPTY);
     private @Nullable Ready open;
     private long reads;
+    private boolean isLost;
 
     /** Creates a member that bootstraps if it is a founder, and otherwise joins. */
     Member(int id, Start start) {
         this.id = id;
+        this.start = start;
         this.incarnation = start.hasIncarnations() ? 1 : 0;
         this.config = newConfig();
         List<Long> founders =
@@ -51,7 +55,9 @@ final class Member {
 
     private RaftConfig newConfig() {
         // A node draws the first token of its forwarded reads. Tokens must not repeat after a restart.
-        return RaftConfig.builder(id, () -> reads << 8).incarnation(incarnation).build();
+        RaftConfig.Builder builder = RaftConfig.builder(id, () -> reads << 8).incarnation(incarnation);
+        start.settings().accept(builder, id);
+        return builder.build();
     }
 
     View view() {
@@ -65,6 +71,9 @@ final class Member {
      */
     List<Message> handle(Input input) {
         List<Message> sent = new ArrayList<>();
+        if (isLost) {
+            return sent;
+        }
         try {
             // A follower never protects its leader here: to ignore a request for a vote is the same as to lose it.
             NodeProbe.setElapsedTicks(node, leads() ? 0 : config.electionTicks());
@@ -107,6 +116,13 @@ final class Member {
             case POWER_LOSS -> restart(synced, stateOf(synced.snapshot()));
             case LOST_COMMIT -> loseCommit(input.argument(Long.class));
             case SLOW_READY -> complete(Objects.requireNonNull(open), sent);
+            case LOSS -> isLost = true;
+            case RESCUE -> {
+                ForcedConfiguration forced = RawNode.forceConfiguration(
+                        id, synced, stateOf(synced.snapshot()), List.of(input.argument(Long.class)));
+                synced.append(Snapshot.NONE, forced.hardState(), forced.entries());
+                restart(synced, stateOf(synced.snapshot()));
+            }
             case BACKUP -> backup = copy(synced);
             case NEW_DISK -> {
                 incarnation += incarnation == 0 ? 0 : 1;

@@ -134,7 +134,8 @@ final class Search {
             case SLOW_READY -> view.hasOpenReady();
             case READ, SNAPSHOT, RESTART, POWER_LOSS, LOST_COMMIT -> true;
             case FORWARDED_READ -> false;
-            case MESSAGE, BACKUP, NEW_DISK -> throw new IllegalArgumentException(kind + " cannot have a budget");
+            case MESSAGE, LOSS, RESCUE, BACKUP, NEW_DISK ->
+                throw new IllegalArgumentException(kind + " cannot have a budget");
         };
         if (!isPossible) {
             return List.of();

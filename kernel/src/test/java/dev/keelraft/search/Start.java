@@ -1,16 +1,20 @@
 package dev.keelraft.search;
 
+import dev.keelraft.NodeProbe;
+import dev.keelraft.RaftConfig;
 import dev.keelraft.search.Input.Kind;
 import dev.keelraft.search.Violation.Rule;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
 
 /**
  * A small case: a group, its opening, and the bounds of the search that follows.
  *
  * @param founders the members from 1 to this id bootstrap; the others, up to {@code size}, join
+ * @param settings changes the default settings of the member with an id
  * @param maxTerm states with a later term are checked, but not continued
  * @param budgets at most one for each kind of input
  * @param nightly budgets that are added in the deep search, or replace those of their kind
@@ -22,6 +26,7 @@ public record Start(
         int founders,
         int size,
         boolean hasIncarnations,
+        ObjIntConsumer<RaftConfig.Builder> settings,
         Consumer<Group> opening,
         int maxTerm,
         List<Budget> budgets,
@@ -46,6 +51,7 @@ public record Start(
                 founders,
                 size,
                 hasIncarnations,
+                settings,
                 opening,
                 maxTerm,
                 List.copyOf(merged.values()),
@@ -69,6 +75,7 @@ public record Start(
         private int founders;
         private int joiners;
         private boolean hasIncarnations;
+        private ObjIntConsumer<RaftConfig.Builder> settings = (config, id) -> {};
         private Consumer<Group> opening = group -> {};
         private int maxTerm;
         private List<Budget> budgets = List.of();
@@ -90,6 +97,20 @@ public record Start(
 
         Builder withIncarnations() {
             hasIncarnations = true;
+            return this;
+        }
+
+        Builder withAppendsOfOneEntry() {
+            settings = (config, id) -> config.maxMessageBytes(0);
+            return this;
+        }
+
+        Builder withEtcdsBehaviourAt(int member) {
+            settings = (config, id) -> {
+                if (id == member) {
+                    NodeProbe.turnDeviationsOff(config);
+                }
+            };
             return this;
         }
 
@@ -115,6 +136,7 @@ public record Start(
                     founders,
                     founders + joiners,
                     hasIncarnations,
+                    settings,
                     opening,
                     maxTerm,
                     budgets,

@@ -5,12 +5,14 @@ import static dev.keelraft.search.Input.Kind.BACKUP;
 import static dev.keelraft.search.Input.Kind.CHANGE;
 import static dev.keelraft.search.Input.Kind.FORWARDED_READ;
 import static dev.keelraft.search.Input.Kind.HEARTBEAT;
+import static dev.keelraft.search.Input.Kind.LOSS;
 import static dev.keelraft.search.Input.Kind.LOST_COMMIT;
 import static dev.keelraft.search.Input.Kind.NEW_DISK;
 import static dev.keelraft.search.Input.Kind.POWER_LOSS;
 import static dev.keelraft.search.Input.Kind.PROPOSAL;
 import static dev.keelraft.search.Input.Kind.QUORUM_LOSS;
 import static dev.keelraft.search.Input.Kind.READ;
+import static dev.keelraft.search.Input.Kind.RESCUE;
 import static dev.keelraft.search.Input.Kind.RESTART;
 import static dev.keelraft.search.Input.Kind.SLOW_READY;
 import static dev.keelraft.search.Input.Kind.SNAPSHOT;
@@ -18,6 +20,8 @@ import static dev.keelraft.search.Input.Kind.TIMEOUT;
 import static dev.keelraft.search.Input.Kind.TRANSFER;
 
 import dev.keelraft.model.Body;
+import dev.keelraft.model.Message;
+import dev.keelraft.model.MessageType;
 import dev.keelraft.search.Violation.Rule;
 import java.util.List;
 import java.util.Optional;
@@ -35,9 +39,14 @@ public final class Starts {
                 read(),
                 transfer(),
                 snapshot(),
+                oldSnapshot(),
+                oldSnapshotAndEtcd(),
+                oldSnapshotForReusedId(),
+                oldSnapshotAfterRescue(),
                 growth(),
                 removal(),
                 joint(),
+                firstCommit(),
                 lostCommit(),
                 lostJointCommit(),
                 removedCandidate(),
@@ -121,6 +130,80 @@ public final class Starts {
                 .finds(89, Rule.NO_FAILURE);
     }
 
+    private static Start oldSnapshot() {
+        return snapshotInFlight(Start.named("old-snapshot"));
+    }
+
+    private static Start oldSnapshotAndEtcd() {
+        return snapshotInFlight(Start.named("old-snapshot-etcd").withEtcdsBehaviourAt(2));
+    }
+
+    /** The leader 1 has sent its snapshot to member 3. Then member 2 may take over. */
+    private static Start snapshotInFlight(Start.Builder start) {
+        return start.founders(3)
+                .opening(group -> group.elect(1, "12")
+                        .loseMessages()
+                        .play(1, SNAPSHOT)
+                        .play(1, HEARTBEAT)
+                        .deliver(Starts::isNoSnapshot))
+                .bounds(
+                        3,
+                        upTo(1, TIMEOUT).at("23"),
+                        upTo(1, HEARTBEAT).at("2"),
+                        upTo(1, POWER_LOSS).at("3"))
+                .nightly(upTo(1, SNAPSHOT).at("2"))
+                .finds(3583, Rule.DURABLE_COMMITS);
+    }
+
+    private static boolean isNoSnapshot(Message message) {
+        return !(message.body() instanceof Body.InstallSnapshot);
+    }
+
+    /** As {@link #reusedId}. The snapshot in which the founder is alone is on its way to it, and the leader has restarted. */
+    private static Start oldSnapshotForReusedId() {
+        return Start.named("old-snapshot-reused-id")
+                .founders(1)
+                .joiners(1)
+                .opening(group -> removeFounder(group)
+                        .change(2, "~1")
+                        .play(2, HEARTBEAT)
+                        .deliver(Starts::isNoSnapshot)
+                        .play(2, RESTART))
+                .bounds(
+                        5,
+                        upTo(2, TIMEOUT),
+                        upTo(1, HEARTBEAT),
+                        upTo(1, POWER_LOSS).at("1"))
+                .nightly(upTo(1, SLOW_READY).at("1"))
+                .finds(3584, Rule.STATE_MACHINE_SAFETY);
+    }
+
+    /** The only voter has sent a snapshot to the learner 3, and is lost. The learner 2 is rescued with a shorter log. */
+    private static Start oldSnapshotAfterRescue() {
+        return Start.named("old-snapshot-rescue")
+                .founders(1)
+                .joiners(2)
+                .opening(group -> {
+                    group.elect(1, "1").change(1, "~2").change(1, "~3");
+                    group.play(1, HEARTBEAT).deliver("123");
+                    for (int entry = 0; entry < 4; entry++) {
+                        group.play(1, PROPOSAL);
+                    }
+                    group.loseMessages().play(1, SNAPSHOT).play(1, HEARTBEAT).deliver(Starts::isNoSnapshot);
+                    group.play(1, LOSS).play(new Input(2, RESCUE, 1L)).play(2, TIMEOUT);
+                    // Member 3 has the new term, and no new entry.
+                    group.play(2, HEARTBEAT).deliver(message -> message.type() == MessageType.HEARTBEAT);
+                    group.loseMessages(message -> message.to() == 2 && message.from() == 1);
+                })
+                .bounds(
+                        5,
+                        upTo(1, HEARTBEAT).at("2"),
+                        upTo(1, PROPOSAL).at("2"),
+                        upTo(1, POWER_LOSS).at("3"))
+                .nightly(upTo(1, SLOW_READY).at("3"))
+                .finds(3585, Rule.LEADER_COMPLETENESS);
+    }
+
     private static Start growth() {
         return Start.named("growth")
                 .founders(1)
@@ -159,6 +242,17 @@ public final class Starts {
                 .bounds(3, upTo(1, CHANGE, "+3-1", "+3-2", "+3-1-2").at("1"), upTo(1, TIMEOUT))
                 .nightly(upTo(1, RESTART))
                 .finds(5, Rule.ELECTION_SAFETY);
+    }
+
+    /** Member 2 leads. Member 1 has only its bootstrap, and may lose the commit index of each batch. */
+    private static Start firstCommit() {
+        return Start.named("first-commit")
+                .founders(3)
+                .withAppendsOfOneEntry()
+                .opening(group -> group.elect(2, "23"))
+                .bounds(3, upTo(2, LOST_COMMIT).at("1"), upTo(1, TIMEOUT).at("1"))
+                .nightly(upTo(1, HEARTBEAT))
+                .finds(3580, Rule.STATE_MACHINE_SAFETY);
     }
 
     private static Start lostCommit() {
@@ -236,15 +330,7 @@ public final class Starts {
         return Start.named("reused-id")
                 .founders(1)
                 .joiners(1)
-                .opening(group -> group.elect(1, "1")
-                        .play(1, SNAPSHOT)
-                        .change(1, "+2")
-                        .play(1, HEARTBEAT)
-                        .deliver("12")
-                        .change(1, "-1")
-                        .deliver("12")
-                        .loseMessages()
-                        .play(1, NEW_DISK))
+                .opening(Starts::removeFounder)
                 .bounds(
                         5,
                         upTo(1, CHANGE, "+1", "~1").at("2"),
@@ -253,6 +339,18 @@ public final class Starts {
                         upTo(1, POWER_LOSS))
                 .nightly(upTo(1, SLOW_READY).at("1"))
                 .finds(2190, Rule.STATE_MACHINE_SAFETY);
+    }
+
+    private static Group removeFounder(Group group) {
+        return group.elect(1, "1")
+                .play(1, SNAPSHOT)
+                .change(1, "+2")
+                .play(1, HEARTBEAT)
+                .deliver("12")
+                .change(1, "-1")
+                .deliver("12")
+                .loseMessages()
+                .play(1, NEW_DISK);
     }
 
     /** Member 2 has helped to replace the leader 1, which does not know this. Then it returns with an older disk. */

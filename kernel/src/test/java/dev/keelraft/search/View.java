@@ -27,7 +27,7 @@ record View(
         return new View(
                 status.id(),
                 status.softState().role(),
-                status.hardState().term(),
+                shortened(status.hardState().term()),
                 digits(status.firstIndex(), status.lastIndex(), index -> NodeProbe.term(node, index)),
                 status.hardState().commit(),
                 status.confState(),
@@ -39,9 +39,14 @@ record View(
     private static String digits(long firstIndex, long lastIndex, LongUnaryOperator terms) {
         StringBuilder log = new StringBuilder();
         for (long index = 1; index <= lastIndex; index++) {
-            log.append(index < firstIndex - 1 ? COMPACTED : digit(terms.applyAsLong(index)));
+            log.append(index < firstIndex - 1 ? COMPACTED : digit(shortened(terms.applyAsLong(index))));
         }
         return log.toString();
+    }
+
+    /** Lets a rescue raise the term by 2 only, so that a term fits into a digit. */
+    private static long shortened(long term) {
+        return term < NodeProbe.termsOfRescue() ? term : term - NodeProbe.termsOfRescue() + 2;
     }
 
     static char digit(long term) {

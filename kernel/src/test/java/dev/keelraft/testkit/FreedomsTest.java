@@ -127,7 +127,10 @@ class FreedomsTest {
 
     private SimulationOptions lostCommits(long seed, boolean syncsRarely) {
         SimulationOptions options = SimulationOptions.defaults()
-                .withDisks((id, dice) -> new HardStateFileDisk(new MemoryDisk(), syncsRarely, counts));
+                .withDisks((id, dice) -> new HardStateFileDisk(new MemoryDisk(), syncsRarely, dice, counts));
+        if (seed % 2 == 0) {
+            options = options.withConfig(config -> config.maxMessageBytes(0)); // Each append has one entry.
+        }
         return seed % 3 == 0
                 ? options
                 : options.withKinds(CHANGES_AND_POWER_LOSSES)

@@ -5,23 +5,52 @@ import dev.keelraft.Ready;
 import dev.keelraft.Storage;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
+import java.io.IOException;
 import java.util.stream.LongStream;
 
-/** A log whose hard state has its own file. No batch is torn, but a sync of entries does not cover that file. */
+/** A log whose commit index has its own file. No batch is torn, but a sync of entries does not cover that file. Some syncs lose the power between the two, most often those of a first batch. */
 final class HardStateFileDisk implements LaggingCommitDisk {
     private SimulatedDisk disk;
 
     /** If true, only a new term, a vote or a snapshot syncs the file; otherwise each hard state with {@code mustSync}. */
     private final boolean syncsRarely;
 
+    private final Dice dice;
     private final Freedom.Counts counts;
     private long syncedCommit;
     private long writtenCommit;
 
-    HardStateFileDisk(SimulatedDisk disk, boolean syncsRarely, Freedom.Counts counts) {
+    /** The commit index that the next sync makes durable. */
+    private long dueCommit;
+
+    private int firstCommitsLost;
+    private boolean isOff;
+    private boolean isHealed;
+
+    private static final class PowerLoss extends IOException {
+        private static final long serialVersionUID = 1L;
+    }
+
+    HardStateFileDisk(SimulatedDisk disk, boolean syncsRarely, Dice dice, Freedom.Counts counts) {
         this.disk = disk;
         this.syncsRarely = syncsRarely;
+        this.dice = dice;
         this.counts = counts;
+    }
+
+    @Override
+    public boolean isToBlame(Throwable thrown) {
+        return thrown instanceof PowerLoss;
+    }
+
+    @Override
+    public boolean isOff() {
+        return isOff;
+    }
+
+    @Override
+    public void heal() {
+        isHealed = true;
     }
 
     @Override
@@ -36,6 +65,7 @@ final class HardStateFileDisk implements LaggingCommitDisk {
         MemoryLogs.limitCommit((MemoryStorage) log.storage(), writtenCommit);
         writtenCommit = log.storage().hardState().commit();
         syncedCommit = writtenCommit;
+        dueCommit = writtenCommit;
         disk = disk.copy(); // This makes the loss durable: the next power loss must not bring the old index back.
         return new Log(disk.open());
     }
@@ -59,12 +89,13 @@ final class HardStateFileDisk implements LaggingCommitDisk {
     @Override
     public void losePower(Dice dice) {
         disk.losePower(dice);
+        isOff = false;
         writtenCommit = dice.chance(700) ? syncedCommit : dice.between((int) syncedCommit, (int) writtenCommit);
     }
 
     @Override
     public SimulatedDisk copy() {
-        HardStateFileDisk copy = new HardStateFileDisk(disk.copy(), syncsRarely, counts);
+        HardStateFileDisk copy = new HardStateFileDisk(disk.copy(), syncsRarely, dice.fork(), counts);
         copy.writtenCommit = writtenCommit;
         return copy;
     }
@@ -92,7 +123,7 @@ final class HardStateFileDisk implements LaggingCommitDisk {
                         && next.vote() == before.vote()
                         && ready.snapshot().isNone();
                 if (ready.mustSync() && !(syncsRarely && isOnlyCommit)) {
-                    syncedCommit = writtenCommit; // Before the sync, the other disk can still lose the whole batch.
+                    dueCommit = writtenCommit;
                 }
             }
         }
@@ -100,6 +131,15 @@ final class HardStateFileDisk implements LaggingCommitDisk {
         @Override
         public void sync() throws Exception {
             log.sync();
+            boolean isFirst = syncedCommit == 0 && firstCommitsLost < 3;
+            if (dueCommit > syncedCommit && !isHealed && dice.chance(isFirst ? 600 : 3)) {
+                counts.count(Freedom.COMMIT_OF_BATCH_LOST, true);
+                counts.count(Freedom.FIRST_COMMIT_LOST_TWICE, isFirst && ++firstCommitsLost == 2);
+                writtenCommit = syncedCommit;
+                isOff = true;
+                throw new PowerLoss();
+            }
+            syncedCommit = dueCommit;
         }
 
         @Override

@@ -8,11 +8,14 @@ import dev.keelraft.RaftFailedException;
 import dev.keelraft.RawNode;
 import dev.keelraft.Ready;
 import dev.keelraft.Storage;
+import dev.keelraft.model.Body;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.Message;
+import dev.keelraft.model.MessageType;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.testkit.Violation.Rule;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +36,9 @@ final class RescuedGroup {
 
     /** The term of the committed entry at each index. */
     private final Map<Long, Long> committedTerms = new HashMap<>();
+
+    /** Snapshots of lost members, which arrive again and again once their receiver has the term of the rescue. */
+    private final List<Message> lateSnapshots = new ArrayList<>();
 
     private final long chosen;
     private final ForcedConfiguration forced;
@@ -56,6 +62,15 @@ final class RescuedGroup {
         return new Applied(log.snapshot().index(), log.snapshot().confState());
     }
 
+    /** Lets each survivor get the snapshot of a lost member, whose transfer has begun before the rescue. */
+    void addLateSnapshot(long sender, Storage log) {
+        Body body = new Body.InstallSnapshot(log.snapshot());
+        long term = log.hardState().term();
+        survivors
+                .keySet()
+                .forEach(to -> lateSnapshots.add(new Message(MessageType.INSTALL_SNAPSHOT, sender, to, term, body)));
+    }
+
     /** Runs the group; throws the first violated rule. */
     void check() {
         int faultyTicks = dice.nextInt(MAX_FAULTY_TICKS);
@@ -77,6 +92,11 @@ final class RescuedGroup {
                 survivor.restart();
             }
             survivor.tick();
+            if (survivor.node.term() >= forced.hardState().term()) {
+                lateSnapshots.stream()
+                        .filter(message -> message.to() == survivor.config.id())
+                        .forEach(network::add);
+            }
         }
         for (Message message = network.poll(); message != null; message = network.poll()) {
             Survivor receiver = survivors.get(message.to());
@@ -131,6 +151,12 @@ final class RescuedGroup {
         void handleReadys() {
             while (node.hasReady()) {
                 Ready ready = node.ready();
+                if (ready.snapshot().index() >= forced.entries().get(0).index()) {
+                    throw violation(
+                            Rule.STATE_MACHINE_SAFETY,
+                            "node " + config.id() + " installs entries that the rescue has dropped: "
+                                    + ready.snapshot());
+                }
                 log.append(ready.snapshot(), ready.hardState(), ready.entries());
                 network.addAll(ready.messages());
                 network.addAll(ready.messagesAfterPersist());

@@ -92,7 +92,14 @@ final class Rescues {
         lost.addAll(Members.all(committed));
         lost.removeAll(remaining);
         ForcedConfiguration forced = RawNode.forceConfiguration(chosen.id(), log(chosen), applied, lost);
-        new RescuedGroup(survivors, chosen.id(), forced, dice).check();
+        RescuedGroup group = new RescuedGroup(survivors, chosen.id(), forced, dice);
+        for (SimulatedMember member : cluster.memberList()) {
+            if (log(member).snapshot().index() > log(chosen).lastIndex()) {
+                group.addLateSnapshot(member.id(), log(member));
+                cluster.coverage().count(Situation.SNAPSHOT_FROM_BEFORE_RESCUE);
+            }
+        }
+        group.check();
         cluster.coverage().count(Situation.RESCUED);
         if (!isLongest) {
             cluster.coverage().count(Situation.LONGEST_LOG_LACKS_COMMIT);

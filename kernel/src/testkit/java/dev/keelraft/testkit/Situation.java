@@ -58,5 +58,7 @@ enum Situation {
     /** A copy of the group was rescued. */
     RESCUED,
     /** In such a rescue, the longest log lacked an entry that another survivor had committed. */
-    LONGEST_LOG_LACKS_COMMIT
+    LONGEST_LOG_LACKS_COMMIT,
+    /** After such a rescue, a member got the snapshot of a lost member, with entries that the rescue had dropped. */
+    SNAPSHOT_FROM_BEFORE_RESCUE
 }

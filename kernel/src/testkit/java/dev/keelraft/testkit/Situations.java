@@ -79,6 +79,11 @@ final class Situations {
                 Snapshot snapshot = ((Body.InstallSnapshot) message.body()).snapshot();
                 count(Situation.SNAPSHOT_WITHOUT_RECEIVER, !Members.names(snapshot.confState(), member.id()));
                 count(
+                        Situation.SNAPSHOT_OF_EARLIER_TERM,
+                        message.term() < stored.term()
+                                && snapshot.index()
+                                        > member.expectedLog().written().lastIndex());
+                count(
                         Situation.SNAPSHOT_OVER_UNAPPLIED_CHANGE,
                         snapshot.index() > stored.commit()
                                 && !history.at(applied(member)).equals(history.at(stored.commit())));

@@ -99,7 +99,7 @@ class DiskMemberTest {
     }
 
     @Test
-    void after_a_change_of_leader_a_follower_refuses_and_a_late_transfer_does_no_harm() throws IOException {
+    void after_a_change_of_leader_a_follower_refuses_and_a_late_transfer_still_counts() throws IOException {
         Message request = lagUntilRequest();
         Transfer late = member(2).transferForLeader(request).orElseThrow();
         member(2).compact(Long.MAX_VALUE);
@@ -108,7 +108,7 @@ class DiskMemberTest {
         write(2);
         assertThat(member(2).transferForLeader(request)).isEmpty();
         deliver(late);
-        assertThat(member(3).store.sum()).isZero();
+        assertThat(member(3).store.sum()).isEqualTo(3);
         deliver(member(1).transferForLeader(requests.remove()).orElseThrow());
         assertAllHaveEachWrite();
     }
