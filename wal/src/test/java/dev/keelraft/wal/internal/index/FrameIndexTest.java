@@ -3,7 +3,9 @@ package dev.keelraft.wal.internal.index;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.Arrays;
 import java.util.Random;
+import java.util.stream.IntStream;
 import net.jqwik.api.Example;
 
 class FrameIndexTest {
@@ -42,6 +44,57 @@ class FrameIndexTest {
                 }
             }
         }
+    }
+
+    @Example
+    void moves_between_appends_and_releases_keep_the_frame_of_each_entry() {
+        for (int seed = 0; seed < 200; seed++) {
+            Random random = new Random(seed);
+            FrameIndex frames = new FrameIndex(1);
+            long[] expected = new long[2000];
+            int from = 1;
+            int end = 1;
+            for (int lsn = 1; lsn < 200; lsn++) {
+                int kind = from == end ? 0 : random.nextInt(12);
+                int first = kind < 4 ? end : from + random.nextInt(end - from);
+                int count = 1 + random.nextInt(9);
+                if (kind < 5) {
+                    frames.add(first, count, lsn, lsn);
+                    end = first + count;
+                    Arrays.fill(expected, first, end, lsn);
+                } else if (kind == 5) {
+                    frames.removeThrough(first);
+                    from = first + 1;
+                } else {
+                    frames.move(first, Math.min(count, end - first), lsn, lsn);
+                    Arrays.fill(expected, first, Math.min(first + count, end), lsn);
+                }
+                assertThat(IntStream.range(from, end)
+                                .mapToLong(index -> frames.lsn(frames.rowOf(index)))
+                                .toArray())
+                        .as("seed %s", seed)
+                        .isEqualTo(Arrays.copyOfRange(expected, from, end));
+            }
+        }
+    }
+
+    @Example
+    void a_replay_of_copies_shifts_each_row_only_a_few_times() {
+        int rows = 5000;
+        FrameIndex frames = new FrameIndex(1);
+        frames.resetToMissing(1, rows + 1);
+        for (int index = rows + 1; index <= 2 * rows; index++) {
+            frames.add(index, 1, index, 1);
+        }
+        long shifted = 0;
+        for (int index = 1; index <= rows; index++) {
+            shifted += frames.move(index, 1, 2 * rows + index, 1);
+        }
+        for (int index = 1; index <= 2 * rows; index += 2) {
+            shifted += frames.move(index, 2, 3 * rows + index, 1);
+        }
+        assertThat(frames.positions()).hasSize(rows).isSorted();
+        assertThat(shifted).isLessThan(10L * rows);
     }
 
     @Example
