@@ -17,6 +17,11 @@ final class FileCounts {
     /** The bytes of writes that begin with a frame. */
     long frameBytes;
 
+    long writtenBytes;
+
+    /** Opens of files for reading. */
+    long opens;
+
     long syncs;
     long listedNames;
 
@@ -33,6 +38,7 @@ final class FileCounts {
     }
 
     void write(ByteBuffer bytes) {
+        writtenBytes += bytes.remaining();
         if (bytes.remaining() >= Frame.HEADER_BYTES && bytes.getInt(bytes.position()) == Frame.MAGIC) {
             frameBytes += bytes.remaining();
         }

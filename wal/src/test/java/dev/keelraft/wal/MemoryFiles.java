@@ -420,6 +420,9 @@ public final class MemoryFiles implements FileLayer, Executor {
     public OpenFile openToRead(Path file) throws IOException {
         checkDescriptors();
         read();
+        if (counts != null) {
+            counts.opens++;
+        }
         return new Handle(inode(file), false);
     }
 

@@ -20,11 +20,13 @@ final class ReserveFile {
 
     private final FileLayer files;
     private final Layout layout;
+    private final Shortfall shortfall;
     private long bytes;
 
-    ReserveFile(FileLayer files, Layout layout) throws IOException {
+    ReserveFile(FileLayer files, Layout layout, Shortfall shortfall) throws IOException {
         this.files = files;
         this.layout = layout;
+        this.shortfall = shortfall;
         measure();
     }
 
@@ -50,8 +52,12 @@ final class ReserveFile {
         Path path = layout.reserve();
         boolean isNew = !files.exists(path);
         try (OpenFile file = isNew ? files.create(path) : files.open(path)) {
-            long wanted = leastBytes + Math.min(leastBytes / 8, MAX_EXTRA_BYTES);
-            fill(file, bytes, SegmentHeader.wholePages(wanted));
+            long wanted = SegmentHeader.wholePages(leastBytes + Math.min(leastBytes / 8, MAX_EXTRA_BYTES));
+            if (isNew) {
+                shortfall.take(wanted, () -> fill(file, 0, wanted));
+            } else {
+                fill(file, bytes, wanted);
+            }
             file.force(true);
         } catch (NoSpaceException e) {
             if (isNew) {
