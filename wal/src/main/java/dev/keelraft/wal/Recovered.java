@@ -23,7 +23,8 @@ import java.util.UUID;
  *     file ({@link WalOptions#preparer}), the number includes the rest of the earlier segment. 0 after a clean close
  * @param bootCount how often the log was opened, including this time
  * @param incarnation a random number that was drawn when the log was created, or another one for a group that was
- *     {@linkplain Wal#remove removed} before. A member that returns with another incarnation has lost its data
+ *     {@linkplain Wal#remove removed} before. A member that returns with another incarnation has lost its data.
+ *     {@link Wal#incarnation} is the number of the directory, which no removal changes
  */
 public record Recovered(
         HardState hardState,

@@ -80,10 +80,11 @@ class SecondThreadTest {
                             wal::sync,
                             () -> wal.release(0),
                             () -> wal.remove(3),
+                            () -> wal.appendRemoval(3),
                             () -> wal.append(9, ready)));
             wal.sync();
             assertThat(outcomes.remove(0)).isEqualTo("done");
-            assertThat(outcomes).hasSize(4).allMatch(text -> text.contains("one thread at a time may write"));
+            assertThat(outcomes).hasSize(5).allMatch(text -> text.contains("one thread at a time may write"));
         }
     }
 

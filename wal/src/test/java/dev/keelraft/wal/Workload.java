@@ -116,7 +116,11 @@ interface Workload {
         LogState now = host.now();
         long commit = now.hardState().commit();
         if (host.isAsWithManyGroups() && random.nextInt(20) == 0) {
-            host.remove();
+            if (now.lastIndex() % 2 == 0) {
+                host.remove();
+            } else {
+                host.appendRemoval();
+            }
             return;
         }
         switch (random.nextInt(14)) {

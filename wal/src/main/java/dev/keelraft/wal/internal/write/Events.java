@@ -21,8 +21,13 @@ public final class Events {
 
     /** The classes of all events. */
     public static final class Types {
-        public static final List<Class<?>> ALL =
-                List.of(SyncEvent.class, CutEvent.class, ReleaseEvent.class, OpenEvent.class, PoisonEvent.class);
+        public static final List<Class<?>> ALL = List.of(
+                SyncEvent.class,
+                CutEvent.class,
+                ReleaseEvent.class,
+                OpenEvent.class,
+                DamageEvent.class,
+                PoisonEvent.class);
 
         private Types() {}
     }
@@ -52,6 +57,12 @@ public final class Events {
 
     public static Open open() {
         return isOn() ? new OpenEvent() : (bootCount, cleanClose, droppedBytes, groups, segments) -> {};
+    }
+
+    static void damage(UnreadableFrame frame) {
+        if (isOn()) {
+            DamageEvent.record(frame.describe());
+        }
     }
 
     static void poison(String what, Throwable cause) {
@@ -188,6 +199,23 @@ public final class Events {
             this.groups = groups;
             this.segments = segments;
             commit();
+        }
+    }
+
+    /** An old frame could not be read for a copy. */
+    @Name("dev.keelraft.wal.Damage")
+    @Label("WAL Damage")
+    @Category({"Keel", "WAL"})
+    @StackTrace(false)
+    static final class DamageEvent extends Event {
+        @Label("Message")
+        @Description("The file, the group, and what to do")
+        String message = "";
+
+        static void record(String message) {
+            DamageEvent event = new DamageEvent();
+            event.message = message;
+            event.commit();
         }
     }
 

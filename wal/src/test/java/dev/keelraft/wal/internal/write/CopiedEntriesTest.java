@@ -258,6 +258,45 @@ class CopiedEntriesTest {
     }
 
     @Example
+    void damage_is_reported_with_a_way_out_that_also_works_on_an_idle_log() {
+        createWithTail(1, 500);
+        host.hardState(1, 0, 1);
+        host.group(IDLE + 1);
+        host.commit(10);
+        fill(2);
+        Path damaged = Layout.in(Driver.DATA).segment(1);
+        files.flip(damaged, 8L * (SegmentHeader.BYTES + 500));
+        assertThat(host.wal().damage()).isEmpty();
+        fillAndRelease(6);
+        assertThat(host.wal().damage().orElseThrow())
+                .contains("entry 1 of group 7", damaged.toString(), "Do not restart", "release its entries up to 1 ");
+        int reads = files.reads();
+        host.sync();
+        assertThat(files.reads()).as("the read is not repeated at each sync").isEqualTo(reads);
+
+        host.group(IDLE);
+        host.compact();
+        assertThat(host.segments()).doesNotContain(1L);
+        assertThat(host.wal().damage()).isEmpty();
+        restart();
+    }
+
+    @Example
+    void a_read_that_fails_once_is_reported_until_a_later_copy_succeeds() {
+        createWithTail(1, 500);
+        fill(6);
+        host.saveSnapshot(30);
+        byte[] intact = files.content(Layout.in(Driver.DATA).segment(1));
+        files.flip(Layout.in(Driver.DATA).segment(1), 8L * (SegmentHeader.BYTES + 500));
+        host.release(30);
+        assertThat(host.wal().damage()).isPresent();
+        files.flip(Layout.in(Driver.DATA).segment(1), 8L * (SegmentHeader.BYTES + 500));
+        assertThat(files.content(Layout.in(Driver.DATA).segment(1))).isEqualTo(intact);
+        fillAndRelease(2);
+        assertThat(host.wal().damage()).isEmpty();
+    }
+
+    @Example
     void an_open_refuses_a_copy_that_is_none() {
         createWithTail(2, 8);
         host.sync();

@@ -11,7 +11,9 @@ import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalFailed;
 import dev.keelraft.wal.WalIdentity;
 import dev.keelraft.wal.WalOptions;
+import dev.keelraft.wal.internal.directory.Layout;
 import dev.keelraft.wal.internal.format.Frame;
+import dev.keelraft.wal.internal.format.SegmentHeader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -34,7 +36,7 @@ class EventsTest {
     void a_recording_shows_opens_syncs_cuts_releases_and_failures() throws IOException {
         List<RecordedEvent> events;
         try (Recording recording = new Recording()) {
-            assertThat(Events.Types.ALL).hasSize(5);
+            assertThat(Events.Types.ALL).hasSize(6);
             for (Class<?> event : Events.Types.ALL) {
                 recording.enable(event.asSubclass(Event.class)).withoutThreshold();
             }
@@ -66,6 +68,28 @@ class EventsTest {
         RecordedEvent poison = only(events, "Poison", 0);
         assertThat(poison.getString("what")).isEqualTo("frames could not be synced");
         assertThat(poison.getString("cause")).contains("fails");
+    }
+
+    @Test
+    void a_recording_shows_damage_that_stops_the_copies() throws IOException {
+        Driver host = new Driver(new MemoryFiles(), Driver.smallOptions(1).withSegmentBytes(64 << 10));
+        host.create();
+        host.group(7);
+        host.commit(500);
+        host.sync();
+        host.files().flip(Layout.in(Driver.DATA).segment(1), 8L * (SegmentHeader.BYTES + 500));
+        Path file = directory.resolve("recording.jfr");
+        try (Recording recording = new Recording()) {
+            recording.start();
+            host.group(0);
+            for (int i = 0; i < 6; i++) {
+                host.commit(50_000);
+                host.compact();
+            }
+            recording.dump(file);
+        }
+        assertThat(host.wal().damage())
+                .contains(only(RecordingFile.readAllEvents(file), "Damage", 0).getString("message"));
     }
 
     private static void run() {
