@@ -1,12 +1,8 @@
 package dev.keelraft.wal.internal.repair;
 
 import dev.keelraft.model.Entry;
-import dev.keelraft.wal.files.FileLayer;
-import dev.keelraft.wal.files.OpenFile;
 import dev.keelraft.wal.internal.format.MalformedRecordException;
 import dev.keelraft.wal.internal.format.SegmentHeader;
-import dev.keelraft.wal.internal.index.Segment;
-import dev.keelraft.wal.internal.index.SegmentGroups;
 import dev.keelraft.wal.internal.read.FramePlace;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,16 +17,15 @@ record EntryRange(Path path, SegmentHeader header, long lsn, int bytes, long fir
                 : new EntryRange(path, header, lsn, bytes, Math.max(from, firstIndex), Math.min(to, endIndex));
     }
 
-    List<Entry> read(FileLayer files) throws IOException {
-        try (OpenFile file = files.openToRead(path)) {
-            Segment segment = new Segment(path, file, header, new SegmentGroups());
-            return new FramePlace(segment, lsn, bytes, firstIndex, endIndex).readEntries();
+    List<Entry> read(SourceFiles files) throws IOException {
+        try {
+            return new FramePlace(files.segment(path, header), lsn, bytes, firstIndex, endIndex).readEntries();
         } catch (MalformedRecordException e) {
             throw new IOException("a frame of " + path + " was valid when it was first read, and no longer is", e);
         }
     }
 
-    long readLastTerm(FileLayer files) throws IOException {
+    long readLastTerm(SourceFiles files) throws IOException {
         return within(endIndex - 1, endIndex).read(files).get(0).term();
     }
 }
