@@ -68,7 +68,7 @@ final class Groups {
             group.requests.groupRemoved();
             host.quiescence.remove(group);
             removing.add(id);
-            host.log.add(() -> host.wal.remove(id), true, 0, () -> {
+            host.log.add(() -> host.wal.appendRemoval(id), true, 0, () -> {
                 removing.remove(id);
                 host.files.deleteUnused();
             });

@@ -22,7 +22,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -488,6 +491,27 @@ class HostTest {
         cluster.start(1);
         assertThat(cluster.ask(reply -> cluster.member(1).host.create(0, reply)))
                 .contains("use a new id");
+    }
+
+    @Test
+    void removals_share_their_syncs(@TempDir Path directory) throws IOException {
+        VirtualCluster cluster = cluster();
+        Host host = cluster.member(1).host;
+        List<Outcome> outcomes = new ArrayList<>();
+        Path file = directory.resolve("syncs.jfr");
+        try (Recording recording = new Recording()) {
+            recording.start();
+            LongStream.range(0, GROUPS).forEach(group -> host.remove(group, outcomes::add));
+            cluster.pass(TICK);
+            recording.dump(file);
+        }
+
+        assertThat(outcomes).hasSize(GROUPS);
+        assertThat(RecordingFile.readAllEvents(file))
+                .filteredOn(event -> event.getEventType().getName().equals("dev.keelraft.wal.Sync"))
+                .filteredOn(event -> event.getThread().getJavaThreadId()
+                        == Thread.currentThread().getId())
+                .hasSizeBetween(1, 10);
     }
 
     @Test
