@@ -30,6 +30,20 @@ class RestTest {
         return rest;
     }
 
+    @Test
+    void restoring_the_window_of_a_peer_that_lacks_nothing_does_not_end_a_rest() {
+        cluster.elect(1);
+        calmDown();
+        RawNode leader = cluster.node(1).raw;
+        leader.limitInflightBytes(2, 0);
+        assertThat(leader.rest()).isTrue();
+
+        leader.limitInflightBytes(2, Long.MAX_VALUE);
+
+        assertThat(leader.hasReady()).isFalse();
+        assertThat(leader.rest()).isTrue();
+    }
+
     // Ticks that may be left out
 
     @Test
