@@ -3,7 +3,10 @@ package dev.keelraft;
 import static dev.keelraft.TimedCluster.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.model.MessageType;
+import dev.keelraft.testsupport.LongRun;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,6 +61,53 @@ class ReorderingTest {
 
             assertThat(group.member(3).receivedBytes).as("seed %d", seed).isBetween(BACKLOG, 2 * BACKLOG);
             assertThat(group.member(3).maxQueuedBytes).as("seed %d", seed).isLessThanOrEqualTo(2 * WINDOW);
+        }
+    }
+
+    @Test
+    @LongRun
+    void rare_reordering_at_most_doubles_the_time_of_a_catch_up_with_small_appends_over_a_long_link() {
+        for (long seed = 1; seed <= 5; seed++) {
+            assertThat(farCatchUp(seed, 1)).as("seed %d", seed).isLessThanOrEqualTo(2 * farCatchUp(seed, 0));
+        }
+    }
+
+    /** Returns the time of a catch-up over a round trip of 150 ms, if each 1,000 appends have this many late ones. */
+    private static long farCatchUp(long seed, int lateAppends) {
+        TimedCluster group = new TimedCluster(seed, 3, config -> config.maxMessageBytes(COMMAND.length));
+        group.member(1).node.campaign();
+        group.run(SECOND);
+        leaveBehind(group);
+        int[] appends = {group.random.nextInt(1000)};
+        group.delay = message -> 75_000
+                + (message.type() == MessageType.APPEND && message.to() == 3 && appends[0]++ % 1000 < lateAppends
+                        ? 5000
+                        : 0);
+        return catchUp(group);
+    }
+
+    @Test
+    void a_long_and_fast_link_that_reorders_carries_32_megabytes_a_second() {
+        for (long seed = 1; seed <= 5; seed++) {
+            TimedCluster group = new TimedCluster(seed, 3, config -> config);
+            group.bytesPerMicro = Long.MAX_VALUE;
+            group.member(1).node.campaign();
+            group.run(SECOND);
+            group.delay = message -> 30_000 + group.random.nextLong(200);
+            int writes = 2500;
+            long[] uncommitted = new long[writes];
+            for (int i = 0; i < writes; i++) {
+                RawNode leader = group.member(1).node;
+                uncommitted[i] = leader.propose(COMMAND).index()
+                        - leader.status().hardState().commit();
+                group.run((long) (2000 * group.random.nextExponential()));
+            }
+            Arrays.sort(uncommitted);
+
+            assertThat(uncommitted[writes / 2])
+                    .as("seed %d: at most the writes of two and a half round trips wait", seed)
+                    .isBetween(25L, 75L);
+            assertThat(group.member(3).receivedBytes).as("seed %d", seed).isLessThan(2L * writes * COMMAND.length);
         }
     }
 
@@ -145,16 +195,67 @@ class ReorderingTest {
     }
 
     @Test
-    void empty_appends_that_overtake_all_entries_halve_the_window() {
-        TestNode leader = withFullWindow();
+    void empty_appends_that_overtake_all_entries_shrink_the_window_by_the_bytes_that_were_given_up() {
+        TestNode leader = TestNode.of(1, 3, config -> config.maxMessageBytes(1).maxInflightMessages(40))
+                .win();
+        leader.acknowledge(1, 3);
+        byte[] mebibyte = new byte[1 << 20];
+        for (int i = 0; i < 50; i++) {
+            leader.raw.propose(mebibyte);
+        }
+        leader.run();
 
         List<Integer> windows = new ArrayList<>();
         for (long match = 1; match <= 3; match++) {
             leader.reject(3, leader.peer(3).next() - 1, match, leader.term());
             leader.acknowledge(match + 1, 3);
+            // Each proposal lets a further append leave.
+            for (int i = 0; i < 40; i++) {
+                leader.propose("x");
+            }
             windows.add(leader.peer(3).inflightMessages());
         }
 
-        assertThat(windows).containsExactly(10, 5, 2);
+        assertThat(windows).containsExactly(40, 64 - 40, 1);
+    }
+
+    @Test
+    void a_rejection_that_fits_no_append_in_flight_starts_no_probe() {
+        TestNode leader = afterReordering();
+        leader.sent();
+
+        leader.reject(3, 4, 2, leader.term());
+
+        assertThat(leader.appendsTo(3)).isEmpty();
+    }
+
+    @Test
+    void on_a_link_that_reorders_a_probe_has_no_entries() {
+        TestNode leader = afterReordering();
+        leader.reject(3, 4, 2, leader.term());
+        leader.sent();
+
+        leader.reject(3, 11, 2, leader.term());
+        assertThat(leader.appendsTo(3))
+                .extracting(append -> append.entries().size())
+                .containsExactly(0);
+
+        leader.acknowledge(2, 3);
+        assertThat(leader.appendsTo(3))
+                .as("the answer shows that the entries were lost")
+                .extracting(append -> append.entries().size())
+                .containsExactly(9);
+    }
+
+    /** Returns a leader whose entry 2 was late, and that has sent the entries 3 to 11 again in one append. */
+    private static TestNode afterReordering() {
+        TestNode leader = TestNode.of(1, 3).win();
+        leader.acknowledge(1, 3);
+        for (int i = 0; i < 10; i++) {
+            leader.propose("x");
+        }
+        leader.reject(3, 2, 1, leader.term());
+        leader.acknowledge(2, 3);
+        return leader;
     }
 }

@@ -13,15 +13,15 @@ import java.util.function.BooleanSupplier;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 
-/** Voters with asynchronous writes in virtual microseconds. Each link carries 1 Gbit/s, and a tick takes 100 ms. */
+/** Voters with asynchronous writes in virtual microseconds. By default a link carries 1 Gbit/s, and a tick takes 100 ms. */
 final class TimedCluster {
     static final long SECOND = 1_000_000;
     private static final long TICK = SECOND / 10;
-    private static final long BYTES_PER_MICRO = 125;
 
     final SplittableRandom random;
     final List<Member> members = new ArrayList<>();
     ToLongFunction<Message> delay = message -> 250;
+    long bytesPerMicro = 125;
     private final TreeMap<Long, List<Runnable>> events = new TreeMap<>();
     private long now;
 
@@ -128,7 +128,7 @@ final class TimedCluster {
             }
             to.queuedBytes += bytes;
             to.maxQueuedBytes = Math.max(to.maxQueuedBytes, to.queuedBytes);
-            long sent = Math.max(now, linksBusyUntil.getOrDefault(message.to(), 0L)) + 1 + bytes / BYTES_PER_MICRO;
+            long sent = Math.max(now, linksBusyUntil.getOrDefault(message.to(), 0L)) + 1 + bytes / bytesPerMicro;
             linksBusyUntil.put(message.to(), sent);
             after(sent - now + delay.applyAsLong(message), () -> {
                 to.queuedBytes -= bytes;

@@ -60,7 +60,24 @@ public final class Inflights {
 
     /** Returns whether a limit is reached, so that no further append may be sent. */
     public boolean isFull() {
-        return count >= (window == null ? messagesMax : window.appends()) || bytes >= bytesMax;
+        return count >= messagesMax || bytes >= bytesMax || (window != null && count > 0 && window.isFull(bytes));
+    }
+
+    /** Returns whether the link has recently reordered appends. */
+    public boolean isReordering() {
+        return window != null && window.hasDebt();
+    }
+
+    /** Returns whether a further append may join the burst: the appends that leave at the same moment. */
+    public boolean mayContinueBurst() {
+        return window == null || window.mayContinueBurst(bytes);
+    }
+
+    /** Records that the next append leaves at a later moment. */
+    public void burstEnds() {
+        if (window != null) {
+            window.burstEnds(bytes);
+        }
     }
 
     /**
@@ -87,13 +104,24 @@ public final class Inflights {
     /** Removes all appends whose entries the peer has acknowledged: those whose last index is at most {@code index}. */
     public void freeThrough(long index) {
         while (count > 0 && ring[2 * head] <= index) {
-            bytes -= ring[2 * head + 1];
+            long freedBytes = ring[2 * head + 1];
+            bytes -= freedBytes;
             head = wrapped(head + 1);
             count--;
             if (window != null) {
-                window.acknowledged();
+                window.acknowledged(freedBytes);
             }
         }
+    }
+
+    /** Returns whether an append in flight ends at an index. */
+    boolean hasAppendThrough(long index) {
+        for (int i = 0; i < count; i++) {
+            if (ring[2 * wrapped(head + i)] == index) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Notes that the appends in flight are given up, because the peer has rejected one. */
@@ -101,14 +129,14 @@ public final class Inflights {
         window().probeStarts(
                         rejected,
                         match,
-                        count,
+                        bytes,
                         count < 2 ? match : ring[2 * wrapped(head + count / 2 - 1)],
                         sentThrough);
     }
 
     SendWindow window() {
         if (window == null) {
-            window = new SendWindow(messagesMax);
+            window = new SendWindow();
         }
         return window;
     }
