@@ -134,6 +134,6 @@ class UntimelyCallsTest {
                     job.run();
                 },
                 () -> {});
-        assertThatThrownBy(() -> storage.entries(2, 3, 100)).hasMessage("the log is closed");
+        assertThatThrownBy(() -> storage.entries(2, 3, 100)).hasMessage("the log is closed, or this group was removed");
     }
 }
