@@ -102,6 +102,15 @@ class OldSnapshotTest {
                 .isEqualTo(StepResult.OLD_TERM);
     }
 
+    /** The group was deleted, and founded again with the same ids. */
+    @Test
+    void a_snapshot_that_contradicts_the_committed_entries_is_dropped() {
+        TestNode node = TestNode.of(3, 3);
+        node.step(MessageType.APPEND, 2, 3, new Body.Append(0, 0, 1, TestNode.entries(1, 3)));
+
+        assertThat(receive(node, SNAPSHOT)).isEqualTo(StepResult.OLD_TERM);
+    }
+
     /** In the snapshot, an earlier member with the joiner's id is the only voter. */
     @ParameterizedTest
     @CsvSource({"0", "7"})
