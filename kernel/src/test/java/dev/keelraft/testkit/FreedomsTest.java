@@ -13,6 +13,7 @@ import java.util.EnumSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 /** Hosts and logs that take each freedom of the manual literally break no rule. */
@@ -126,8 +127,9 @@ class FreedomsTest {
     }
 
     private SimulationOptions lostCommits(long seed, boolean syncsRarely) {
+        AtomicBoolean isHealed = new AtomicBoolean();
         SimulationOptions options = SimulationOptions.defaults()
-                .withDisks((id, dice) -> new HardStateFileDisk(new MemoryDisk(), syncsRarely, dice, counts));
+                .withDisks((id, dice) -> new HardStateFileDisk(new MemoryDisk(), syncsRarely, dice, isHealed, counts));
         if (seed % 2 == 0) {
             options = options.withConfig(config -> config.maxMessageBytes(0)); // Each append has one entry.
         }

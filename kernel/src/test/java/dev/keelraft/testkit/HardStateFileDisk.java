@@ -6,6 +6,7 @@ import dev.keelraft.Storage;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
 import java.io.IOException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.LongStream;
 
 /** A log whose commit index has its own file. No batch is torn, but a sync of entries does not cover that file. Some syncs lose the power between the two, most often those of a first batch. */
@@ -16,6 +17,10 @@ final class HardStateFileDisk implements LaggingCommitDisk {
     private final boolean syncsRarely;
 
     private final Dice dice;
+
+    /** All disks of a run share this: a member that joins after the faults is not healed. */
+    private final AtomicBoolean isHealed;
+
     private final Freedom.Counts counts;
     private long syncedCommit;
     private long writtenCommit;
@@ -25,16 +30,17 @@ final class HardStateFileDisk implements LaggingCommitDisk {
 
     private int firstCommitsLost;
     private boolean isOff;
-    private boolean isHealed;
 
     private static final class PowerLoss extends IOException {
         private static final long serialVersionUID = 1L;
     }
 
-    HardStateFileDisk(SimulatedDisk disk, boolean syncsRarely, Dice dice, Freedom.Counts counts) {
+    HardStateFileDisk(
+            SimulatedDisk disk, boolean syncsRarely, Dice dice, AtomicBoolean isHealed, Freedom.Counts counts) {
         this.disk = disk;
         this.syncsRarely = syncsRarely;
         this.dice = dice;
+        this.isHealed = isHealed;
         this.counts = counts;
     }
 
@@ -50,7 +56,7 @@ final class HardStateFileDisk implements LaggingCommitDisk {
 
     @Override
     public void heal() {
-        isHealed = true;
+        isHealed.set(true);
     }
 
     @Override
@@ -95,7 +101,7 @@ final class HardStateFileDisk implements LaggingCommitDisk {
 
     @Override
     public SimulatedDisk copy() {
-        HardStateFileDisk copy = new HardStateFileDisk(disk.copy(), syncsRarely, dice.fork(), counts);
+        HardStateFileDisk copy = new HardStateFileDisk(disk.copy(), syncsRarely, dice.fork(), isHealed, counts);
         copy.writtenCommit = writtenCommit;
         return copy;
     }
@@ -132,7 +138,7 @@ final class HardStateFileDisk implements LaggingCommitDisk {
         public void sync() throws Exception {
             log.sync();
             boolean isFirst = syncedCommit == 0 && firstCommitsLost < 3;
-            if (dueCommit > syncedCommit && !isHealed && dice.chance(isFirst ? 600 : 3)) {
+            if (dueCommit > syncedCommit && !isHealed.get() && dice.chance(isFirst ? 600 : 3)) {
                 counts.count(Freedom.COMMIT_OF_BATCH_LOST, true);
                 counts.count(Freedom.FIRST_COMMIT_LOST_TWICE, isFirst && ++firstCommitsLost == 2);
                 writtenCommit = syncedCommit;
