@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.TreeMap;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
@@ -42,7 +43,10 @@ class AsyncLoopGroupTest {
     private final Map<Long, Member> members = new TreeMap<>();
     private final List<String> outcomes = new ArrayList<>();
     private Predicate<Message> isLost = message -> false;
+
+    /** The jobs of member 1 that block. */
     private Queue<Runnable> diskJobs = jobs;
+
     private boolean compactsEarly;
 
     @Test
@@ -190,6 +194,21 @@ class AsyncLoopGroupTest {
                 .containsExactly("refused: too many entries wait for the disk, try 0", "refused: NOT_LEADER, try 2");
     }
 
+    @Test
+    void a_leader_whose_disk_pauses_answers_its_clients_and_stores_its_snapshot_afterwards() {
+        start(List.of(1L, 2L, 3L));
+        long stored = member(1).wal.storage().lastIndex();
+        diskJobs = new ArrayDeque<>();
+
+        write(10, 1);
+
+        assertThat(outcomes).hasSize(10).containsOnly("done");
+        assertThat(member(1).wal.storage().lastIndex()).isEqualTo(stored);
+        resumeDisk();
+        tick(1);
+        assertThat(member(1).wal.storage().snapshot().index()).isGreaterThan(stored);
+    }
+
     /** Starts only member 1. The test plays its leader, member 2. */
     private void hangDiskOfFollower() {
         isLost = message -> true;
@@ -306,9 +325,10 @@ class AsyncLoopGroupTest {
             wal = WalDisk.walOf(disk.open());
             RaftConfig config = RaftConfig.builder(id, new Dice(id))
                     .asyncStorageWrites(true)
+                    .applyBeforeSync(true)
                     .build();
-            loop = new AsyncLoop(
-                    config, founders, wal, this, jobs::add, job -> diskJobs.add(job), ENTRIES_PER_SNAPSHOT);
+            Executor onDisk = job -> (id == 1 ? diskJobs : jobs).add(job);
+            loop = new AsyncLoop(config, founders, wal, this, jobs::add, onDisk, ENTRIES_PER_SNAPSHOT);
         }
 
         @Override
