@@ -13,11 +13,15 @@ final class LeaderReads {
     private final ReadOnly rounds;
     private final Lease lease;
 
+    /** The index of the entry with which this leader begins its term. */
+    private final long firstOwnIndex;
+
     LeaderReads(Raft raft, Leader leader) {
         this.raft = raft;
         this.leader = leader;
         this.rounds = new ReadOnly(raft);
         this.lease = new Lease(raft.id(), raft.config());
+        this.firstOwnIndex = raft.log().lastIndex() + 1;
     }
 
     /** Handles a read from this node's host ({@code from} is then this node) or from another node. */
@@ -63,6 +67,28 @@ final class LeaderReads {
                 && (incarnation == 0 || incarnation == ForwardedReads.incarnationIn(token))
                 && raft.config().deviates(Deviation.QUESTION_CONFIRMS_LEADER)
                 && voters().committedIndex(voter -> voter == self || voter == from ? 1 : 0) > 0;
+    }
+
+    /** See {@link RawNode#confirmableIndex}. */
+    long confirmableIndex() {
+        long committed = raft.log().committed();
+        return committed >= firstOwnIndex ? committed : 0;
+    }
+
+    /** See {@link RawNode#isConfirmed}. An index from an earlier term was committed before this leader's first entry. */
+    boolean isConfirmed(long index, long[] members, long[] incarnations, int count) {
+        return index >= firstOwnIndex
+                && voters().committedIndex(voter -> hasConfirmed(voter, members, incarnations, count) ? 1 : 0) > 0;
+    }
+
+    private boolean hasConfirmed(long voter, long[] members, long[] incarnations, int count) {
+        long named = raft.membership().incarnation(voter);
+        for (int i = 0; i < count; i++) {
+            if (members[i] == voter && (named == 0 || named == incarnations[i])) {
+                return true;
+            }
+        }
+        return voter == raft.id();
     }
 
     /**

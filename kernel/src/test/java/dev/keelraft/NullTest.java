@@ -20,6 +20,7 @@ import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -78,10 +79,14 @@ class NullTest {
     }
 
     private static void assertRefused(RawNode node, Method method, int place) throws IllegalAccessException {
-        Object[] arguments = Arrays.stream(method.getParameterTypes())
-                .map(type ->
-                        type == byte[].class ? bytes("r") : type == ReadPolicy.class ? ReadPolicy.LINEARIZABLE : null)
-                .toArray();
+        Map<Class<?>, Object> valid = Map.ofEntries(
+                Map.entry(byte[].class, bytes("r")),
+                Map.entry(ReadPolicy.class, ReadPolicy.LINEARIZABLE),
+                Map.entry(long[].class, new long[0]),
+                Map.entry(long.class, 0L),
+                Map.entry(int.class, 0));
+        Object[] arguments =
+                Arrays.stream(method.getParameterTypes()).map(valid::get).toArray();
         arguments[place] = null;
         String before = NodeText.of(node);
         try {
