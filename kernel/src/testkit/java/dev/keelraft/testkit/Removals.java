@@ -32,6 +32,17 @@ final class Removals {
         }
     }
 
+    /** Handles a host that deletes the log of its member. What the log had still counts, as after a stop. */
+    void deletes(SimulatedMember member) {
+        if (!runsOn(member) || !isKnownTo(member)) {
+            throw new Violation(
+                    Violation.Rule.MEMBERSHIP,
+                    "the host of node " + member.id() + " deletes its log, but has not applied its removal",
+                    Duty.RUN_UNTIL_REMOVED);
+        }
+        member.neverRestart();
+    }
+
     /*
      * The disks of removed members still count for what was committed with them, until all other members have stored
      * the change.

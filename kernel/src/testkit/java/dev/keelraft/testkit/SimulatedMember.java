@@ -390,6 +390,11 @@ final class SimulatedMember {
     /** Ends the process permanently. The disk still counts. */
     void stopPermanently() {
         kill();
+        neverRestart();
+    }
+
+    /** Makes the running process the last one. */
+    void neverRestart() {
         stopped = true;
     }
 

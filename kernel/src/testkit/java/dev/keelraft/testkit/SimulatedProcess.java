@@ -481,6 +481,13 @@ final class SimulatedProcess implements Site {
         }
     }
 
+    @Override
+    public void deletes() {
+        if (!isOver()) {
+            cluster.removals().deletes(member);
+        }
+    }
+
     /* This need not wait for the rare crash that leaves such a state ahead of its log. */
     private void checkStateIsOnHeap(Snapshot restored) {
         long stored = member.expectedLog().written().snapshot().index();

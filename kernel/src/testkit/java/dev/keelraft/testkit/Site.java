@@ -163,4 +163,13 @@ public interface Site {
 
     /** Reports that the state machine was restored from a snapshot. */
     void restored(Snapshot snapshot);
+
+    /**
+     * Announces that the host deletes the log of this member, because its node {@linkplain
+     * dev.keelraft.RawNode#isRemoved is removed}. Report the removal with {@link #configured} first. The process may
+     * continue to run, but the simulator never starts the member again.
+     *
+     * @since 0.9.0
+     */
+    default void deletes() {}
 }
