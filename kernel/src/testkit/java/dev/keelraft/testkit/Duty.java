@@ -18,6 +18,8 @@ enum Duty {
     CAPTURE_AT_INDEX("capture the state at the index of its snapshot, store and send these bytes unchanged,"
             + " and apply each entry once after it"),
     READ_AT_INDEX("call readIndex for each read, also on a leader, and serve a read only when its index is applied"),
+    CONFIRM_ONLY_EARLIER_READS("use an index of confirmableIndex() and the answers to its question only for the reads"
+            + " that arrived before that call, and count an answer only for its own question, also after a restart"),
     ANSWER_WHEN_APPLIED(
             "answer a write only when its own entry, with the same index and term, is committed and applied,"
                     + " and with the result of that entry"),

@@ -65,6 +65,10 @@ abstract class HostLoop implements Host {
 
     private final List<Confirmed> confirmed = new ArrayList<>();
     private long lastRead;
+
+    /** Null if all reads use {@code readIndex}. */
+    private final @Nullable PeerQuestions peerQuestions;
+
     private @Nullable SlowStorage slowStorage;
 
     private record Waiting(long term, Reply reply) {}
@@ -100,6 +104,7 @@ abstract class HostLoop implements Host {
         } else {
             node = start(view);
         }
+        peerQuestions = site instanceof SimulatedProcess process ? process.peerQuestions(node, new AskedReads()) : null;
     }
 
     private RawNode start(Storage storage) {
@@ -193,16 +198,45 @@ abstract class HostLoop implements Host {
     @Override
     public void query(byte[] question, boolean lease, Reply reply) {
         long number = ++lastRead;
+        questions.put(number, new Question(question, reply));
+        if (peerQuestions == null || (lease && site.config().leaseReads())) {
+            readIndex(number, lease ? ReadPolicy.LEASE : ReadPolicy.LINEARIZABLE);
+        } else {
+            site.asks(number, ReadPolicy.LINEARIZABLE, ledTerm());
+            peerQuestions.add(number);
+        }
+    }
+
+    private void readIndex(long number, ReadPolicy policy) {
         byte[] context = ByteBuffer.allocate(Long.BYTES).putLong(number).array();
-        ReadPolicy policy = lease ? ReadPolicy.LEASE : ReadPolicy.LINEARIZABLE;
         site.asks(number, policy, ledTerm());
         ReadResult result = node.readIndex(context, policy);
-        if (result == ReadResult.ACCEPTED || result == ReadResult.FORWARDED) {
-            questions.put(number, new Question(question, reply));
-        } else {
-            reply.refused(0);
+        if (result != ReadResult.ACCEPTED && result != ReadResult.FORWARDED) {
+            Objects.requireNonNull(questions.remove(number)).reply().refused(0);
         }
         handleSoon();
+    }
+
+    @Override
+    public void receivePacket(long from, byte[] packet) {
+        if (peerQuestions == null) {
+            Host.super.receivePacket(from, packet);
+        } else {
+            peerQuestions.receive(from, packet);
+        }
+    }
+
+    private final class AskedReads implements PeerQuestions.Reads {
+        @Override
+        public void confirmed(long number, long index) {
+            confirm(number, index);
+            serveReads();
+        }
+
+        @Override
+        public void unconfirmed(long number) {
+            readIndex(number, ReadPolicy.LINEARIZABLE);
+        }
     }
 
     private long ledTerm() {
@@ -315,15 +349,18 @@ abstract class HostLoop implements Host {
             }
         }
         for (ReadState read : ready.readStates()) {
-            long number = ByteBuffer.wrap(read.context()).getLong();
-            Question question = questions.remove(number);
-            if (question == null) {
-                throw new Violation(Violation.Rule.NO_FAILURE, "the node answered a read twice, or without a request");
-            }
-            site.confirms(number, read.index());
-            confirmed.add(new Confirmed(read.index(), question));
+            confirm(ByteBuffer.wrap(read.context()).getLong(), read.index());
         }
         serveReads();
+    }
+
+    private void confirm(long number, long index) {
+        Question question = questions.remove(number);
+        if (question == null) {
+            throw new Violation(Violation.Rule.NO_FAILURE, "the node answered a read twice, or without a request");
+        }
+        site.confirms(number, index);
+        confirmed.add(new Confirmed(index, question));
     }
 
     private void serveReads() {

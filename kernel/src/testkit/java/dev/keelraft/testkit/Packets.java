@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
-/** Carries the packets of {@link Site#sendPacket} over the links of the {@link Network}. */
+/** Carries the packets of {@link Site#sendPacket} and of {@link PeerQuestions} over the links of the {@link Network}. */
 final class Packets {
     private static final int REMEMBERED = 400;
 
@@ -25,7 +25,7 @@ final class Packets {
         this.dice = dice;
     }
 
-    /** Returns whether hosts send packets. Such a host may delay or drop a message in its own queues. */
+    /** Returns whether hosts send their messages in packets. Such a host may delay or drop a message in its own queues. */
     boolean areUsed() {
         return areUsed;
     }
@@ -117,9 +117,11 @@ final class Packets {
 
     private void deliver(Packet packet, SimulatedMember receiver) {
         receiver.call(host -> {
-            cluster.leaderChecker().heardWhileResting(receiver, packet.from());
-            if (packet.senderStartedAt() != startedAt(packet.from())) {
-                cluster.leaderChecker().hearsEarlierProcess(receiver);
+            if (areUsed) {
+                cluster.leaderChecker().heardWhileResting(receiver, packet.from());
+                if (packet.senderStartedAt() != startedAt(packet.from())) {
+                    cluster.leaderChecker().hearsEarlierProcess(receiver);
+                }
             }
             packet.messages().forEach(message -> cluster.network().announce(receiver, message));
             host.receivePacket(packet.from(), packet.bytes().clone());

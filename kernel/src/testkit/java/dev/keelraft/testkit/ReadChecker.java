@@ -30,6 +30,9 @@ final class ReadChecker {
     /** Until when each member has promised the leader of a term not to vote, by the slowest clock. */
     private final Map<Long, Map<Long, Long>> promised = new HashMap<>();
 
+    /** True if hosts confirm reads with questions of their own. */
+    private boolean hasQuestions;
+
     private record Asked(long at, long committed, long ledTerm, boolean isDeposed, ReadPolicy policy) {}
 
     ReadChecker(SimulatedCluster cluster) {
@@ -42,8 +45,7 @@ final class ReadChecker {
 
     void leaves(SimulatedMember member, Message message) {
         if (message.type() == MessageType.HEARTBEAT_RESPONSE) {
-            answered.computeIfAbsent(message.term(), any -> new HashMap<>())
-                    .put(message.from(), cluster.queue().now());
+            noteAnswer(message.from(), message.term());
             // A crash before the first sync ends a promise at any time.
             long millis = member.hasSynced()
                     ? member.promiseTicks() * 105L * cluster.setup().tickMillis() / 100
@@ -51,6 +53,17 @@ final class ReadChecker {
             promised.computeIfAbsent(message.term(), any -> new HashMap<>())
                     .merge(message.from(), cluster.queue().now() + millis, Math::max);
         }
+    }
+
+    /** Records the answer to a question that a host has carried. It promises nothing for a lease. */
+    void confirmsTerm(SimulatedMember member, long term) {
+        hasQuestions = true;
+        noteAnswer(member.id(), term);
+    }
+
+    private void noteAnswer(long member, long term) {
+        answered.computeIfAbsent(term, any -> new HashMap<>())
+                .put(member, cluster.queue().now());
     }
 
     /** Records a read that a host requests from its node. */
@@ -73,8 +86,8 @@ final class ReadChecker {
                     Rule.NO_FAILURE, "node " + member.id() + " answers a read that its host did not request");
         }
         if (index < read.committed()) {
-            throw new Violation(
-                    Rule.LINEARIZABILITY,
+            throw unconfirmed(
+                    read,
                     "node " + member.id() + " allows a stale read: it may be served from index " + index
                             + ", but index " + read.committed() + " was committed when it was requested");
         }
@@ -82,8 +95,8 @@ final class ReadChecker {
             return; // another node led, or this run checks only what clients see
         }
         if (read.isDeposed()) {
-            throw new Violation(
-                    Rule.LINEARIZABILITY,
+            throw unconfirmed(
+                    read,
                     "node " + member.id() + " answers a read as the leader of term " + read.ledTerm()
                             + ", but a later term had a leader when the read was requested");
         }
@@ -121,10 +134,16 @@ final class ReadChecker {
             }
         });
         if (members.stream().noneMatch(some -> Members.isQuorum(some, since))) {
-            throw new Violation(
-                    Rule.LINEARIZABILITY,
+            throw unconfirmed(
+                    read,
                     "node " + member.id() + " answers a read although only " + since + " of " + members
                             + " have confirmed its leadership of term " + read.ledTerm());
         }
+    }
+
+    private Violation unconfirmed(Asked read, String text) {
+        return hasQuestions && read.policy() == ReadPolicy.LINEARIZABLE
+                ? new Violation(Rule.LINEARIZABILITY, text, Duty.CONFIRM_ONLY_EARLIER_READS)
+                : new Violation(Rule.LINEARIZABILITY, text);
     }
 }

@@ -26,6 +26,7 @@ import java.util.List;
  * @param thinkMillis the longest pause of a client between two commands
  * @param clients the number of clients
  * @param choices the hosts' choices where the documentation leaves one
+ * @param asksQuestions whether the default hosts confirm reads with {@link PeerQuestions}
  * @param variety how the settings of the members relate to each other
  * @param memberSettings what each start of a member draws instead of the settings above
  */
@@ -49,6 +50,7 @@ record Setup(
         int thinkMillis,
         int clients,
         HostChoices choices,
+        boolean asksQuestions,
         Variety variety,
         MemberSettings memberSettings) {
 
@@ -80,6 +82,8 @@ record Setup(
                 options.thinkMillis() > 0 ? options.thinkMillis() : dice.of(List.of(20, 200, 1_000)),
                 options.clients() >= 0 ? options.clients() : dice.between(2, 6),
                 options.choices().apply(dice),
+                // Not by the dice either. A user's host may wrap a default host, and pass no packets to it.
+                !options.hasOwnHosts() && Math.floorMod(seed, 7) >= 5,
                 variety,
                 variety == Variety.UNEQUAL ? MemberSettings.draw(dice) : MemberSettings.NONE);
     }

@@ -138,6 +138,12 @@ final class SimulatedProcess implements Site {
         return ready;
     }
 
+    /** Returns the questions with which a loop of this package confirms reads, or null if this run has none. */
+    @Nullable
+    PeerQuestions peerQuestions(RawNode node, PeerQuestions.Reads reads) {
+        return cluster.setup().asksQuestions() ? new PeerQuestions(cluster, this, node, reads) : null;
+    }
+
     private boolean isOver() {
         return !member.runs(this);
     }
@@ -470,6 +476,13 @@ final class SimulatedProcess implements Site {
         if (!isOver()) {
             List<ConfState> known = cluster.safetyChecker().progress(member).known();
             cluster.safetyChecker().readChecker().confirms(member, number, index, known);
+        }
+    }
+
+    @Override
+    public void confirmsTerm(long term) {
+        if (!isOver()) {
+            cluster.safetyChecker().readChecker().confirmsTerm(member, term);
         }
     }
 

@@ -147,6 +147,10 @@ public interface Site {
      * Reports that the host is about to request a read from the node. For hosts that call this and {@link #confirms},
      * reads are checked more strictly than by the clients' results alone.
      *
+     * <p>A host that uses {@link dev.keelraft.RawNode#confirmableIndex} calls this when a read arrives, and again
+     * whenever it takes an index for the read, or passes the read to {@code readIndex}. It also calls {@link
+     * #confirmsTerm}.
+     *
      * @param number the host's number for this read, unique within the process
      * @param policy the policy of the read
      * @param ledTerm the term that the node leads now; 0 if it does not lead
@@ -160,6 +164,14 @@ public interface Site {
      * @param index the applied index from which on the read may be served
      */
     default void confirms(long number, long index) {}
+
+    /**
+     * Reports that {@link dev.keelraft.RawNode#confirmsTerm} has returned true for the question of a leader. Call this
+     * before the answer leaves. The simulator cannot see such answers in the host's packets.
+     *
+     * @since 0.9.0
+     */
+    default void confirmsTerm(long term) {}
 
     /** Reports that the state machine was restored from a snapshot. */
     void restored(Snapshot snapshot);

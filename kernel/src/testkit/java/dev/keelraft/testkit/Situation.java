@@ -23,6 +23,12 @@ enum Situation {
     READ_AT_NEW_SOLE_VOTER,
     /** A leader applied a configuration change while reads waited. */
     CHANGE_WHILE_READS_WAIT,
+    /** The answers to a host's question confirmed a read, without {@code readIndex}. */
+    READ_CONFIRMED_BY_QUESTION,
+    /** The same, in a joint configuration. */
+    JOINT_QUORUM_ANSWERED_QUESTION,
+    /** The host of a deposed leader asked such a question. */
+    DEPOSED_LEADER_ASKED_PEERS,
     /** A member applied the loss of its vote during its own campaign. */
     CANDIDATE_LOST_ITS_VOTE,
     /** A candidate got a vote request of a rival in the same term. */

@@ -97,6 +97,7 @@ final class Session {
                 0,
                 0,
                 choices,
+                false,
                 Variety.FIXED,
                 MemberSettings.NONE);
     }
