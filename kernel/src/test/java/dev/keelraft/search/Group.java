@@ -58,6 +58,11 @@ final class Group {
         return this;
     }
 
+    /** Lets a leader ask its peers for a read that arrives now. */
+    Group ask(int id) {
+        return play(new Input(id, Kind.QUESTION, history.committed().length()));
+    }
+
     /** Delivers all messages among some members, such as "12", and their answers: each once, in order. */
     Group deliver(String among) {
         return deliver(message -> among.contains("" + message.from()) && among.contains("" + message.to()));

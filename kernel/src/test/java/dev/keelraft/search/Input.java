@@ -25,6 +25,8 @@ record Input(int member, Kind kind, @Nullable Object argument, boolean isSlow) {
         CHANGE,
         /** The argument is the highest index that any member has committed: the answer must not be lower. */
         READ,
+        /** A read that a leader confirms with {@link Questions}. The argument is that of {@link #READ}. */
+        QUESTION,
         /** The argument is the id of the target. */
         TRANSFER,
         HEARTBEAT,
@@ -78,9 +80,13 @@ record Input(int member, Kind kind, @Nullable Object argument, boolean isSlow) {
     @Override
     public String toString() {
         String what = switch (kind) {
-            case MESSAGE, FORWARDED_READ -> "receives " + argument;
+            case MESSAGE, FORWARDED_READ -> {
+                Message message = argument(Message.class);
+                yield "receives " + (Questions.isQuestionOrAnswer(message) ? Questions.describe(message) : message);
+            }
             case CHANGE -> "proposes " + argument(ConfChange.class).changes();
             case READ -> "read, which must see index " + argument;
+            case QUESTION -> "asks for a read that must see index " + argument;
             case LOST_COMMIT -> "restarts with the commit index " + argument;
             case TRANSFER -> "transfer to " + argument;
             case SLOW_READY -> "completes its Ready";

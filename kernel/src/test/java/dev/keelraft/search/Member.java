@@ -29,6 +29,7 @@ final class Member {
 
     private final int id;
     private final Start start;
+    private final Questions questions = new Questions();
     private long incarnation;
     private RaftConfig config;
     private RawNode node;
@@ -78,7 +79,9 @@ final class Member {
             // A follower never protects its leader here: to ignore a request for a vote is the same as to lose it.
             NodeProbe.setElapsedTicks(node, leads() ? 0 : config.electionTicks());
             call(input, sent);
+            questions.check(node);
             work(input.isSlow(), sent);
+            questions.check(node);
             NodeProbe.checkInvariants(node);
         } catch (RuntimeException e) {
             throw e instanceof Violation ? e : new Violation(e);
@@ -92,7 +95,7 @@ final class Member {
 
     private void call(Input input, List<Message> sent) {
         switch (input.kind()) {
-            case MESSAGE, FORWARDED_READ -> node.step(input.argument(Message.class));
+            case MESSAGE, FORWARDED_READ -> receive(input.argument(Message.class), sent);
             case TIMEOUT -> {
                 NodeProbe.setElapsedTicks(node, 2 * config.electionTicks());
                 node.tick();
@@ -103,6 +106,7 @@ final class Member {
                 byte[] context = {input.argument(Integer.class).byteValue()};
                 reads += node.readIndex(context) == ReadResult.FORWARDED ? 1 : 0;
             }
+            case QUESTION -> questions.ask(node, input.argument(Integer.class), sent);
             case TRANSFER -> node.transferLeadership(input.argument(Integer.class));
             case HEARTBEAT -> node.tick();
             case QUORUM_LOSS -> {
@@ -128,6 +132,14 @@ final class Member {
                 incarnation += incarnation == 0 ? 0 : 1;
                 restart(backup, stateOf(backup.snapshot()));
             }
+        }
+    }
+
+    private void receive(Message message, List<Message> sent) {
+        if (Questions.isQuestionOrAnswer(message)) {
+            questions.receive(node, config, message, sent);
+        } else {
+            node.step(message);
         }
     }
 
@@ -203,6 +215,7 @@ final class Member {
         synced = copy(disk);
         applied = state;
         open = null;
+        questions.forget();
         config = newConfig();
         node = disk.hardState().isEmpty() ? RawNode.join(config, written) : RawNode.restart(config, written, state);
     }

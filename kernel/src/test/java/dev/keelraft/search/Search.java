@@ -129,7 +129,7 @@ final class Search {
     private List<Input> inputsOfHost(GroupState state, int id, Kind kind) {
         View view = state.key().members().get(id - 1).view;
         boolean isPossible = switch (kind) {
-            case PROPOSAL, CHANGE, TRANSFER, HEARTBEAT, QUORUM_LOSS -> view.leads();
+            case PROPOSAL, CHANGE, QUESTION, TRANSFER, HEARTBEAT, QUORUM_LOSS -> view.leads();
             case TIMEOUT -> !view.leads() && view.term() < start.maxTerm();
             case SLOW_READY -> view.hasOpenReady();
             case READ, SNAPSHOT, RESTART, POWER_LOSS, LOST_COMMIT -> true;
@@ -151,7 +151,7 @@ final class Search {
                 IntStream.rangeClosed(1, start.size())
                         .mapToObj(target -> new Input(id, kind, target))
                         .toList();
-            case READ ->
+            case READ, QUESTION ->
                 List.of(new Input(id, kind, state.key().history().committed().length()));
             default -> List.of(new Input(id, kind));
         };

@@ -105,6 +105,11 @@ public record Start(
             return this;
         }
 
+        Builder withLeadersThatStayWhenRemoved() {
+            settings = (config, id) -> config.stepDownOnRemoval(false);
+            return this;
+        }
+
         Builder withEtcdsBehaviourAt(int member) {
             settings = (config, id) -> {
                 if (id == member) {

@@ -10,6 +10,7 @@ import static dev.keelraft.search.Input.Kind.LOST_COMMIT;
 import static dev.keelraft.search.Input.Kind.NEW_DISK;
 import static dev.keelraft.search.Input.Kind.POWER_LOSS;
 import static dev.keelraft.search.Input.Kind.PROPOSAL;
+import static dev.keelraft.search.Input.Kind.QUESTION;
 import static dev.keelraft.search.Input.Kind.QUORUM_LOSS;
 import static dev.keelraft.search.Input.Kind.READ;
 import static dev.keelraft.search.Input.Kind.RESCUE;
@@ -52,7 +53,15 @@ public final class Starts {
                 removedCandidate(),
                 returningFounder(),
                 reusedId(),
-                restoredDisk());
+                restoredDisk(),
+                question(),
+                questionAndRemoval(),
+                questionAfterEnteringJoint(),
+                questionBeforeLeavingJoint(),
+                questionOfRemovedLeader(),
+                questionOfEarlierTerm(),
+                questionToRestoredDisk(),
+                questionToEmptyDisk());
     }
 
     /** Searches a start, and returns the trace of its first violation. */
@@ -234,14 +243,18 @@ public final class Starts {
         return Start.named("joint")
                 .founders(2)
                 .joiners(1)
-                .opening(group -> group.elect(1, "12")
-                        .change(1, "~3")
-                        .deliver("123")
-                        .play(1, HEARTBEAT)
-                        .deliver("123"))
+                .opening(Starts::addLearner)
                 .bounds(3, upTo(1, CHANGE, "+3-1", "+3-2", "+3-1-2").at("1"), upTo(1, TIMEOUT))
                 .nightly(upTo(1, RESTART))
                 .finds(5, Rule.ELECTION_SAFETY);
+    }
+
+    private static Group addLearner(Group group) {
+        return group.elect(1, "12")
+                .change(1, "~3")
+                .deliver("123")
+                .play(1, HEARTBEAT)
+                .deliver("123");
     }
 
     /** Member 2 leads. Member 1 has only its bootstrap, and may lose the commit index of each batch. */
@@ -358,17 +371,120 @@ public final class Starts {
         return Start.named("restored-disk")
                 .founders(3)
                 .withIncarnations()
-                .opening(group -> group.elect(1, "123")
-                        .change(1, "=2#1")
-                        .deliver("123")
-                        .play(2, BACKUP)
-                        .elect(3, "23")
-                        .change(3, "~2#2")
-                        .deliver("23")
-                        .loseMessages()
-                        .play(2, NEW_DISK))
+                .opening(Starts::restoreDisk)
                 .bounds(3, upTo(1, HEARTBEAT).at("1"), upTo(1, READ), upTo(1, FORWARDED_READ))
                 .nightly(upTo(1, POWER_LOSS))
                 .finds(2142, Rule.FRESH_READS);
+    }
+
+    private static Group restoreDisk(Group group) {
+        return group.elect(1, "123")
+                .change(1, "=2#1")
+                .deliver("123")
+                .play(2, BACKUP)
+                .elect(3, "23")
+                .change(3, "~2#2")
+                .deliver("23")
+                .loseMessages()
+                .play(2, NEW_DISK);
+    }
+
+    private static Start question() {
+        return Start.named("question")
+                .founders(3)
+                .opening(group -> group.elect(1, "123"))
+                .bounds(
+                        3,
+                        upTo(1, TIMEOUT).at("2"),
+                        upTo(1, PROPOSAL).at("1"),
+                        upTo(1, QUESTION),
+                        upTo(1, POWER_LOSS).at("3"))
+                .nightly(upTo(1, SLOW_READY).at("3"))
+                .finds(3600, Rule.FRESH_READS);
+    }
+
+    private static Start questionAndRemoval() {
+        return Start.named("question-removal")
+                .founders(3)
+                .opening(group -> group.elect(1, "123"))
+                .bounds(3, upTo(1, CHANGE, "-3").at("1"), upTo(1, TIMEOUT).at("2"), upTo(1, QUESTION))
+                .nightly(upTo(1, CHANGE, "-3", "-2-3").at("1"))
+                .finds(3601, Rule.FRESH_READS);
+    }
+
+    /** The leader 1 has applied a joint change that leaves it alone. No other member knows that it is committed. */
+    private static Start questionAfterEnteringJoint() {
+        return Start.named("question-joint-entered")
+                .founders(3)
+                .opening(group -> group.elect(1, "123")
+                        .change(1, "-2-3")
+                        .deliver(message -> !(message.body() instanceof Body.Append append && append.commit() > 4))
+                        .loseMessages())
+                .bounds(3, upTo(1, TIMEOUT).at("2"), upTo(1, QUESTION))
+                .nightly(upTo(1, HEARTBEAT).at("1"))
+                .finds(3603, Rule.FRESH_READS);
+    }
+
+    private static Start questionBeforeLeavingJoint() {
+        return Start.named("question-joint-left")
+                .founders(2)
+                .joiners(1)
+                .opening(Starts::addLearner)
+                .bounds(
+                        3,
+                        upTo(1, CHANGE, "+3", "+3-1-2").at("1"),
+                        upTo(1, TIMEOUT).at("3"),
+                        upTo(1, QUESTION))
+                .nightly(upTo(1, CHANGE, "+3", "+3-1", "+3-2", "+3-1-2").at("1"))
+                .finds(3604, Rule.FRESH_READS);
+    }
+
+    private static Start questionOfRemovedLeader() {
+        return Start.named("question-removed-leader")
+                .founders(2)
+                .withLeadersThatStayWhenRemoved()
+                .opening(group -> group.elect(1, "12"))
+                .bounds(3, upTo(1, CHANGE, "-1", "~1").at("1"), upTo(1, TIMEOUT), upTo(1, QUESTION))
+                .nightly(upTo(1, POWER_LOSS))
+                .finds(3605, Rule.FRESH_READS);
+    }
+
+    /** The replaced leader 1 has asked, and is elected again while its question is open. */
+    private static Start questionOfEarlierTerm() {
+        return Start.named("question-earlier-term")
+                .founders(3)
+                .opening(group -> group.elect(1, "123")
+                        .elect(3, "23")
+                        .ask(1)
+                        .deliver(message -> !Questions.isQuestionOrAnswer(message))
+                        .elect(1, "123"))
+                .bounds(4, upTo(1, CHANGE, "-2-3").at("1"))
+                .nightly(upTo(1, POWER_LOSS).at("2"))
+                .finds(3602, Rule.FRESH_READS);
+    }
+
+    private static Start questionToRestoredDisk() {
+        return Start.named("question-restored-disk")
+                .founders(3)
+                .withIncarnations()
+                .opening(Starts::restoreDisk)
+                .bounds(3, upTo(1, HEARTBEAT), upTo(1, QUESTION))
+                .nightly(upTo(1, POWER_LOSS))
+                .finds(3606, Rule.FRESH_READS);
+    }
+
+    /** Member 2 has helped to replace the leader 1, and was removed. A joiner without an incarnation has its id now. */
+    private static Start questionToEmptyDisk() {
+        return Start.named("question-empty-disk")
+                .founders(3)
+                .opening(group -> group.elect(1, "123")
+                        .elect(3, "23")
+                        .change(3, "-2")
+                        .deliver("23")
+                        .loseMessages()
+                        .play(2, NEW_DISK))
+                .bounds(3, upTo(1, QUESTION))
+                .nightly(upTo(1, POWER_LOSS))
+                .finds(3607, Rule.FRESH_READS);
     }
 }
