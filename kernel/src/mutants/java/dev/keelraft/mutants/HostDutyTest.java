@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Tests that the simulator notices a host that neglects a duty. {@link #DUTIES} lists what the documentation requires
- * of a host. The fault of a row is an entry of {@code kernel/src/mutants/hosts.txt} that makes the simulated hosts
+ * of a host. The fault of a row is an entry in {@code kernel/src/mutants} that makes the simulated hosts
  * neglect the duty. If you document a new duty, add a row with a fault.
  */
 @LongRun
@@ -77,6 +77,9 @@ class HostDutyTest {
             new Duty(READY, "<td>ask again, or tell the client</td>", 235, Rule.LIVENESS),
             new Duty(NODE, "Confirms that everything in a Ready is done", 203, Rule.STATE_MACHINE_SAFETY),
             new Duty(NODE, "and then calls {@link #advance}", 232, Rule.LIVENESS),
+            new Duty(NODE, "only for the reads that arrived before this call", 3611, Rule.LINEARIZABILITY),
+            new Duty(NODE, "Give each question a number that the answer repeats", 3612, Rule.LINEARIZABILITY),
+            new Duty(NODE, "or if no quorum confirms in time", 3614, Rule.LIVENESS),
             new Duty(STORAGE, "and calls {@link RawNode#entriesFetched}", 239, Rule.LIVENESS),
             new Duty(CONFIG, "<em>before any other call</em>", 237, Rule.LINEARIZABILITY));
 

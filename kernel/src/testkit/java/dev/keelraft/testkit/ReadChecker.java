@@ -142,8 +142,11 @@ final class ReadChecker {
     }
 
     private Violation unconfirmed(Asked read, String text) {
-        return hasQuestions && read.policy() == ReadPolicy.LINEARIZABLE
-                ? new Violation(Rule.LINEARIZABILITY, text, Duty.CONFIRM_ONLY_EARLIER_READS)
-                : new Violation(Rule.LINEARIZABILITY, text);
+        if (hasQuestions && read.policy() == ReadPolicy.LINEARIZABLE) {
+            return new Violation(Rule.LINEARIZABILITY, text, Duty.CONFIRM_ONLY_EARLIER_READS);
+        }
+        String hint = ". If the host uses confirmableIndex(), it must report its answers with Site.confirmsTerm";
+        return new Violation(
+                Rule.LINEARIZABILITY, !hasQuestions && cluster.packets().areUsed() ? text + hint : text);
     }
 }
