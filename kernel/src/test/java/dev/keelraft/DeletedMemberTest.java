@@ -27,9 +27,6 @@ import org.junit.jupiter.api.Test;
 
 /** A host may delete the log of a removed member, if it announces that with {@link Site#deletes}. */
 class DeletedMemberTest {
-    private static final Predicate<RawNode> IS_FOLLOWER =
-            node -> node.leader() > 1 && node.status().id() == 1;
-
     private final Map<Long, DeletableDisk> disks = new HashMap<>();
     private int deletions;
 
@@ -47,7 +44,9 @@ class DeletedMemberTest {
 
     @Test
     void a_host_that_deletes_a_member_of_the_group_is_reported() {
-        assertThat(firstViolation(IS_FOLLOWER, true).orElseThrow())
+        Predicate<RawNode> isFirstAndFollows =
+                node -> node.leader() > 1 && node.status().id() == 1;
+        assertThat(firstViolation(isFirstAndFollows, true).orElseThrow())
                 .hasMessageContainingAll("node 1 deletes its log", "until its isRemoved() is true");
     }
 
