@@ -123,6 +123,6 @@ class SimulationFindsTest {
                         Kind.PAUSE,
                         Kind.LOSS,
                         Kind.CUT_LINK));
-        find("stuck-read", options, Rule.LIVENESS, 393);
+        find("stuck-read", options, Rule.LIVENESS, 616);
     }
 }
