@@ -63,6 +63,24 @@ class RareRunsTest {
         assertThatThrownBy(probeAtEachTick::run).hasMessageContaining("empty appends");
     }
 
+    @Test
+    void a_leader_may_step_down_for_its_stalled_disk_just_before_a_long_pause() {
+        SimulationOptions options = SimulationOptions.defaults()
+                .withMembers(3)
+                .withClients(2)
+                .withThinkMillis(20)
+                .withMillis(10_000)
+                .withHostChoices(HostChoices.CAREFUL);
+        // Any member may lead, and only some pauses end without overdue ticks.
+        for (long seed : List.of(4L, 17L, 18L)) {
+            for (int member = 0; member < 3; member++) {
+                Schedule faults = Schedule.parse(
+                        "3000:STALLED_DISK:0:0:0:2500,5010:ISOLATION:0:0:0:4500,5400:PAUSE:" + member + ":1:0:3000");
+                assertThat(Simulation.run(options, seed, faults).violation()).isEmpty();
+            }
+        }
+    }
+
     /** Returns the number of overdue ticks. After some pauses, the simulator drops them. */
     private long pauseUntilTicksAreOverdue() {
         long before;

@@ -56,6 +56,9 @@ final class LeaderChecker {
         private long ledSince;
         private Map<Long, Long> heardThen = Map.of();
 
+        /** True if the disk was slow at that check. After a pause, the next check may come long after the disk has recovered. */
+        private boolean hadSlowDisk;
+
         /** Returns the tick at which a member last answered, or was added. */
         private long lastOf(long id, Map<Long, Long> answers) {
             return Math.max(answers.getOrDefault(id, 0L), joined.getOrDefault(id, 0L));
@@ -225,6 +228,7 @@ final class LeaderChecker {
             of.ledSince = member.ticks();
         }
         of.heardThen = Map.copyOf(of.heard.getOrDefault(term, Map.of()));
+        of.hadSlowDisk = member.hasSlowDisk();
         checkOpened(member, status, of);
         checkPeers(status);
         checkTransfer(status);
@@ -286,6 +290,7 @@ final class LeaderChecker {
     private void checkHadReason(SimulatedMember member, RaftConfig config, Status status, Seen of) {
         if (cluster.disksWereExchanged()
                 || member.hasSlowDisk()
+                || of.hadSlowDisk
                 || hasUnappliedChange(member, status)
                 || !status.confState().voters().contains(member.id())) {
             return;
