@@ -115,7 +115,7 @@ final class LeaderChecker {
     /** Checks the node after it has handled a message. */
     void heard(SimulatedMember member, Message message) {
         Seen of = seen(member);
-        if (of.outdated && !isReplicated(member, message)) {
+        if (of.outdated && isProbed(member, message)) {
             throw new Violation(
                     Rule.BOUNDED_FLOW, "node " + member.id() + " probes because of an outdated rejection: " + message);
         }
@@ -132,12 +132,12 @@ final class LeaderChecker {
                         .orElse(false);
     }
 
-    /* True also if the node no longer leads. */
-    private static boolean isReplicated(SimulatedMember member, Message message) {
+    /* A peer whose next entry is compacted may get a snapshot at any moment, whatever it has sent. */
+    private static boolean isProbed(SimulatedMember member, Message message) {
         return member.status()
                 .flatMap(status -> peer(status, message.from()))
-                .map(peer -> peer.state() == ProgressState.REPLICATE)
-                .orElse(true);
+                .map(peer -> peer.state() == ProgressState.PROBE)
+                .orElse(false);
     }
 
     private static Optional<Status.Peer> peer(Status status, long id) {
