@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Message;
+import dev.keelraft.model.MessageType;
 import dev.keelraft.testkit.Fault;
 import dev.keelraft.testkit.Host;
 import dev.keelraft.testkit.PipelinedHost;
@@ -22,8 +23,10 @@ import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -216,6 +219,99 @@ class ServiceReportTest {
                 })))
                 .hasSize(5)
                 .containsSequence("  B:    query(\"holder\")", "  A, B: apply(\"lock\")");
+    }
+
+    @Test
+    void a_clock_that_rarely_moves_is_not_blamed_on_the_snapshot() {
+        AtomicLong restores = new AtomicLong();
+        List<String> report = report(with(SHORT, () -> new Locks() {
+            private long time;
+
+            @Override
+            public byte[] query(byte[] question) {
+                return bytes(time);
+            }
+
+            @Override
+            public void restore(byte[] snapshot) {
+                super.restore(snapshot);
+                time = restores.incrementAndGet();
+            }
+        }));
+
+        assertThat(report.get(0)).contains("another result later", "a clock").doesNotContain("whole state");
+    }
+
+    @Test
+    void the_first_example_of_the_page_passes_with_a_synchronous_host() throws IOException {
+        assertThat(Files.readString(Path.of("docs/testkit.md")))
+                .containsIgnoringWhitespaces("SimulationOptions.defaults().withHosts(MyHost::new)"
+                        + ".withConfig(config -> config.asyncStorageWrites(false));");
+        SimulationOptions options = SHORT.withHosts(SerialHost::new);
+
+        passes(options.withConfig(config -> config.asyncStorageWrites(false)));
+        assertThat(report(options).get(0)).contains("withConfig(config -> config.asyncStorageWrites(false))");
+        assertThat(report(SHORT.withHosts(PipelinedHost::new)).get(0))
+                .contains("withConfig(config -> config.asyncStorageWrites(true))");
+    }
+
+    @Test
+    void shrinking_has_a_budget_of_events() {
+        AtomicLong events = new AtomicLong();
+        AtomicLong runs = new AtomicLong();
+        SimulationOptions options = SHORT.withHostsOfRun(() -> {
+            runs.incrementAndGet();
+            return site -> new Wrapper(site) {
+                {
+                    // Only the first run fails, so each smaller one is tried in vain.
+                    site.later(20_000, () -> assertThat(runs.get()).isNotEqualTo(1));
+                    spin();
+                }
+
+                private void spin() {
+                    events.incrementAndGet();
+                    site.later(1, this::spin);
+                }
+            };
+        });
+
+        assertThat(report(options)).anyMatch(line -> line.contains("stopped at its budget"));
+        assertThat(events.get()).isBetween(1_000_000L, 2_000_000L);
+    }
+
+    @Test
+    void a_lost_packet_that_stays_in_the_queue_of_a_peer_is_named() {
+        List<Message> sent = new ArrayList<>();
+        SimulationOptions options =
+                SHORT.withMembers(3).withKinds(Set.of(Fault.Kind.CUT_LINK)).withHosts(site -> packetHost(site, sent));
+        Schedule cut = Schedule.parse("4000:ISOLATION:0:1:0:2000");
+
+        assertThat(Simulation.run(options, 1, cut).toString())
+                .contains("has put no HEARTBEAT", "also when the packet has not arrived")
+                .doesNotContain("entriesFetched");
+    }
+
+    /** Returns a host that sends a peer no heartbeat while an earlier one is on its way, and forgets that a lost one is not. */
+    private static Host packetHost(Site site, List<Message> sent) {
+        Set<Long> waiting = new HashSet<>();
+        return new Wrapper(replacing(Site.class, site, "send", arguments -> {
+            Message message = (Message) arguments[0];
+            boolean isHeartbeat = message.type() == MessageType.HEARTBEAT;
+            if (!isHeartbeat || waiting.add(message.to())) {
+                sent.add(message);
+                site.sendPacket(message.to(), bytes(sent.size() - 1), List.of(message), arrived -> {
+                    if (isHeartbeat && arrived) {
+                        waiting.remove(message.to());
+                    }
+                });
+            }
+            return true;
+        })) {
+            @Override
+            public void receivePacket(long from, byte[] packet) {
+                step(sent.get(Integer.parseInt(text(packet))));
+            }
+        };
     }
 
     @Example

@@ -2,12 +2,22 @@ package dev.keelraft.testkit;
 
 import dev.keelraft.testkit.Violation.Rule;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Adds the likely cause to a violation that shows only a symptom of a user's mistake. */
 final class Diagnosis {
+    /** How a node refuses the calls of the other kind of host. */
+    private static final Pattern WRONG_WRITES = Pattern.compile("(with|without) asynchronous storage writes call");
+
+    private final Lanes lanes = new Lanes();
     private boolean reportsEntries;
     private boolean reportsMembers;
     private boolean hadOverdueTicks;
+
+    Lanes lanes() {
+        return lanes;
+    }
 
     void entryReported() {
         reportsEntries = true;
@@ -28,6 +38,12 @@ final class Diagnosis {
             return found.explained("No host has called Site." + (reportsEntries ? "configured" : "applied")
                     + ", which the simulator needs: mend that first");
         }
+        Matcher wrongWrites = WRONG_WRITES.matcher(String.valueOf(found.getMessage()));
+        if (cluster.options().hasOwnHosts() && wrongWrites.find()) {
+            return found.explained("The seed has chosen this setting. If your host does not follow Site.config(), add"
+                    + " withConfig(config -> config.asyncStorageWrites("
+                    + wrongWrites.group(1).equals("without") + "))");
+        }
         if (cluster.options().machines().isPresent()
                 && (found.rule() == Rule.LINEARIZABILITY || found.rule() == Rule.NO_FAILURE)) {
             return found.explained(
@@ -38,6 +54,10 @@ final class Diagnosis {
         }
         if (!cluster.options().hasOwnHosts() || found.rule() != Rule.LIVENESS || found.namesDuty()) {
             return found;
+        }
+        Optional<String> stuck = lanes.describeStuck(cluster);
+        if (stuck.isPresent()) {
+            return found.explained(stuck.get());
         }
         for (SimulatedMember member : cluster.memberList()) {
             Optional<String> omitted = member.omissions().flatMap(Omissions::describe);

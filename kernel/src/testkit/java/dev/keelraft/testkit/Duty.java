@@ -29,6 +29,9 @@ enum Duty {
     APPLY_ONLY_COMMITTED("apply only committedEntries(), not entries()"),
     ANSWER_READS("answer each read of readStates() when its index is applied, and each read of failedReads()"),
     SEND_BOTH_LISTS("send both messages() and messagesAfterPersist() of each Ready"),
+    RELEASE_LOST_PACKETS(
+            "release all that it holds for a packet, such as its bytes and its heartbeats in the queue of a peer,"
+                    + " also when the packet has not arrived"),
     CONFIRM_READYS(
             "give each Ready back: call advance, or persisted and applied; and stop the member after a failed write"),
     DRIVE_NODE("call tick regularly, step each message, call entriesFetched after a read in the background,"

@@ -68,15 +68,19 @@ final class Explanation {
 
     private Violation shrinkRun() {
         Shrinker shrinker = new Shrinker(options, failed);
-        shrinker.removeFaults();
-        if (options.service().isPresent() || options.hasOwnHosts()) {
-            shrinker.removeCommands();
-        }
+        shrinker.shrinkSoon(options.service().isPresent() || options.hasOwnHosts());
         Report smallest = shrinker.smallest();
         describe(smallest);
         lines.add("after " + smallest.millis() + " ms; to repeat the run: " + smallest.command(shrinker.changes()));
+        if (shrinker.isIncomplete() && smallest.schedule().faults().size() > 1) {
+            lines.add("shrinking has stopped at its budget; Simulation.shrink has none, and may remove more faults");
+        }
         Report shown = Simulation.run(shrinker.options().withTrace(), failed.seed(), smallest.schedule());
         if (shown.violation().isEmpty() || shown.millis() != smallest.millis()) {
+            lines.set(
+                    0,
+                    String.valueOf(
+                            smallest.violation().orElseThrow().unrepeatable().getMessage()));
             lines.add(
                     "a second run was different: a host must use no thread, clock or random numbers of its own, and keep no state between runs. The same holds for a state machine");
         } else {

@@ -58,6 +58,15 @@ final class Packets {
         AtomicBoolean isReported = new AtomicBoolean();
         Consumer<Boolean> once = outcome -> {
             if (!isReported.getAndSet(true)) {
+                cluster.diagnosis()
+                        .lanes()
+                        .ended(
+                                from,
+                                packet.senderStartedAt(),
+                                to,
+                                packet.messages(),
+                                outcome,
+                                cluster.queue().now());
                 arrived.accept(outcome);
             }
         };

@@ -19,6 +19,9 @@ final class ScriptSearch {
     /** So many failing scripts of each origin are shrunk, since each may end in another local minimum. */
     private static final int MAX_SHRUNK = 6;
 
+    /** Even a coin toss hardly gives the same failure so often. */
+    private static final int REPETITIONS = 10;
+
     private static final int MAX_CALLS_FOR_PAIRS = 24;
     private static final long CALLS_PER_ORIGIN = 300_000;
     private static final List<Kind> EVENTS =
@@ -47,7 +50,20 @@ final class ScriptSearch {
         if (mayGenerate) {
             search.tryEach(GENERATED_ATTEMPTS, attempt -> search.withEvents(search.seeds()));
         }
-        return Optional.ofNullable(search.best);
+        return Optional.ofNullable(search.best).map(search::confirmed);
+    }
+
+    /** Two instances that read a clock differ only now and then, and so also by chance after a restore. */
+    private Failure confirmed(Failure failure) {
+        Optional<String> text = Optional.ofNullable(failure.violation().getMessage());
+        for (int i = 0; i < REPETITIONS; i++) {
+            Optional<Failure> again = Script.play(instances, failure.calls());
+            if (!again.map(same -> same.violation().getMessage()).equals(text)) {
+                Violation violation = failure.violation().unrepeatable();
+                return new Failure(failure.symptom(), violation, failure.calls(), failure.answers(), failure.needsB());
+            }
+        }
+        return failure;
     }
 
     private void tryEach(int attempts, IntFunction<List<Call>> scripts) {

@@ -5,12 +5,17 @@ final class Shrinker {
     /** Each load is another run, so a failure survives only some of them. */
     private static final int LOAD_ATTEMPTS = 40;
 
+    /** A host on keel-wal takes up to ten seconds for so many simulated events. A count keeps the result the same on each machine. */
+    private static final long MAX_EVENTS = 1_500_000;
+
     private final Violation violation;
     private final SimulationOptions given;
     private SimulationOptions options;
     private String changes = "";
     private Report longest;
     private Report smallest;
+    private long eventsLeft = Long.MAX_VALUE;
+    private boolean isIncomplete;
 
     Shrinker(SimulationOptions options, Report failed) {
         violation = failed.violation().orElseThrow();
@@ -33,6 +38,28 @@ final class Shrinker {
         return changes;
     }
 
+    /** Returns whether a smaller run was not tried, for lack of budget. */
+    boolean isIncomplete() {
+        return isIncomplete;
+    }
+
+    /** Shrinks within a budget, because a user waits for the report. Commands get what the faults leave, and at least a third. */
+    void shrinkSoon(boolean alsoCommands) {
+        long forCommands = alsoCommands ? MAX_EVENTS / 3 : 0;
+        eventsLeft = MAX_EVENTS - forCommands;
+        int begun = (int) smallest.schedule().faults().stream()
+                .filter(fault -> fault.at() <= smallest.millis())
+                .count();
+        if (begun < faults()) {
+            tryRun(options, smallest.schedule().without(begun, faults()), longest.commits());
+        }
+        removeFaults();
+        if (alsoCommands) {
+            eventsLeft += forCommands;
+            removeCommands();
+        }
+    }
+
     void removeFaults() {
         if (faults() > 0) {
             tryRun(options, Schedule.NONE, longest.commits());
@@ -52,7 +79,7 @@ final class Shrinker {
     }
 
     /** Tries fewer and slower clients, and an earlier end of the faults. */
-    void removeCommands() {
+    private void removeCommands() {
         Dice dice = new Dice(smallest.seed());
         long lastFault = smallest.schedule().faults().stream()
                 .mapToLong(fault -> fault.at() + fault.millis())
@@ -80,7 +107,12 @@ final class Shrinker {
     }
 
     private boolean tryRun(SimulationOptions tried, Schedule schedule, long maxCommits) {
+        if (eventsLeft <= 0) {
+            isIncomplete = true;
+            return false;
+        }
         Report report = Simulation.run(tried, smallest.seed(), schedule, longest.millis());
+        eventsLeft -= report.events();
         boolean isBetter = report.violation().filter(violation::isLike).isPresent()
                 && report.millis() <= longest.millis()
                 && report.commits() <= maxCommits;

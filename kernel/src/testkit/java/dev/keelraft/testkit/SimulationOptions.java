@@ -64,7 +64,10 @@ public final class SimulationOptions implements Cloneable {
         }
     }
 
-    /** Tests another host loop; the default is {@link SerialHost} or {@link PipelinedHost}, drawn for each member. */
+    /**
+     * Tests another host loop; the default is {@link SerialHost} or {@link PipelinedHost}, drawn for each member. The seed
+     * also draws {@code asyncStorageWrites}: fix it with {@link #withConfig}, unless your host supports both values.
+     */
     public SimulationOptions withHosts(Host.Factory factory) {
         return withHostsOfRun(() -> factory);
     }

@@ -86,6 +86,13 @@ public final class Violation extends RuntimeException {
         return explained;
     }
 
+    /** Returns this violation for calls that have given another result later. A snapshot is then not to blame. */
+    Violation unrepeatable() {
+        String text = String.valueOf(getMessage()).substring((rule + ": ").length());
+        String cause = "The same calls gave another result later. " + Duty.DETERMINISM.text();
+        return new Violation(rule, text.replace(Duty.WHOLE_SNAPSHOT.text(), cause), getCause());
+    }
+
     /** Returns the violated rule. */
     public Rule rule() {
         return rule;
