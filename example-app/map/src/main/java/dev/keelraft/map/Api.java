@@ -1,33 +1,36 @@
 package dev.keelraft.map;
 
 import static dev.keelraft.map.Refusal.require;
-import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 import static java.net.HttpURLConnection.HTTP_OK;
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.sun.net.httpserver.HttpExchange;
 import dev.keelraft.map.Endpoint.Answer;
 import java.io.IOException;
 import java.net.URI;
-import java.net.URLDecoder;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.stream.Collectors;
 
 /** Turns the requests of clients and of other members into calls of the {@link Member}. */
 final class Api implements Endpoint.Service {
+    /** Serves all requests but those for the members, with {@link Member#write} and {@link Member#read}. */
+    interface Routes {
+        /** Answers a request, whose path still has its %XX. If a write finds another leader, the request is repeated there. */
+        Answer serve(Member member, String method, String path, byte[] body);
+    }
 
-    static final int MAX_KEY_BYTES = 1024;
     static final int MAX_VALUE_BYTES = 64 << 10;
     static final int MAX_CLIENTS = 128;
 
     private final Semaphore clients = new Semaphore(MAX_CLIENTS);
 
     private final Member member;
+    private final Routes routes;
     private final Network network;
 
-    Api(Member member, Network network) {
+    Api(Member member, Routes routes, Network network) {
+        this.routes = routes;
         this.member = member;
         this.network = network;
     }
@@ -74,32 +77,15 @@ final class Api implements Endpoint.Service {
         String[] steps = path.split("/", 3);
         String name = steps.length == 3 ? steps[2] : "";
         switch (method + " /" + steps[1] + (name.isEmpty() ? "" : "/*")) {
-            case "GET /keys/*", "HEAD /keys/*" -> {
-                return member.get(key(name))
-                        .map(value -> new Answer(HTTP_OK, value))
-                        .orElse(new Answer(HTTP_NOT_FOUND, "no such key: " + name));
-            }
             case "GET /members", "HEAD /members" -> {
                 return new Answer(HTTP_OK, member.describeMembers());
             }
-            case "PUT /keys/*" -> {
-                var key = key(name);
-                require(body.length > 0, "the value is empty: send it with -d VALUE or --data-binary @FILE");
-                member.put(key, body);
-            }
             case "PUT /members/*" -> member.add(Flags.parseId(name), Flags.parseAddress(new String(body, UTF_8)));
             case "DELETE /members/*" -> member.remove(Flags.parseId(name));
-            default ->
-                throw new IllegalArgumentException("unknown request " + method + " " + path
-                        + ": use GET or PUT /keys/KEY, GET /members, and PUT or DELETE /members/ID");
+            default -> {
+                return routes.serve(member, method, path, body);
+            }
         }
         return Answer.DONE;
-    }
-
-    /** Decodes each %XX to one byte. With UTF-8, all invalid sequences would become the same key. */
-    private static byte[] key(String name) {
-        byte[] key = URLDecoder.decode(name.replace("+", "%2B"), ISO_8859_1).getBytes(ISO_8859_1);
-        require(key.length <= MAX_KEY_BYTES, "the key has " + key.length + " bytes; the limit is " + MAX_KEY_BYTES);
-        return key;
     }
 }

@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
@@ -56,16 +55,17 @@ final class Demo {
     private void write(int first, int last) throws InterruptedException {
         forKeys(first, last, (key, attempt) -> { // Repeating a write is safe, because no other write has this key.
             leader = attempt == 1 ? leader : leader % members.size() + 1;
-            requireNonNull(members.get(leader)).put(key.getBytes(UTF_8), ("value of " + key).getBytes(UTF_8));
+            requireNonNull(members.get(leader))
+                    .write(Store.command(key.getBytes(UTF_8), ("value of " + key).getBytes(UTF_8)));
         });
         System.out.println("Wrote keys " + first + " to " + last + "; member " + leader + " leads");
     }
 
     private static void check(long id, Member member) throws InterruptedException {
         forKeys(1, KEYS, (key, attempt) -> {
-            Optional<String> value = member.get(key.getBytes(UTF_8)).map(bytes -> new String(bytes, UTF_8));
-            if (!value.equals(Optional.of("value of " + key))) {
-                throw new IllegalStateException("member " + id + " has " + value + " for " + key);
+            String value = new String(member.read(key.getBytes(UTF_8)), UTF_8);
+            if (!value.equals("value of " + key)) {
+                throw new IllegalStateException("member " + id + " has '" + value + "' for " + key);
             }
         });
         System.out.println("Member " + id + " has all " + KEYS + " values");

@@ -9,22 +9,34 @@ import java.util.function.Consumer;
 public final class Main {
     private Main() {}
 
-    /** Exits with 0 if the member was removed, with 1 if it has failed, and with 2 if a flag is wrong. */
+    /** Runs the map. */
     public static void main(String[] args) {
+        if (args.length > 0) {
+            run(new Store(), args, Keys::serve);
+            return;
+        }
         try {
-            if (args.length == 0) {
-                new Demo().run();
-            } else if (List.of(args).contains("--help")) {
+            new Demo().run();
+        } catch (IOException | InterruptedException | RuntimeException e) {
+            e.printStackTrace();
+            System.exit(1); // Its members would keep the process alive.
+        }
+    }
+
+    /** Runs a member. Exits with 0 if the member was removed, with 1 if it has failed, and with 2 if a flag is wrong. */
+    static void run(Machine machine, String[] args, Api.Routes routes) {
+        try {
+            if (List.of(args).contains("--help")) {
                 System.out.println(Flags.USAGE);
             } else {
                 Flags flags = Flags.parse(args);
                 Consumer<String> log = line -> System.err.println("member " + flags.id() + ": " + line);
-                new Member(flags, Endpoint.bind(flags.address()), log).ended.join();
+                new Member(flags, Endpoint.bind(flags.address()), machine, routes, log).ended.join();
             }
         } catch (IllegalArgumentException e) {
             System.err.println(e.getMessage() + "\n" + Flags.USAGE);
             System.exit(2);
-        } catch (IOException | InterruptedException | RuntimeException e) {
+        } catch (RuntimeException e) {
             if (e.getCause() instanceof Refusal || e.getCause() instanceof WalException) {
                 System.err.println(e.getCause().getMessage());
             } else {

@@ -7,7 +7,8 @@
  *   <li>{@code Compaction}: when a snapshot is due, and how long entries stay for a slow member.
  *   <li>{@code Roster}: the addresses, and how members are added and removed.
  *   <li>{@code Member}: the thread, the inbox and the clock.
- *   <li>{@code Store}, {@code Api}, {@code Network}, {@code Endpoint} and {@code Links}: the state machine and HTTP. Replace them with your own.
+ *   <li>{@code Store} and {@code Keys}: the {@code Machine} of the map, and its requests. Replace them with your own.
+ *   <li>{@code Api}, {@code Network}, {@code Endpoint} and {@code Links}: HTTP.
  *   <li>{@code Main}: runs one member with its {@code Flags}, or the {@code Demo} with three.
  * </ol>
  */

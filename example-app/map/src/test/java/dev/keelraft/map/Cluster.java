@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** Runs replicas on one thread, with simulated disks and a simulated network. A seed decides everything. */
 final class Cluster {
@@ -47,6 +48,9 @@ final class Cluster {
 
     /** The members that have learned of their removal. They do not start again. */
     final Set<Long> ended = new TreeSet<>();
+
+    /** Makes the state machine of each start. */
+    Supplier<Machine> machines = Store::new;
 
     /** The member that is cut off, or 0. */
     long isolated;
@@ -84,7 +88,8 @@ final class Cluster {
                 !isFault() && (isDelayed.test(packet) ? delayed : network).add(new Sent(address, packet));
         Compaction compaction = new Compaction(entriesPerSnapshot, minKeptBytes);
         try {
-            Replica replica = new Replica(flags, new Random(random.nextLong()), wal, transport, compaction, line -> {});
+            Replica replica = new Replica(
+                    flags, new Random(random.nextLong()), wal, machines.get(), transport, compaction, line -> {});
             RawNode node = replica.node;
             Queue<Runnable> inbox = new ArrayDeque<>();
             Executor executor = inbox::add;
@@ -150,21 +155,32 @@ final class Cluster {
                 .orElse(0L);
     }
 
-    CompletableFuture<Long> put(long id, String key, String value) {
-        byte[] command = Store.command(key.getBytes(UTF_8), value.getBytes(UTF_8));
+    CompletableFuture<Requests.Written> write(long id, byte[] command) {
         return ask(id, (replica, result) -> replica.requests.write(command, result));
     }
 
-    CompletableFuture<Optional<String>> get(long id, String key) {
-        return this.<Optional<byte[]>>ask(id, (replica, result) -> replica.requests.read(key.getBytes(UTF_8), result))
-                .thenApply(value -> value.map(bytes -> new String(bytes, UTF_8)));
+    CompletableFuture<byte[]> read(long id, byte[] question) {
+        return ask(id, (replica, result) -> replica.requests.read(question, result));
     }
 
-    CompletableFuture<Long> add(long id, long added, String address) {
+    CompletableFuture<Long> put(long id, String key, String value) {
+        return write(id, Store.command(key.getBytes(UTF_8), value.getBytes(UTF_8)))
+                .thenApply(written -> {
+                    Keys.checkStored(written.result());
+                    return written.index();
+                });
+    }
+
+    CompletableFuture<Optional<String>> get(long id, String key) {
+        return read(id, key.getBytes(UTF_8))
+                .thenApply(value -> Optional.of(new String(value, UTF_8)).filter(text -> !text.isEmpty()));
+    }
+
+    CompletableFuture<Requests.Written> add(long id, long added, String address) {
         return ask(id, (replica, result) -> replica.requests.add(added, address, result));
     }
 
-    CompletableFuture<Long> remove(long id, long removed) {
+    CompletableFuture<Requests.Written> remove(long id, long removed) {
         return ask(id, (replica, result) -> replica.requests.remove(removed, result));
     }
 

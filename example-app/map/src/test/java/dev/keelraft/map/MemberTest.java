@@ -185,7 +185,7 @@ class MemberTest {
         Files.move(directory.resolve("1"), directory.resolve("2"));
         Member member = start(2, 1, 2);
         assertThatThrownBy(member::close).hasMessageContaining("first started with --id 1, not 2");
-        assertThatThrownBy(() -> member.get(new byte[1])).hasMessageContaining("stopped");
+        assertThatThrownBy(() -> member.read(new byte[1])).hasMessageContaining("stopped");
         Endpoint.bind(address(2)).stop(0);
     }
 

@@ -170,7 +170,8 @@ class MembershipTest {
         cluster.runUntil(() -> cluster.ended.contains(id));
     }
 
-    private static void assertRefused(CompletableFuture<Long> result, String words) {
-        assertThatThrownBy(() -> result.getNow(0L)).hasMessageContaining(words);
+    private static void assertRefused(CompletableFuture<Requests.Written> result, String words) {
+        assertThatThrownBy(() -> result.getNow(new Requests.Written(0, new byte[0])))
+                .hasMessageContaining(words);
     }
 }

@@ -17,6 +17,7 @@ import dev.keelraft.testsupport.Runs;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalIdentity;
 import dev.keelraft.wal.WalOptions;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -124,7 +125,7 @@ class ReplicaTest {
     void a_leader_without_a_majority_keeps_a_bounded_number_of_requests_and_fails_its_reads() {
         long leader = startAll();
         cluster.isolated = leader;
-        var writes = Stream.generate(() -> cluster.put(leader, "k", "v"))
+        var writes = Stream.generate(() -> cluster.write(leader, Store.command(new byte[1], new byte[1])))
                 .limit(Requests.MAX_WAITING)
                 .toList();
         var reads = Stream.generate(() -> cluster.get(leader, "k"))
@@ -156,6 +157,24 @@ class ReplicaTest {
         write("k", 1);
         assertThat(cluster.put(leader, "new", large)).isNotDone();
         assertThat(read(leader, "new")).contains(large);
+    }
+
+    @Test
+    void a_query_that_throws_costs_only_its_own_request() {
+        Store store = new Store();
+        cluster.machines = () -> (Machine) Proxy.newProxyInstance(
+                Machine.class.getClassLoader(), new Class<?>[] {Machine.class}, (proxy, method, args) -> {
+                    if (method.getName().equals("query")) {
+                        throw new IllegalStateException("no such question");
+                    }
+                    return method.invoke(store, args);
+                });
+        long leader = startAll();
+        var read = cluster.get(leader, "k");
+        var write = cluster.put(leader, "k", "v");
+        cluster.settle();
+        assertThatThrownBy(read::join).hasMessageContaining("no such question");
+        assertThat(write).isCompleted();
     }
 
     private long startAll() {
