@@ -18,6 +18,11 @@
     </dependency>
     <dependency>
       <groupId>dev.keelraft</groupId>
+      <artifactId>keel-proto</artifactId>
+      <version>${keel.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.keelraft</groupId>
       <artifactId>keel-wal-testkit</artifactId>
       <version>${keel.version}</version>
       <scope>test</scope>

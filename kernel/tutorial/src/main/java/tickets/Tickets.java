@@ -2,14 +2,16 @@ package tickets;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.keelraft.wal.example.MachineApplication;
 import java.util.Map;
 import java.util.TreeMap;
 
 /** Hands out numbers. The commands are "take NAME" and "drop NAME"; a query is a name. */
-public class Tickets {
+public class Tickets implements MachineApplication.Machine {
     final Map<String, Long> held = new TreeMap<>();
     private long last;
 
+    @Override
     public byte[] apply(long index, byte[] command) {
         String text = new String(command, UTF_8);
         if (text.matches("take \\w+")) { // A repeated command returns the same number.
@@ -22,16 +24,19 @@ public class Tickets {
         return bytes("invalid command");
     }
 
+    @Override
     public byte[] query(byte[] name) {
         return bytes(held.getOrDefault(new String(name, UTF_8), 0L));
     }
 
+    @Override
     public byte[] snapshot() {
         StringBuilder text = new StringBuilder().append(last);
         held.forEach((name, number) -> text.append(" " + name + " " + number));
         return bytes(text);
     }
 
+    @Override
     public void restore(byte[] snapshot) {
         String[] words = new String(snapshot, UTF_8).split(" ", -1);
         last = Long.parseLong(words[0]);

@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -52,6 +53,16 @@ class MistakesTest {
     void so_does_a_run_with_the_service_of_a_user(Mistake mistake) throws Exception {
         assertThat(firstFailure(mistake, Accounts.in(mistake.options(copies), Accounts::new)))
                 .contains(mistake.duty);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"ENCODES_ON_A_DISK_THREAD", "ENCODES_ON_ITS_OWN_THREAD"})
+    void a_state_that_another_thread_encodes_fails_most_runs(Mistake mistake) throws Exception {
+        SimulationOptions options = Accounts.in(mistake.options(copies), Accounts::new);
+        assertThat(LongStream.range(FIRST_SEED, FIRST_SEED + 20)
+                        .mapToObj(seed -> Simulation.run(options, seed).toString()))
+                .filteredOn(report -> report.contains(mistake.duty))
+                .hasSizeGreaterThan(10);
     }
 
     private static String firstFailure(Mistake mistake, SimulationOptions options) {
