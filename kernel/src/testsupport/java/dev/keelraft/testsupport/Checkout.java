@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -41,7 +42,21 @@ public final class Checkout {
 
     /** Returns the code blocks of a page, whose path is relative to the root. */
     public static List<Block> blocksOf(String page) throws IOException {
-        return BLOCK.matcher(read(ROOT.resolve(page)))
+        return blocksIn(read(ROOT.resolve(page)));
+    }
+
+    /** Returns the code blocks under a heading, up to the next heading of the same level. */
+    public static List<Block> blocksOf(String page, String heading) throws IOException {
+        Matcher section = Pattern.compile("(?ms)^(#+) " + Pattern.quote(heading) + "$(.*?)(^\\1 |\\z)")
+                .matcher(read(ROOT.resolve(page)));
+        if (!section.find()) {
+            throw new IllegalArgumentException(page + " has no heading " + heading);
+        }
+        return blocksIn(section.group(2));
+    }
+
+    private static List<Block> blocksIn(String text) {
+        return BLOCK.matcher(text)
                 .results()
                 .map(block -> new Block(Objects.requireNonNullElse(block.group(1), ""), block.group(2), block.group(3)))
                 .toList();

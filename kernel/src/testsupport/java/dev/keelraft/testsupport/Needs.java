@@ -3,6 +3,7 @@ package dev.keelraft.testsupport;
 import static org.junit.jupiter.api.Assumptions.abort;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -10,6 +11,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.Stream;
 
 /** Skips a test, with the reason, if this system lacks what the test needs. */
 public final class Needs {
@@ -35,6 +37,14 @@ public final class Needs {
     public static void shell() {
         posixFiles();
         assumeTrue(Files.isExecutable(Path.of("/bin/sh")), "this system has no /bin/sh");
+    }
+
+    /** Needs a program in a folder of the PATH. */
+    public static void program(String name) {
+        assumeTrue(
+                Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
+                        .anyMatch(folder -> Files.isExecutable(Path.of(folder, name))),
+                "this system has no " + name);
     }
 
     /** Needs POSIX files: they have permissions and keys, and can be renamed, replaced and read while they are in use. */

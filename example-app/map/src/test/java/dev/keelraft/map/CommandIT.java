@@ -1,7 +1,6 @@
 package dev.keelraft.map;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
@@ -16,7 +15,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -48,19 +46,15 @@ class CommandIT {
     @LongRun
     void the_commands_of_the_page_keep_all_values_through_a_kill_and_changes_of_members() throws IOException {
         Needs.shell();
-        String path = System.getenv().getOrDefault("PATH", "");
-        for (String program : List.of("bash", "curl")) {
-            assumeTrue(
-                    Stream.of(path.split(":")).anyMatch(folder -> Files.isExecutable(Path.of(folder, program))),
-                    "this system has no " + program);
-        }
+        Needs.program("bash");
+        Needs.program("curl");
         String commands = Pattern.compile("(?s)```sh\\R(.*?)```")
-                .matcher(Files.readString(Path.of("README.md")))
+                .matcher(Files.readString(Path.of("README.md")).split("## Copy it", 2)[0])
                 .results()
                 .map(block -> block.group(1))
                 .collect(Collectors.joining());
         ProcessBuilder shell = new ProcessBuilder("bash", "-c", withFreePorts(commands)).directory(new File("../.."));
-        shell.environment().put("PATH", JAVA.getParent() + ":" + path);
+        shell.environment().put("PATH", JAVA.getParent() + ":" + System.getenv("PATH"));
         shell.environment().put("TMPDIR", directory.toString());
         assertThat(run(shell, 0))
                 .contains("\nhello\n", "member 4: has installed the snapshot")
