@@ -9,7 +9,7 @@ import java.util.Map;
 final class FreshParts {
     private static final int WARM_UP_TURNS = 2;
     private static final int TURNS = 7;
-    private static final int OPENS = 5;
+    private static final int OPENS = 21;
     private static final int GROUPS = 1000;
 
     /** Writes 64 MiB in 4,096 entries. */
