@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
@@ -41,11 +42,15 @@ class DocumentationTest {
     private static final Pattern LINK = Pattern.compile("]\\((?!https?:)([^)#\\s]*)(?:#([^)\\s]+))?\\)");
     private static final Pattern HEADING = Pattern.compile("^#+ (.+)$", Pattern.MULTILINE);
 
+    /** The target for links to a section that has moved. */
+    private static final Pattern ANCHOR = Pattern.compile("<a id=\"([^\"]+)\"></a>");
+
     /** A class, perhaps with nested classes and a member: {@code RawNode}, {@code RaftConfig.Builder.preVote}. */
     private static final Pattern CLASS =
             Pattern.compile("(?<![\\w.*/-])([A-Z]\\w*[a-z]\\w*)((?:\\.[A-Za-z]\\w*)*)(?![\\w*=])");
 
     private static final Pattern CONSTANT = Pattern.compile("(?<![\\w-])[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+(?![\\w*])");
+    private static final Pattern GRADLE_DEPENDENCY = Pattern.compile("'dev\\.keelraft:[\\w-]+:([^']+)'");
 
     private final List<Path> files = filesOf(ROOT);
     private final Map<String, List<Path>> filesByName =
@@ -72,6 +77,10 @@ class DocumentationTest {
             // The tutorial has a whole POM, which TutorialTest checks.
             if (!page.endsWith("tutorial.md")) {
                 named.addAll(elements("version", page));
+                GRADLE_DEPENDENCY
+                        .matcher(Files.readString(page, UTF_8))
+                        .results()
+                        .forEach(dependency -> named.add(dependency.group(1)));
             }
         }
         assertThat(Set.copyOf(named)).containsExactlyElementsOf(elements("revision", ROOT.resolve("pom.xml")));
@@ -90,6 +99,7 @@ class DocumentationTest {
         String page = """
                 # A page
                 [right](kernel/README.md#packages), [gone](kernel/GONE.md), [no such heading](kernel/README.md#gone), [here](#a-page)
+                <a id="moved"></a>[to an anchor](#moved)
                 `RawNode.propose(bytes)`, `RaftConfig.Builder`, `LOG_LOSS`, `IllegalStateException`, `m1.keel`, `-Dkeel.sim.seconds`
                 `RawNode.gone`, `GoneNode`, `LOG_GONE`
                 ```
@@ -134,14 +144,16 @@ class DocumentationTest {
                 .toList();
     }
 
-    /** Returns the anchors that GitHub gives to the headings of a page. */
+    /** Returns the anchors that GitHub gives to the headings of a page, and those that the page sets itself. */
     private static List<String> headings(String text) {
-        return HEADING.matcher(CODE_BLOCK.matcher(text).replaceAll(""))
+        String prose = CODE_BLOCK.matcher(text).replaceAll("");
+        Stream<String> ofHeadings = HEADING.matcher(prose)
                 .results()
                 .map(heading -> heading.group(1)
                         .toLowerCase(Locale.ROOT)
                         .replaceAll("[^\\w\\- ]", "")
-                        .replace(' ', '-'))
+                        .replace(' ', '-'));
+        return Stream.concat(ofHeadings, ANCHOR.matcher(prose).results().map(anchor -> anchor.group(1)))
                 .toList();
     }
 
