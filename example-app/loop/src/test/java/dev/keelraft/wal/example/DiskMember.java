@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** A member whose state is on disk, so that it writes no snapshot files. {@code kernel/docs/many-groups.md} explains it. */
+/** A member whose state is on disk, so that it writes no snapshot files. {@code kernel/docs/snapshots.md} explains it. */
 final class DiskMember {
     /** An {@code INSTALL_SNAPSHOT} message, and the state at its index. */
     record Transfer(Message message, byte[] state) {}
