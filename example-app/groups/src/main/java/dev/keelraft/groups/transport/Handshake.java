@@ -1,0 +1,89 @@
+package dev.keelraft.groups.transport;
+
+import static dev.keelraft.groups.transport.Greeting.require;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.UTFDataFormatException;
+import java.net.ProtocolException;
+import java.util.Map;
+import java.util.Objects;
+
+/** Opens and admits connections between processes. Both ends learn the addresses that the other end knows. */
+record Handshake(String cluster, Addresses addresses, Sockets sockets, Warnings warnings) {
+    /** The last check of a greeting. */
+    interface Admission {
+        void admit(Greeting greeting) throws ProtocolException;
+    }
+
+    /** Returns a connection that the process has accepted. Reports when the process is unreachable, and its return. */
+    Connection open(long to, int kind, int timeoutMillis) throws IOException {
+        Map<Long, String> book = addresses.book();
+        String address = book.get(to);
+        if (address == null) {
+            throw new IOException("the address of process " + to + " is unknown");
+        }
+        String unreachable = "cannot reach process " + to + " at ";
+        String own = Objects.requireNonNull(book.get(addresses.self));
+        Connection connection = null;
+        try {
+            connection = sockets.connect(Addresses.resolve(address), timeoutMillis);
+            new Greeting(cluster, addresses.self, own, to, kind, book).write(connection.out);
+            Map<Long, String> theirs = Greeting.readAnswer(connection.in);
+            learn(to, theirs.getOrDefault(to, address), theirs);
+            warnings.resolve(unreachable, "process " + to + " is reachable again at " + address);
+            return connection;
+        } catch (IOException e) {
+            if (connection != null) {
+                connection.close();
+            }
+            String problem = unreachable + address + ": " + describe(e);
+            warnings.warn(problem);
+            throw new IOException(problem, e);
+        }
+    }
+
+    /** Reads and answers a greeting. Throws if the connection is refused. */
+    Greeting answer(Connection connection, Admission admission) throws IOException {
+        try {
+            Greeting greeting = Greeting.read(connection.in);
+            check(greeting);
+            admission.admit(greeting);
+            learn(greeting.from(), greeting.address(), greeting.book());
+            Greeting.accept(addresses.book(), connection.out);
+            return greeting;
+        } catch (ProtocolException | UTFDataFormatException e) {
+            String reason = describe(e);
+            warnings.warn("refused a connection from "
+                    + connection.socket.getInetAddress().getHostAddress() + ": " + reason);
+            Greeting.refuse(reason, connection.out);
+            throw e;
+        }
+    }
+
+    private void check(Greeting greeting) throws ProtocolException {
+        String sender = "process " + greeting.from() + " at " + greeting.address();
+        require(
+                greeting.cluster().equals(cluster),
+                sender + " belongs to cluster '" + greeting.cluster() + "', and the receiver to '" + cluster + "'");
+        require(
+                greeting.to() == addresses.self,
+                sender + " wants process " + greeting.to() + ", but has reached process " + addresses.self);
+        require(greeting.from() != addresses.self, sender + " has the receiver's id: give each process its own id");
+    }
+
+    private void learn(long process, String address, Map<Long, String> book) {
+        addresses.learn(process, address, book);
+        String problem = addresses.saveProblem();
+        if (problem != null) {
+            warnings.warn(problem);
+        }
+    }
+
+    private static String describe(IOException e) {
+        if (e instanceof ProtocolException) {
+            return String.valueOf(e.getMessage());
+        }
+        return e instanceof EOFException ? "it closed the connection without an answer" : e.toString();
+    }
+}

@@ -1,0 +1,93 @@
+package dev.keelraft.groups.transport;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.SocketTimeoutException;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jctools.queues.varhandle.MpscBlockingConsumerVarHandleArrayQueue;
+
+/** Sends packets to one peer. It has its own queue and thread, so that a slow peer delays no other peer. */
+final class Link<P> {
+    static final int MAX_QUEUED_PACKETS = 1 << 14;
+    static final long MAX_QUEUED_BYTES = 32 << 20;
+    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    private record Queued<P>(P packet, long bytes) {}
+
+    private final long to;
+    private final FrameWriter<P> frame;
+    private final Handshake handshake;
+    private final Sockets sockets;
+    private final Warnings warnings;
+    private final BlockingQueue<Queued<P>> queue = new MpscBlockingConsumerVarHandleArrayQueue<>(MAX_QUEUED_PACKETS);
+    private final AtomicLong queuedBytes = new AtomicLong();
+
+    Link(long to, FrameWriter<P> frame, Handshake handshake, Sockets sockets, Warnings warnings) {
+        this.to = to;
+        this.frame = frame;
+        this.handshake = handshake;
+        this.sockets = sockets;
+        this.warnings = warnings;
+    }
+
+    /** Drops the packet if the queue is full. One packet may exceed the bound, so that a large one is not starved. */
+    void offer(P packet, long bytes) {
+        if (queuedBytes.get() < MAX_QUEUED_BYTES && queue.offer(new Queued<>(packet, bytes))) {
+            queuedBytes.addAndGet(bytes);
+        }
+    }
+
+    /** Connects when a packet waits, and sends until the transport is closed. */
+    void run(int silenceMillis) throws InterruptedException {
+        Queued<P> next = take();
+        while (!sockets.isClosed()) {
+            long retryAt = System.nanoTime() + RETRY_NANOS;
+            try (Connection connection = handshake.open(to, Greeting.PACKETS, silenceMillis)) {
+                sockets.spawn("acknowledgements from " + to, () -> watch(connection, silenceMillis));
+                for (; !connection.socket.isClosed(); next = take()) {
+                    write(next, connection);
+                }
+            } catch (IOException unreachable) {
+                // The packets that have waited are old now. The host repeats what it still needs.
+                for (int count = queue.size(); count > 0; count--) {
+                    take();
+                }
+                next = take();
+            }
+            TimeUnit.NANOSECONDS.sleep(retryAt - System.nanoTime());
+        }
+    }
+
+    private Queued<P> take() throws InterruptedException {
+        Queued<P> next = queue.take();
+        queuedBytes.addAndGet(-next.bytes());
+        return next;
+    }
+
+    /** Writes one frame, with the packets that wait after the first. */
+    private void write(Queued<P> first, Connection connection) throws InterruptedException {
+        for (Queued<P> next = first; next != null; next = frame.isFull() || queue.isEmpty() ? null : take()) {
+            try {
+                frame.add(next.packet());
+            } catch (IOException | RuntimeException e) {
+                warnings.warn("dropped a packet for process " + to + ": " + e);
+            }
+        }
+        try {
+            frame.writeTo(connection.out);
+        } catch (IOException broken) {
+            connection.close();
+        }
+    }
+
+    /** Writes to a peer that has vanished succeed for minutes. Only its missing acknowledgements show the loss. */
+    private void watch(Connection connection, int silenceMillis) throws IOException {
+        try (connection) {
+            connection.in.transferTo(OutputStream.nullOutputStream());
+        } catch (SocketTimeoutException e) {
+            warnings.warn("process " + to + " has acknowledged nothing for " + silenceMillis + " ms: connecting again");
+        }
+    }
+}
