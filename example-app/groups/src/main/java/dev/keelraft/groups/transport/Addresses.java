@@ -121,7 +121,7 @@ public final class Addresses {
         return address;
     }
 
-    /** Asks the name service each time, because a name can move to another machine. */
+    /** Resolves the name again, because it can move to another machine. The JVM caches an answer for 30 seconds. */
     static InetSocketAddress resolve(String address) {
         InetSocketAddress parsed = parse(address);
         return new InetSocketAddress(parsed.getHostString(), parsed.getPort());

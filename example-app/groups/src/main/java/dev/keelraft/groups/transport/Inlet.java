@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class Inlet<P> {
     static final int MAX_UNTAKEN_FRAMES = 4;
     private static final int CHECK_MILLIS = 100;
-    private static final int MAX_PROBE_PAUSE_MILLIS = 256;
+    private static final int MAX_PROBE_PAUSE_MILLIS = 1024;
 
     private final long from;
     private final BiConsumer<List<P>, Runnable> receive;
