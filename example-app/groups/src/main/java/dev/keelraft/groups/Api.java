@@ -5,12 +5,18 @@ import static java.net.HttpURLConnection.HTTP_OK;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.sun.net.httpserver.HttpExchange;
+import dev.keelraft.groups.host.Host;
+import dev.keelraft.groups.host.Ids;
+import dev.keelraft.groups.host.Outcome;
 import dev.keelraft.map.Endpoint;
+import dev.keelraft.map.Flags;
 import dev.keelraft.map.Refusal;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -18,47 +24,42 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Passes packets and requests to the loop. A client posts one request in each line, and gets one {@link Outcome} for each. */
-final class Api implements Endpoint.Service {
+/** Passes requests to the loop. A client posts one request in each line, and gets one {@link Outcome} for each. */
+public final class Api implements Endpoint.Service {
     static final int MAX_LINES = 1000;
     static final int MAX_NOTE_BYTES = 1024;
     private static final int MAX_BODY_BYTES = 256 << 10;
+    private static final int MAX_PROCESS = 999;
     private static final int MAX_CLIENTS = 64;
     private static final int TIMEOUT_SECONDS = 5;
     private static final String USAGE =
-            "post lines of: create GROUP, add GROUP NUMBER [NOTE], read GROUP, remove GROUP, status";
+            "post lines of: create GROUP [STORE,...], add GROUP NUMBER [NOTE], read GROUP, remove GROUP, status, move GROUP FROM TO, replace FROM TO, empty PROCESS, meet PROCESS ADDRESS";
     private static final Pattern SPACES = Pattern.compile("\\s+");
+    private static final Pattern SEPARATORS = Pattern.compile("[\\s,]+");
     private static final Pattern NUMBER = Pattern.compile("\\d{1,18}");
 
-    private final Host host;
-    private final Semaphore clients = new Semaphore(MAX_CLIENTS);
-    private final Semaphore batches;
+    private interface Request {
+        void send(Host host, Consumer<Outcome> reply);
+    }
 
-    Api(Host host) {
-        this.host = host;
-        batches = new Semaphore(2 * host.peers.size());
+    private final Backend backend;
+    private final Semaphore clients = new Semaphore(MAX_CLIENTS);
+
+    /** Creates the API of a server. */
+    public Api(Backend backend) {
+        this.backend = backend;
     }
 
     @Override
-    public void receive(List<byte[]> encoded) {
-        List<Packet> packets = encoded.stream().map(Packet::decode).toList();
-        for (Packet packet : packets) {
-            require(
-                    packet.to() == host.id && host.peers.contains(packet.from()),
-                    "a packet of member " + packet.from() + " for member " + packet.to() + " has reached member "
-                            + host.id);
-        }
-        acquire(batches, "packets");
-        try {
-            onLoop(() -> packets.forEach(host::receive));
-        } finally {
-            batches.release();
-        }
+    public void receive(List<byte[]> packets) {
+        throw new IllegalArgumentException("members no longer post packets: upgrade all processes together");
     }
 
     @Override
     public Endpoint.Answer serveClient(HttpExchange exchange, boolean isForwarded) throws IOException {
-        acquire(clients, "clients");
+        if (!clients.tryAcquire()) {
+            throw Refusal.tryAgain("overloaded: too many clients are waiting");
+        }
         try {
             String body = new String(Endpoint.body(exchange, MAX_BODY_BYTES), UTF_8).replace("\uFEFF", "");
             List<String> lines = body.lines()
@@ -75,12 +76,26 @@ final class Api implements Endpoint.Service {
         }
     }
 
-    private String serve(List<Consumer<Consumer<Outcome>>> requests) {
+    private String serve(List<Request> requests) {
+        if (!backend.host()
+                .thenApply(host -> true)
+                .completeOnTimeout(false, 1, TimeUnit.SECONDS)
+                .join()) {
+            String reason =
+                    "refused this directory is empty. It waits for a majority of the founders, and for each founder that they have met";
+            return String.join("\n", Collections.nCopies(requests.size(), reason));
+        }
+        Host host = backend.host().join();
         List<CompletableFuture<Outcome>> outcomes = requests.stream()
                 .map(request -> new CompletableFuture<Outcome>())
                 .toList();
-        onLoop(() ->
-                IntStream.range(0, requests.size()).forEach(i -> requests.get(i).accept(outcomes.get(i)::complete)));
+        // Waits for the loop, so that each client has at most one job in its queue.
+        CompletableFuture<Boolean> taken = new CompletableFuture<>();
+        host.post(() -> {
+            taken.complete(true);
+            IntStream.range(0, requests.size()).forEach(i -> requests.get(i).send(host, outcomes.get(i)::complete));
+        });
+        taken.join();
         CompletableFuture.allOf(outcomes.toArray(CompletableFuture<?>[]::new))
                 .thenApply(all -> true)
                 .completeOnTimeout(false, TIMEOUT_SECONDS, TimeUnit.SECONDS)
@@ -89,23 +104,62 @@ final class Api implements Endpoint.Service {
         return outcomes.stream().map(outcome -> outcome.getNow(late).toString()).collect(Collectors.joining("\n"));
     }
 
-    private Consumer<Consumer<Outcome>> parse(String line) {
+    private Request parse(String line) {
         String[] words = SPACES.split(line, 4);
-        long group = words.length > 1 ? number(words[1]) : 0;
-        return switch (words[0].toLowerCase(Locale.ROOT) + "/" + words.length) {
-            case "create/2" -> reply -> host.create(group, reply);
-            case "remove/2" -> reply -> host.remove(group, reply);
-            case "read/2" -> reply -> host.read(group, new byte[0], reply);
+        String verb = words[0].toLowerCase(Locale.ROOT);
+        long first = words.length > 1 && USAGE.contains(verb + " ") ? number(words[1]) : 0;
+        return switch (verb + "/" + words.length) {
+            case "create/2" -> (host, reply) -> host.create(first, List.of(), reply);
+            case "create/3", "create/4" -> {
+                List<Long> stores =
+                        SEPARATORS.splitAsStream(line).skip(2).map(Api::number).toList();
+                require(
+                        stores.stream().allMatch(store -> store <= Ids.MAX_STORE),
+                        "invalid store: 'status' shows that of each process");
+                yield (host, reply) -> host.create(first, stores, reply);
+            }
+            case "remove/2" -> (host, reply) -> host.remove(first, reply);
+            case "read/2" -> (host, reply) -> host.read(first, new byte[0], reply);
             case "add/3", "add/4" -> {
                 byte[] command = Numbers.add(number(words[2]), words.length == 4 ? words[3] : "");
                 require(
                         command.length <= Long.BYTES + MAX_NOTE_BYTES,
                         "a note has at most " + MAX_NOTE_BYTES + " bytes");
-                yield reply -> host.write(group, command, reply);
+                yield (host, reply) -> host.write(first, command, reply);
             }
-            case "status/1" -> reply -> reply.accept(Outcome.of(Outcome.Kind.OK, host.status()));
+            case "status/1" -> (host, reply) -> reply.accept(Outcome.of(Outcome.Kind.OK, host.status()));
+            case "move/4" -> {
+                long from = process(words[2]);
+                long to = process(words[3]);
+                yield (host, reply) -> host.move(first, from, to, reply);
+            }
+            case "replace/3", "empty/2" -> {
+                long from = process(words[1]);
+                long to = words.length == 3 ? process(words[2]) : 0;
+                yield (host, reply) -> host.replace(from, to, reply);
+            }
+            case "meet/3" -> {
+                String address = Flags.parse("--id=" + words[1], "--data=.", "--founders=" + words[1] + "=" + words[2])
+                        .address();
+                yield (host, reply) -> ForkJoinPool.commonPool().execute(() -> reply.accept(meet(first, address)));
+            }
             default -> throw new IllegalArgumentException("unknown request '" + line + "'; " + USAGE);
         };
+    }
+
+    private Outcome meet(long process, String address) {
+        try {
+            backend.meet(process, address);
+            return Outcome.of(Outcome.Kind.OK, "met");
+        } catch (IllegalArgumentException e) {
+            return Outcome.of(Outcome.Kind.REFUSED, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static long process(String word) {
+        long process = number(word);
+        require(process > 0 && process <= MAX_PROCESS, "invalid process '" + word + "': write its --id");
+        return process;
     }
 
     private static long number(String word) {
@@ -113,21 +167,5 @@ final class Api implements Endpoint.Service {
             throw new IllegalArgumentException("invalid number '" + word + "': write 1 to 18 digits, and " + USAGE);
         }
         return Long.parseLong(word);
-    }
-
-    private static void acquire(Semaphore permits, String what) {
-        if (!permits.tryAcquire()) {
-            throw Refusal.tryAgain("overloaded: too many " + what + " are waiting");
-        }
-    }
-
-    /** Waits for the loop, so that each permit stands for at most one job in its queue. */
-    private void onLoop(Runnable job) {
-        CompletableFuture<Boolean> taken = new CompletableFuture<>();
-        host.post(() -> {
-            taken.complete(true);
-            job.run();
-        });
-        taken.join();
     }
 }

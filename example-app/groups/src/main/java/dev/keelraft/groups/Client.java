@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.keelraft.map.Endpoint;
 import dev.keelraft.map.Links;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntFunction;
@@ -20,13 +22,19 @@ import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Writes the numbers 0, 1, 2 and so on to each group, and checks them. The members have the ids from 1 on. Thread-safe. */
+/** Writes the numbers 0, 1, 2 and so on to each group, and checks them. The processes have the ids from 1 on. Thread-safe. */
 final class Client {
+    /** So many of the first processes are the founders. */
+    static final int FOUNDERS = 3;
+
     private static final int LINES_PER_POST = 200;
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-    private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(2);
+    private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     private record Request(int group, String line, String expected) {}
+
+    /** How many writes have had no certain outcome, and were sent again. */
+    final AtomicLong unknownOutcomes = new AtomicLong();
 
     private final List<String> addresses;
     private final AtomicLongArray written;
@@ -40,14 +48,14 @@ final class Client {
     }
 
     static String founders(List<String> addresses) {
-        return IntStream.range(0, addresses.size())
+        return IntStream.range(0, Math.min(FOUNDERS, addresses.size()))
                 .mapToObj(i -> (i + 1) + "=" + addresses.get(i))
                 .collect(Collectors.joining(","));
     }
 
     void create(int firstGroup, int endGroup) {
         IntFunction<Request> create = group -> new Request(group, "create " + group, "ok created");
-        IntStream.rangeClosed(1, addresses.size())
+        IntStream.rangeClosed(1, Math.min(FOUNDERS, addresses.size()))
                 .forEach(member -> complete(IntStream.range(firstGroup, endGroup), create, group -> member));
     }
 
@@ -55,6 +63,11 @@ final class Client {
     void write(IntStream groups, String note) {
         IntFunction<String> line = group -> "add " + group + " " + written.getAndIncrement(group) + " " + note;
         complete(groups, group -> new Request(group, line.apply(group), "ok added"), this::leader);
+    }
+
+    /** Posts a request that moves members, until they have moved. */
+    void move(int member, String line) {
+        complete(IntStream.of(0), group -> new Request(group, line, "ok moved"), group -> member);
     }
 
     int leader(int group) {
@@ -94,8 +107,10 @@ final class Client {
                 post(member, requests.stream().map(Request::line).toList()).iterator();
         for (Request request : requests) {
             String answer = answers.next();
-            if (!answer.startsWith("ok ")) {
+            if (!answer.startsWith("ok ") || answer.startsWith("ok kept")) {
                 failed.put(request, answer);
+                unknownOutcomes.addAndGet(
+                        answer.startsWith("unknown ") && request.line().startsWith("add ") ? 1 : 0);
                 leaders.set(
                         request.group(),
                         answer.startsWith("leader ")
@@ -117,6 +132,8 @@ final class Client {
             return answer.status() == HTTP_OK
                     ? text.lines().toList()
                     : Collections.nCopies(lines.size(), "refused " + text.strip());
+        } catch (ConnectException e) {
+            return Collections.nCopies(lines.size(), "refused " + e);
         } catch (IOException e) {
             return Collections.nCopies(lines.size(), "unknown " + e);
         }

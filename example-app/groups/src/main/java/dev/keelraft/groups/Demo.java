@@ -7,33 +7,54 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
-/** Runs three processes, kills one during the writes, restarts it, and checks each acknowledged write on each member. */
+/** Kills a process, adds one, and replaces a lost disk, all during writes. Checks each acknowledged write after each step. */
 final class Demo {
     private static final int GROUPS = 1000;
     private static final int ROUNDS = 3;
 
+    private interface Step {
+        void run() throws IOException;
+    }
+
     private Demo() {}
 
-    static void run() throws IOException {
+    static void run(Class<?> main) throws IOException {
         Path directory = Files.createTempDirectory("keel-groups");
-        try (Processes processes = new Processes(directory)) {
+        // These processes end before the optimizing compiler would pay.
+        try (Processes processes = new Processes(directory, 4, List.of("-XX:TieredStopAtLevel=1", main.getName()))) {
             Client client = new Client(processes.addresses, GROUPS);
             client.create(0, GROUPS);
             System.out.println("Started three processes with " + GROUPS + " groups, in " + directory);
             write(client);
             int victim = client.leader(0);
-            CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> write(client));
-            String status = client.post(victim, List.of("status")).get(0);
-            processes.kill(victim);
-            System.out.println("Killed member " + victim + ", whose status was: " + status);
-            writing.join();
-            processes.start(victim);
+            duringWrites(client, () -> {
+                String status = client.post(victim, List.of("status")).get(0);
+                processes.kill(victim);
+                System.out.println("Killed member " + victim + ", whose status was: " + status);
+            });
+            duringWrites(client, () -> processes.start(victim));
             System.out.println("Restarted member " + victim + " from its log");
-            write(client);
-            for (int member = 1; member <= processes.addresses.size(); member++) {
-                System.out.println("Member " + member + " has all " + client.check(member) + " acknowledged writes");
-            }
+            check(client, 1, 2, 3);
+            duringWrites(client, () -> {
+                processes.start(4);
+                client.move(2, "replace 1 4");
+            });
+            System.out.println("Added member 4, and moved all groups of member 1 there");
+            duringWrites(client, () -> {
+                processes.kill(2);
+                processes.wipe(2);
+                processes.start(2);
+                client.move(2, "replace 2 2");
+            });
+            System.out.println("Wiped the directory of member 2, and replaced it");
+            check(client, 2, 3, 4);
         }
+    }
+
+    private static void duringWrites(Client client, Step step) throws IOException {
+        CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> write(client));
+        step.run();
+        writing.join();
     }
 
     private static void write(Client client) {
@@ -41,5 +62,11 @@ final class Demo {
             client.write(IntStream.range(0, GROUPS), "");
         }
         System.out.println("Wrote " + ROUNDS + " numbers to each group");
+    }
+
+    private static void check(Client client, int... members) {
+        for (int member : members) {
+            System.out.println("Member " + member + " has all " + client.check(member) + " acknowledged writes");
+        }
     }
 }

@@ -1,19 +1,33 @@
 package dev.keelraft.groups;
 
-import static dev.keelraft.map.Refusal.require;
-
+import dev.keelraft.groups.host.Machine;
+import dev.keelraft.groups.transport.Transport;
 import dev.keelraft.map.Endpoint;
 import dev.keelraft.map.Flags;
 import dev.keelraft.wal.WalException;
+import dev.keelraft.wal.WalIdentityMismatch;
 import java.io.IOException;
 import java.util.List;
 
-/** Runs one member of all groups until it is killed. Without arguments, runs the {@link Demo}. */
+/** Runs one process until it is stopped. Without arguments, runs the {@link Demo}. */
 public final class Main {
+    /** Put your state machine and your API here. The server and the property both use this. */
+    public static final Application APPLICATION = new Application() {
+        @Override
+        public Machine newMachine(long group) {
+            return new Numbers();
+        }
+
+        @Override
+        public Endpoint.Service newApi(Backend backend) {
+            return new Api(backend);
+        }
+    };
+
     private static final String USAGE = """
-            usage: java -jar groups.jar --id ID --data DIRECTORY --founders ID=ADDRESS,...
-            --founders names all processes, and never changes. An ADDRESS is HOST:PORT, or a PORT of 127.0.0.1.
-            Without arguments, the jar runs a demonstration.""";
+            usage: java -jar groups.jar --id ID --data DIRECTORY --founders ID=ADDRESS,... [--address ADDRESS]
+            --founders names the first processes. It is the same for all, and never changes. Any other process needs --address.
+            An ADDRESS is HOST:PORT, or a PORT of 127.0.0.1. Without arguments, the jar runs a demonstration.""";
 
     private Main() {}
 
@@ -21,28 +35,38 @@ public final class Main {
     public static void main(String[] args) {
         try {
             if (args.length == 0) {
-                Demo.run();
+                Demo.run(Main.class);
             } else if (List.of(args).contains("--help")) {
                 System.out.println(USAGE);
             } else {
                 Flags flags = Flags.parse(args);
-                require(
-                        flags.founders().containsKey(flags.id()),
-                        "--id " + flags.id() + " is not among the --founders");
-                Server server = new Server(flags, Endpoint.bind(flags.address()));
-                Thread.setDefaultUncaughtExceptionHandler((thread, thrown) -> server.failure.complete(thrown));
-                server.failure.join().printStackTrace();
-                System.exit(1);
+                run(new Server(flags, () -> Transport.bind(flags.address()), APPLICATION));
             }
         } catch (IllegalArgumentException e) {
             System.err.println(e.getMessage() + "\n" + USAGE);
             System.exit(2);
+        } catch (WalIdentityMismatch e) {
+            System.err.println(
+                    e.getMessage()
+                            + "\nThe first start in this directory had another --id or other --founders. If that start was wrong, use an empty directory.");
+            System.exit(1);
         } catch (WalException e) {
             System.err.println(e.getMessage());
             System.exit(1);
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | IllegalStateException e) {
+            System.err.println(e);
+            System.exit(1);
+        } catch (RuntimeException e) {
             e.printStackTrace();
             System.exit(1);
         }
+    }
+
+    /** Waits until a failure ends the process. At SIGTERM, other processes take over the groups first. */
+    static void run(Server server) {
+        Thread.setDefaultUncaughtExceptionHandler((thread, thrown) -> server.failure.complete(thrown));
+        Runtime.getRuntime().addShutdownHook(new Thread(server::handOver));
+        server.failure.join().printStackTrace();
+        System.exit(1);
     }
 }

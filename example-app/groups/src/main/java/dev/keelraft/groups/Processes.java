@@ -4,53 +4,56 @@ import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
-/** Three members in processes of their own, on free ports of this machine. */
+/** Processes on free ports of this machine. The first three are the founders, and start at once. */
 final class Processes implements AutoCloseable {
-    final List<String> addresses = freeAddresses();
+    final List<String> addresses;
     private final Path directory;
+    private final List<String> program;
     private final Map<Integer, Process> running = new ConcurrentHashMap<>();
 
-    Processes(Path directory) throws IOException {
+    /** Starts the founders. The program is the options of the JVM, and the main class. */
+    Processes(Path directory, int count, List<String> program) throws IOException {
         this.directory = directory;
+        this.program = program;
+        addresses = freeAddresses(count);
         Runtime.getRuntime().addShutdownHook(new Thread(this::close));
-        for (int id = 1; id <= addresses.size(); id++) {
+        for (int id = 1; id <= Client.FOUNDERS; id++) {
             start(id);
         }
     }
 
-    static List<String> freeAddresses() throws IOException {
-        try (ServerSocket one = freePort();
-                ServerSocket two = freePort();
-                ServerSocket three = freePort()) {
-            return Stream.of(one, two, three)
-                    .map(socket -> "127.0.0.1:" + socket.getLocalPort())
+    static List<String> freeAddresses(int count) throws IOException {
+        if (count == 0) {
+            return List.of();
+        }
+        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return Stream.concat(Stream.of("127.0.0.1:" + socket.getLocalPort()), freeAddresses(count - 1).stream())
                     .toList();
         }
     }
 
-    private static ServerSocket freePort() throws IOException {
-        return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-    }
-
     void start(int id) throws IOException {
-        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        Path data = directory.resolve("member-" + id);
-        ProcessBuilder builder = new ProcessBuilder(
-                java,
-                "-Xmx256m",
-                "-cp",
-                System.getProperty("java.class.path"),
-                Main.class.getName(),
+        Path data = data(id);
+        List<String> command = new ArrayList<>();
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(List.of("-Xmx256m", "-cp", System.getProperty("java.class.path")));
+        command.addAll(program);
+        command.addAll(List.of(
                 "--id=" + id,
                 "--data=" + data,
-                "--founders=" + Client.founders(addresses));
+                "--founders=" + Client.founders(addresses),
+                "--address=" + addresses.get(id - 1)));
+        ProcessBuilder builder = new ProcessBuilder(command);
         running.put(
                 id,
                 builder.redirectErrorStream(true)
@@ -65,6 +68,19 @@ final class Processes implements AutoCloseable {
     /** Ends a process as {@code kill -9} does. */
     void kill(int id) {
         process(id).destroyForcibly().onExit().join();
+    }
+
+    /** Deletes the directory of a process that does not run. */
+    void wipe(int id) throws IOException {
+        try (Stream<Path> files = Files.walk(data(id))) {
+            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                Files.delete(file);
+            }
+        }
+    }
+
+    private Path data(int id) {
+        return directory.resolve("member-" + id);
     }
 
     @Override

@@ -1,118 +1,280 @@
 package dev.keelraft.groups;
 
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
 import com.sun.net.httpserver.HttpServer;
 import dev.keelraft.RaftConfig;
+import dev.keelraft.groups.host.Environment;
+import dev.keelraft.groups.host.Founders;
+import dev.keelraft.groups.host.Host;
+import dev.keelraft.groups.host.Ids;
+import dev.keelraft.groups.host.Limits;
+import dev.keelraft.groups.host.Machine;
+import dev.keelraft.groups.host.Offer;
+import dev.keelraft.groups.host.Packet;
+import dev.keelraft.groups.host.PacketCodec;
+import dev.keelraft.groups.transport.Addresses;
+import dev.keelraft.groups.transport.Transport;
 import dev.keelraft.map.Endpoint;
 import dev.keelraft.map.Flags;
-import dev.keelraft.map.Links;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalOptions;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
-/** Gives a {@link Host} its threads, its clock, its log and the map's transport. */
-final class Server implements Environment, Links.Sender<Server.Outgoing>, AutoCloseable {
-    static final long TICK_MILLIS = 100;
-    static final int SEGMENT_BYTES = 16 << 20;
-
-    record Outgoing(Packet packet, Consumer<Boolean> arrived) {}
+/** Gives a {@link Host} its threads, its clock, its log and its transport. */
+public final class Server implements Backend, AutoCloseable {
+    public static final int SEGMENT_BYTES = 16 << 20;
+    private static final long TICK_MILLIS = 100;
+    private static final long MAX_HANDOVER_SECONDS = 10;
 
     /** Completes with the first exception of a thread. The process must then end. */
-    final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+    public final CompletableFuture<Throwable> failure = new CompletableFuture<>();
 
+    private final CompletableFuture<Host> host = new CompletableFuture<>();
     private final Flags flags;
-    private final RaftConfig config;
+    private final Application application;
     private final Wal wal;
-    private final Links<Outgoing> links;
+    private final Founders founders;
+    private final Addresses addresses;
+    private final Transport<Packet> transport;
+    private final ServerSocket port;
+    private final HttpServer http;
     private final Endpoint endpoint;
     private final Worker loop = new Worker("kernels", failure::complete);
-    private final Worker log = new Worker("log", failure::complete);
-    private final Worker files = new Worker("files", failure::complete);
+    final Worker log = new Worker("log", failure::complete);
+    private final Worker disk = new Worker("disk", failure::complete);
+    private final Worker states = new Worker("states", failure::complete);
+    private final ExecutorService calls = Executors.newCachedThreadPool();
     private final Executor nextTick = CompletableFuture.delayedExecutor(TICK_MILLIS, TimeUnit.MILLISECONDS, loop);
 
-    Server(Flags flags, HttpServer port) {
+    /** Opens the directory, and then a port from {@link Transport#bind}: a client must not wait for a process that starts. */
+    public Server(Flags flags, Supplier<ServerSocket> ports, Application application) throws IOException {
         this.flags = flags;
-        config = RaftConfig.builder(flags.id(), new SplittableRandom(new SecureRandom().nextLong()))
-                .asyncStorageWrites(true)
-                .build();
+        this.application = application;
         WalOptions options = WalOptions.defaults().onItsOwnThread().withSegmentBytes(SEGMENT_BYTES);
+        // An empty directory is no proof of a first start. The other founders decide whether it may act as a founder.
         wal = Wal.exists(flags.data())
                 ? Wal.open(flags.data(), flags.identity(), options)
                 : Wal.create(flags.data(), flags.identity(), options);
-        links = new Links<>(flags.cluster(), this, this::warn);
-        List<Long> members = List.copyOf(flags.founders().keySet());
-        Host host = CompletableFuture.supplyAsync(() -> new Host(members, Host.Limits.DEFAULT, wal, this), loop)
-                .join();
-        endpoint = new Endpoint(port, flags.cluster(), new Api(host));
+        founders = new Founders(wal, flags.id(), List.copyOf(flags.founders().keySet()));
+        addresses = new Addresses(flags.data().resolve("ADDRESSES"), flags.id(), flags.address(), flags.founders());
+        CompletableFuture<Boolean> isBuilt = new CompletableFuture<>();
+        loop.execute(isBuilt::join); // The host's first turn needs the transport.
+        startIfDecided();
+        http = Endpoint.bind("127.0.0.1:0");
+        endpoint = new Endpoint(http, flags.cluster(), application.newApi(this));
+        Network network = new Network();
+        port = ports.get();
+        transport = new Transport<>(flags.cluster(), addresses, port, http.getAddress(), network, network);
         endpoint.start();
-        loop.execute(() -> tick(host));
+        transport.start();
+        loop.execute(this::tick);
+        isBuilt.complete(true);
+    }
+
+    private void startIfDecided() {
+        founders.store().ifPresent(store -> {
+            Host started =
+                    new Host(store, List.copyOf(flags.founders().keySet()), Limits.DEFAULT, wal, new Machinery());
+            if (store != flags.id()) {
+                warn("this directory is store " + store + ": " + started.origin());
+            }
+            host.complete(started);
+        });
     }
 
     /** Leaves out the ticks that a busy loop has missed. So load delays elections, and does not cause them. */
-    private void tick(Host host) {
-        host.tick();
-        nextTick.execute(() -> tick(host));
+    private void tick() {
+        if (host.isDone()) {
+            host.join().tick();
+        } else {
+            CompletableFuture<?>[] asked = flags.founders().keySet().stream()
+                    .filter(founder -> founder != flags.id())
+                    .map(founder -> CompletableFuture.runAsync(() -> ask(founder), calls))
+                    .toArray(CompletableFuture<?>[]::new);
+            CompletableFuture.allOf(asked)
+                    .completeOnTimeout(null, 1, TimeUnit.SECONDS)
+                    .join();
+            startIfDecided();
+        }
+        nextTick.execute(this::tick);
     }
 
-    @Override
-    public RaftConfig config(long group) {
-        return config;
-    }
-
-    @Override
-    public Machine newMachine(long group) {
-        return new Numbers();
-    }
-
-    @Override
-    public void onLoop(Runnable job) {
-        loop.execute(job);
-    }
-
-    @Override
-    public void onLog(Runnable job) {
-        log.execute(job);
-    }
-
-    @Override
-    public void onFiles(Runnable job) {
-        files.execute(job);
-    }
-
-    @Override
-    public void send(Packet packet, Consumer<Boolean> arrived) {
-        String address = Objects.requireNonNull(flags.founders().get(packet.to()));
-        if (!links.offer(packet.to(), address, new Outgoing(packet, arrived))) {
-            arrived.accept(false);
+    private void ask(long founder) {
+        try {
+            founders.witness(
+                    founder, transport.call(founder, (in, out) -> Calls.exchangeTokens(founders.tokens(), in, out)));
+        } catch (IOException unanswered) {
+            // The transport has told the operator, and the next tick asks again.
         }
     }
 
     @Override
-    public byte[] encode(Outgoing outgoing) {
-        return outgoing.packet().encode();
+    public CompletableFuture<Host> host() {
+        return host;
     }
 
     @Override
-    public void sent(List<Outgoing> packets, boolean arrived) {
-        packets.forEach(outgoing -> outgoing.arrived().accept(arrived));
+    public void meet(long process, String address) {
+        addresses.put(process, address);
     }
 
-    @Override
-    public void warn(String problem) {
+    /** Lets other processes lead all groups, and then answers the last clients. Call this before the process stops. */
+    public void handOver() {
+        if (host.isDone()) {
+            CompletableFuture<Boolean> done = new CompletableFuture<>();
+            host.join().post(() -> host.join().handOver(() -> done.complete(true)));
+            CompletableFuture.anyOf(done.completeOnTimeout(false, MAX_HANDOVER_SECONDS, TimeUnit.SECONDS), failure)
+                    .join();
+        }
+        try {
+            port.close(); // A client that connects now knows that its request has had no effect.
+        } catch (IOException e) {
+            warn("cannot close the port: " + e);
+        }
+        http.stop(1);
+    }
+
+    private void warn(String problem) {
         System.err.println("member " + flags.id() + ": " + problem);
     }
 
     @Override
     public void close() {
+        transport.close();
         endpoint.close();
-        List.of(loop, log, files).forEach(Worker::close);
-        links.close();
+        calls.shutdownNow();
+        List.of(loop, log, disk, states).forEach(Worker::close);
         wal.close();
+    }
+
+    /** The threads and the outgoing network of the host. */
+    private final class Machinery implements Environment {
+        private final SplittableRandom random = new SplittableRandom(new SecureRandom().nextLong());
+        private final Map<Long, RaftConfig> configs = new HashMap<>();
+
+        @Override
+        public RaftConfig config(long member) {
+            return configs.computeIfAbsent(
+                    member,
+                    id -> RaftConfig.builder(id, random)
+                            .asyncStorageWrites(true)
+                            .announceCommits(false)
+                            .build());
+        }
+
+        @Override
+        public Machine newMachine(long group) {
+            return application.newMachine(group);
+        }
+
+        @Override
+        public List<Long> peers() {
+            return addresses.peers();
+        }
+
+        @Override
+        public void onLoop(Runnable job) {
+            loop.execute(job);
+        }
+
+        @Override
+        public void onLog(Runnable job) {
+            log.execute(job);
+        }
+
+        @Override
+        public void onDisk(Runnable job) {
+            disk.execute(job);
+        }
+
+        @Override
+        public void onStates(Runnable job) {
+            states.execute(job);
+        }
+
+        @Override
+        public void send(Packet packet, long bytes) {
+            transport.send(packet.to(), packet, bytes);
+        }
+
+        @Override
+        public void stream(Offer offer, Path file, Consumer<Offer.Result> done) {
+            calls.execute(() -> {
+                try {
+                    done.accept(transport.call(
+                            Ids.process(offer.message().to()), (in, out) -> Calls.sendSnapshot(offer, file, in, out)));
+                } catch (IOException e) {
+                    warn("cannot send the snapshot of group " + offer.group() + ": " + e);
+                    done.accept(Offer.Result.FAILED);
+                }
+            });
+        }
+
+        @Override
+        public void warn(String problem) {
+            Server.this.warn(problem);
+        }
+    }
+
+    /** Passes what arrives to the host. Each packet is followed by the token of its directory. */
+    private final class Network implements Transport.Codec<Packet>, Transport.Receiver<Packet> {
+        @Override
+        public void encode(Packet packet, CodedOutputStream out) throws IOException {
+            PacketCodec.encode(packet, out);
+            out.writeFixed64NoTag(founders.token());
+        }
+
+        @Override
+        public Packet decode(CodedInputStream in) throws IOException {
+            Packet packet = PacketCodec.decode(in);
+            founders.check(packet.from(), in.readFixed64());
+            return packet;
+        }
+
+        @Override
+        public void receive(long from, List<Packet> packets, Runnable taken) {
+            loop.execute(() -> {
+                taken.run();
+                for (Packet packet : packets) {
+                    if (host.isDone() && Ids.process(packet.from()) == from) {
+                        host.join().receive(packet);
+                    }
+                }
+            });
+        }
+
+        @Override
+        public void ended(long process) {
+            if (host.isDone()) {
+                loop.execute(() -> host.join().ended(process));
+            }
+        }
+
+        @Override
+        public void converse(long from, DataInputStream in, DataOutputStream out) throws IOException {
+            Calls.answer(founders, host, in, out);
+        }
+
+        @Override
+        public void warn(String problem) {
+            Server.this.warn(problem);
+        }
     }
 }

@@ -1,14 +1,10 @@
 /**
- * A host for thousands of groups, written to be read and copied. Read it in this order:
+ * A server for thousands of groups, written to be read and copied. The packages {@code host} and {@code transport} know
+ * neither each other nor this one. Read {@code host} first, and then:
  *
  * <ol>
- *   <li>{@code Host}: the inputs and the turn. {@code Environment} is all that it needs from outside.
- *   <li>{@code Group} and {@code Requests}: the Readys, writes and reads of one group.
- *   <li>{@code LogWriter}, {@code Outbox} and {@code Packet}: one sync, and one packet for each peer.
- *   <li>{@code FailureDetector} and {@code Quiescence}: idle groups cost nothing.
- *   <li>{@code CatchUpBudget}, {@code Compactor}, {@code SnapshotFiles}, {@code Groups} and {@code LeaderBalancer}.
- *   <li>{@code Server}, {@code Worker}, {@code Api} and {@code Numbers}: threads, HTTP and the state machine. Replace
- *       them with your own.
+ *   <li>{@code Server}, {@code Worker} and {@code Calls}: the threads, and the host's use of the transport.
+ *   <li>{@code Application} and {@code Backend}: the place of your service. {@code Numbers} and {@code Api} are the example's.
  *   <li>{@code Main} runs one process, or the {@code Demo} with its {@code Processes} and its {@code Client}.
  * </ol>
  */

@@ -24,18 +24,27 @@ class CommandIT {
 
     @Test
     @LongRun
-    void the_command_keeps_each_write_through_a_kill() throws Exception {
+    void the_command_keeps_each_write_through_a_kill_a_move_and_a_lost_disk() throws Exception {
         assertThat(run(
                         0,
                         JAVA.toString(),
                         "-Djava.io.tmpdir=" + directory,
                         "-jar",
                         "example-app/groups/target/groups.jar"))
-                .contains("Killed member", "Member 1 has all 9000", "Member 2 has all 9000", "Member 3 has all 9000");
+                .contains(
+                        "Killed member",
+                        "Member 1 has all 9000",
+                        "Member 2 has all 9000",
+                        "Member 3 has all 9000",
+                        "Added member 4",
+                        "Wiped the directory",
+                        "Member 2 has all 15000",
+                        "Member 3 has all 15000",
+                        "Member 4 has all 15000");
     }
 
     @Test
-    void a_process_must_be_a_founder() throws Exception {
+    void a_process_that_is_no_founder_needs_an_address() throws Exception {
         assertThat(run(
                         2,
                         JAVA.toString(),
@@ -55,8 +64,8 @@ class CommandIT {
                 run(0, "sh", "-c", "command -v bash && command -v curl || true").contains("curl"),
                 "this system has no bash or no curl");
         String commands = Files.readString(Path.of("README.md")).replaceAll("(?s).*```sh\\R(data=.*?)```.*", "$1");
-        List<String> addresses = Processes.freeAddresses();
-        commands = Pattern.compile("700([1-3])")
+        List<String> addresses = Processes.freeAddresses(4);
+        commands = Pattern.compile("700([1-4])")
                 .matcher(commands)
                 .replaceAll(port ->
                         addresses.get(Integer.parseInt(port.group(1)) - 1).replaceAll(".*:", ""));

@@ -17,8 +17,8 @@ class HostPropertyTest {
     }
 
     @Example
-    void a_leader_may_step_down_although_an_earlier_process_of_a_peer_has_answered() {
-        long seed = 500_767;
+    void a_leader_gets_the_ticks_of_a_silence_once_although_two_processes_fail_together() {
+        long seed = 199;
         Simulation.check(SimulatedHost.options(seed), seed);
     }
 }

@@ -4,17 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.sun.net.httpserver.HttpServer;
+import dev.keelraft.groups.transport.Transport;
 import dev.keelraft.map.Endpoint;
 import dev.keelraft.map.Flags;
 import dev.keelraft.map.Links;
-import dev.keelraft.map.Parts;
-import dev.keelraft.model.Body;
-import dev.keelraft.model.Message;
-import dev.keelraft.model.MessageType;
 import java.io.IOException;
+import java.net.ServerSocket;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -32,13 +28,11 @@ class ServerTest {
     private Server server;
 
     @BeforeAll
-    void start(@TempDir Path directory) {
-        HttpServer port = Endpoint.bind("127.0.0.1:0");
-        flags = Flags.parse(
-                "--id=1",
-                "--data=" + directory,
-                "--founders=1=" + port.getAddress().getPort());
-        server = new Server(flags, port);
+    void start(@TempDir Path directory) throws IOException {
+        ServerSocket port = Transport.bind("127.0.0.1:0");
+        flags = Flags.parse("--id=1", "--data=" + directory, "--founders=1=" + port.getLocalPort());
+        server = new Server(flags, () -> port, Main.APPLICATION);
+        server.host().join();
     }
 
     @AfterAll
@@ -73,10 +67,24 @@ class ServerTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "add 77 1 | 200 refused unknown group 77", "remove 77 | 200 refused unknown group 77",
-                        "add 1 | 400 unknown request 'add 1'",
-                "read -1 | 400 invalid number '-1'", "create 9999999999999999999 | 400 invalid number",
-                        "'' | 400 the body has 0 lines"
+                "add 77 1 | 200 refused unknown group 77",
+                "remove 77 | 200 refused unknown group 77",
+                "add 1 | 400 unknown request 'add 1'",
+                "read -1 | 400 invalid number '-1'",
+                "create 9999999999999999999 | 400 invalid number",
+                "'' | 400 the body has 0 lines",
+                "create 8 1, 2 ,x | 400 invalid number 'x'",
+                "create 8 99999999999 | 400 invalid store",
+                "create 8 2,3 | 200 refused this directory is store 1",
+                "move 8 0 1 | 400 invalid process '0'",
+                "move 8 1 7 | 200 refused unknown process 7",
+                "EMPTY 1 | 200 refused this process reaches no other",
+                "replace 1 1000 | 400 invalid process",
+                "meet 4 nowhere | 400 invalid address",
+                "help me | 400 unknown request 'help me'",
+                "create 8 1,77 | 200 refused no process has the store 77",
+                "meet 0 7004 | 400 invalid id",
+                "meet 4 127.0.0.1:054137 | 200 refused invalid address"
             })
     void a_wrong_request_gets_its_cause(String line, String answer) throws IOException {
         assertThat(post(line)).startsWith(answer);
@@ -91,18 +99,7 @@ class ServerTest {
     }
 
     @Test
-    void a_malformed_or_misdirected_packet_is_refused() throws IOException {
-        Message message = new Message(MessageType.HEARTBEAT, 2, 1, 9, new Body.Heartbeat(0, new byte[0]));
-        byte[] packet = new Packet(2, 1, 1, List.of(new Packet.Raft(0, message), new Packet.Rest(0, 1, 2))).encode();
-        assertThat(post("/raft", Parts.join(List.of(packet)))).startsWith("400 a packet of member 2 for member 1");
-
-        for (int part = 0; part < 3; part++) {
-            for (int length : new int[] {0, 5, 12, 14}) {
-                List<byte[]> parts = Parts.split(packet);
-                parts.set(part, Arrays.copyOf(parts.get(part), length));
-                assertThat(post("/raft", Parts.join(List.of(Parts.join(parts)))))
-                        .startsWith("400 malformed packet");
-            }
-        }
+    void a_process_of_the_last_release_is_told_to_upgrade() throws IOException {
+        assertThat(post("/raft", new byte[0])).startsWith("400 members no longer post packets");
     }
 }

@@ -2,13 +2,27 @@ package dev.keelraft.groups;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
 import dev.keelraft.RaftConfig;
 import dev.keelraft.RawNode;
 import dev.keelraft.Ready;
+import dev.keelraft.groups.host.Environment;
+import dev.keelraft.groups.host.Host;
+import dev.keelraft.groups.host.Ids;
+import dev.keelraft.groups.host.Limits;
+import dev.keelraft.groups.host.Machine;
+import dev.keelraft.groups.host.Offer;
+import dev.keelraft.groups.host.Outcome;
+import dev.keelraft.groups.host.Packet;
+import dev.keelraft.groups.host.PacketCodec;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.Snapshot;
+import dev.keelraft.proto.DecodeLimits;
+import dev.keelraft.proto.MalformedMessageException;
+import dev.keelraft.proto.MessageCodec;
 import dev.keelraft.testkit.Dice;
 import dev.keelraft.testkit.Fault;
 import dev.keelraft.testkit.SimulationOptions;
@@ -17,24 +31,29 @@ import dev.keelraft.testkit.StateMachine;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalOptions;
 import dev.keelraft.wal.testkit.WalDisk;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 
-/** Connects a {@link Host} to the simulator, which checks one of its groups. The other groups get a load of their own. */
+/**
+ * Connects a {@link Host} to the simulator, which checks one group and changes its members. The other groups get a load
+ * of their own, and are created, moved and removed. All groups run the state machine of {@link Main#APPLICATION}.
+ */
 public final class SimulatedHost implements dev.keelraft.testkit.Host, Environment {
-    private static final int GROUPS = 5;
-    private static final Set<Fault.Kind> WITH_FIXED_MEMBERS = EnumSet.complementOf(EnumSet.of(
-            Fault.Kind.WIPE,
-            Fault.Kind.BACKUP,
-            Fault.Kind.ADD_MEMBER,
-            Fault.Kind.PROMOTE,
-            Fault.Kind.DEMOTE,
-            Fault.Kind.REMOVE,
-            Fault.Kind.REMOVE_LEADER,
-            Fault.Kind.JOINT_CHANGE));
+    private static final int LASTING_GROUPS = 4;
+    private static final int ALL_GROUPS = 12;
+
+    /** The simulator replaces a lost disk under the same id, which this host never does. */
+    private static final Set<Fault.Kind> KINDS = EnumSet.complementOf(EnumSet.of(Fault.Kind.WIPE, Fault.Kind.BACKUP));
 
     private final Site site;
     private final long checked;
@@ -43,12 +62,16 @@ public final class SimulatedHost implements dev.keelraft.testkit.Host, Environme
 
     /** Returns the options of one run. Its seed chooses the group that is checked. */
     public static SimulationOptions options(long seed) {
-        long checked = new Dice(~seed).nextInt(GROUPS);
+        long checked = new Dice(~seed).nextInt(LASTING_GROUPS);
         return SimulationOptions.defaults()
                 .withHosts(site -> new SimulatedHost(site, checked, seed))
+                .withService(
+                        () -> new CheckedMachine(Main.APPLICATION.newMachine(checked)),
+                        Service::command,
+                        Service::question)
                 .withDisks((id, dice) ->
                         new WalDisk(id, dice, WalOptions.defaults().onItsOwnThread(), checked))
-                .withKinds(WITH_FIXED_MEMBERS)
+                .withKinds(KINDS)
                 .withConfig(config -> config.asyncStorageWrites(true)
                         .leaseReads(false)
                         .electionTicks(10)
@@ -61,10 +84,11 @@ public final class SimulatedHost implements dev.keelraft.testkit.Host, Environme
         this.site = site;
         this.checked = checked;
         Wal wal = WalDisk.walOf(site.log());
-        dice = new Dice(seed + 1000 * site.config().id() + wal.recovered().bootCount());
+        long id = site.config().id();
+        dice = new Dice(seed + 1000 * id + wal.recovered().bootCount());
         host = new Host(
-                site.founders(), new Host.Limits(dice.nextBoolean() ? 1 : 4096, 2, site.snapshotEntries()), wal, this);
-        LongStream.range(0, GROUPS).forEach(group -> host.create(group, outcome -> {}));
+                id, site.founders(), new Limits(dice.nextBoolean() ? 1 : 4096, 2, site.snapshotEntries()), wal, this);
+        LongStream.range(0, LASTING_GROUPS).forEach(group -> host.create(group, List.of(), outcome -> {}));
     }
 
     // Calls of the simulator
@@ -72,15 +96,56 @@ public final class SimulatedHost implements dev.keelraft.testkit.Host, Environme
     @Override
     public void tick() {
         host.tick();
-        long group = dice.nextInt(3 * GROUPS);
-        if (group < GROUPS && group != checked) {
-            host.write(group, Numbers.add(dice.nextInt(100), ""), outcome -> {});
+        long group = dice.nextInt(dice.nextBoolean() ? LASTING_GROUPS : ALL_GROUPS);
+        int draw = group == checked ? -1 : dice.nextInt(100);
+        List<Long> founders = site.founders();
+        if (draw >= 50) {
+            host.write(group, Service.command(dice), outcome -> {});
+        } else if (draw >= 30) {
+            host.move(group, dice.between(1, 5), dice.between(1, 5), outcome -> {});
+        } else if (draw >= 10
+                && group >= LASTING_GROUPS) { // It leaves out a founder, so that it has a place to move to.
+            host.create(
+                    group,
+                    founders.stream().filter(each -> each != 1 + group % 3).toList(),
+                    outcome -> {});
+        } else if (draw >= 6 && group >= LASTING_GROUPS) {
+            host.write(group, Service.command(dice), outcome -> {});
+            site.later(dice.nextInt(3), () -> host.remove(group, outcome -> {}));
         }
     }
 
     @Override
-    public void receivePacket(long from, byte[] packet) {
-        host.receive(Packet.decode(packet));
+    public void receivePacket(long from, byte[] bytes) {
+        try {
+            CodedInputStream in = CodedInputStream.newInstance(bytes);
+            if (in.readBool()) {
+                receiveSnapshot(in);
+            } else {
+                host.receive(PacketCodec.decode(in));
+            }
+        } catch (IOException | MalformedMessageException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private void receiveSnapshot(CodedInputStream in) throws IOException, MalformedMessageException {
+        long group = in.readUInt64();
+        Message message = MessageCodec.decode(in.readByteArray(), DecodeLimits.DEFAULT);
+        byte[] state = in.readByteArray();
+        Optional<Offer.Intake> intake = host.admit(new Offer(group, message, state.length, in.readFixed32()));
+        if (intake.isPresent()) {
+            intake.get().finish(write(intake.get().path(), state), result -> {});
+        }
+    }
+
+    private static boolean write(Path file, byte[] state) {
+        try {
+            Files.write(file, state);
+            return true;
+        } catch (IOException full) {
+            return false;
+        }
     }
 
     @Override
@@ -108,19 +173,29 @@ public final class SimulatedHost implements dev.keelraft.testkit.Host, Environme
 
     @Override
     public void tell(Consumer<RawNode> call) {
-        host.groups.call(checked, call);
+        host.call(checked, call);
     }
 
     // Calls of the host
 
     @Override
-    public RaftConfig config(long group) {
-        return site.config();
+    public RaftConfig config(long member) {
+        return member == site.config().id()
+                ? site.config()
+                : RaftConfig.builder(member, new Dice(dice.nextLong()))
+                        .asyncStorageWrites(true)
+                        .announceCommits(false)
+                        .build();
     }
 
     @Override
     public Machine newMachine(long group) {
-        return group == checked ? new Watched(site.machine()) : new Numbers();
+        return group == checked ? new Watched(site.machine()) : Main.APPLICATION.newMachine(group);
+    }
+
+    @Override
+    public List<Long> peers() {
+        return site.founders();
     }
 
     @Override
@@ -134,21 +209,62 @@ public final class SimulatedHost implements dev.keelraft.testkit.Host, Environme
     }
 
     @Override
-    public void onFiles(Runnable job) {
+    public void onDisk(Runnable job) {
         site.disk(job);
     }
 
     @Override
-    public void send(Packet packet, Consumer<Boolean> arrived) {
-        List<Message> messages = packet.items().stream()
-                .filter(item -> item.group() == checked && item instanceof Packet.Raft)
-                .map(item -> ((Packet.Raft) item).message())
-                .toList();
-        site.sendPacket(packet.to(), packet.encode(), messages, arrived);
+    public void onStates(Runnable job) {
+        site.disk(job);
     }
 
     @Override
-    public void warn(String problem) {}
+    public void send(Packet whole, long bytes) {
+        // The simulator's new members have no serial, so a leader could take one for removed before it knows its
+        // addition.
+        List<Packet.Item> items = whole.items().stream()
+                .filter(item -> !(item instanceof Packet.Gone gone && gone.group() == checked))
+                .toList();
+        Packet packet = new Packet(whole.from(), whole.to(), whole.boot(), whole.receipt(), whole.report(), items);
+        List<Message> messages = items.stream()
+                .filter(item -> item instanceof Packet.Raft raft && raft.group() == checked)
+                .map(item -> ((Packet.Raft) item).message())
+                .toList();
+        site.sendPacket(packet.to(), encode(false, out -> PacketCodec.encode(packet, out)), messages, arrived -> {});
+    }
+
+    @Override
+    public void stream(Offer offer, Path file, Consumer<Offer.Result> done) {
+        byte[] bytes = encode(true, out -> {
+            out.writeUInt64NoTag(offer.group());
+            out.writeByteArrayNoTag(MessageCodec.encode(offer.message()));
+            out.writeByteArrayNoTag(Files.readAllBytes(file));
+            out.writeFixed32NoTag(offer.checksum());
+        });
+        List<Message> messages = offer.group() == checked ? List.of(offer.message()) : List.of();
+        site.sendPacket(
+                Ids.process(offer.message().to()),
+                bytes,
+                messages,
+                arrived -> done.accept(arrived ? Offer.Result.ARRIVED : Offer.Result.FAILED));
+    }
+
+    private interface Encoder {
+        void writeTo(CodedOutputStream out) throws IOException;
+    }
+
+    private static byte[] encode(boolean isSnapshot, Encoder encoder) {
+        try {
+            ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+            CodedOutputStream out = CodedOutputStream.newInstance(bytes, 256);
+            out.writeBoolNoTag(isSnapshot);
+            encoder.writeTo(out);
+            out.flush();
+            return bytes.toByteArray();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
 
     @Override
     public void appends(long group, Ready ready) {
@@ -158,6 +274,11 @@ public final class SimulatedHost implements dev.keelraft.testkit.Host, Environme
     @Override
     public void saves(long group, Snapshot snapshot, long compactTo) {
         ifChecked(group, () -> site.saves(snapshot, compactTo));
+    }
+
+    @Override
+    public void deletes(long group) {
+        ifChecked(group, site::deletes);
     }
 
     @Override
@@ -186,6 +307,7 @@ public final class SimulatedHost implements dev.keelraft.testkit.Host, Environme
         }
     }
 
+    /** Lets the host call the simulator's state machine, which watches a {@link CheckedMachine}. */
     private record Watched(StateMachine machine) implements Machine {
         @Override
         public byte[] apply(long index, byte[] command) {
@@ -198,13 +320,15 @@ public final class SimulatedHost implements dev.keelraft.testkit.Host, Environme
         }
 
         @Override
-        public byte[] snapshot() {
-            return machine.snapshot();
+        public Capture capture() {
+            byte[] state = machine.snapshot();
+            return out -> out.write(state);
         }
 
         @Override
-        public void restore(byte[] snapshot) {
-            machine.restore(snapshot);
+        public Staged stage(InputStream snapshot) throws IOException {
+            byte[] state = snapshot.readAllBytes();
+            return () -> machine.restore(state);
         }
     }
 }

@@ -9,8 +9,10 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -26,6 +28,7 @@ public final class Addresses {
 
     final long self;
     private final Path file;
+    private final Set<Long> confirmed = new HashSet<>();
     // Each change replaces both, so that a reader never waits for the disk.
     private volatile Map<Long, String> book = Map.of();
     private volatile List<Long> peers = List.of();
@@ -81,12 +84,25 @@ public final class Addresses {
         return saveProblem;
     }
 
-    /** Takes a process's own address. What it says about other processes may be old, and only fills gaps. */
+    /** Returns the entries that this process can vouch for: its own, and those of the processes that it has last reached. */
+    synchronized Map<Long, String> confirmed() {
+        Map<Long, String> entries = new TreeMap<>(book);
+        entries.keySet().removeIf(process -> process != self && !confirmed.contains(process));
+        return entries;
+    }
+
+    synchronized void doubt(long process) {
+        confirmed.remove(process);
+    }
+
+    /** Takes a process's own address. What it says about others counts unless this process has reached them itself. */
     synchronized void learn(long process, String address, Map<Long, String> others) {
-        Map<Long, String> entries = new TreeMap<>(others);
-        entries.putAll(book);
+        Map<Long, String> entries = new TreeMap<>(book);
+        entries.putAll(others);
+        entries.putAll(confirmed());
         if (process != self) {
             entries.put(process, address);
+            confirmed.add(process);
         }
         if (!entries.equals(book) || saveProblem != null) {
             publish(entries);

@@ -28,7 +28,7 @@ record Handshake(String cluster, Addresses addresses, Sockets sockets, Warnings 
         Connection connection = null;
         try {
             connection = sockets.connect(Addresses.resolve(address), timeoutMillis);
-            new Greeting(cluster, addresses.self, own, to, kind, book).write(connection.out);
+            new Greeting(cluster, addresses.self, own, to, kind, addresses.confirmed()).write(connection.out);
             Map<Long, String> theirs = Greeting.readAnswer(connection.in);
             learn(to, theirs.getOrDefault(to, address), theirs);
             warnings.resolve(unreachable, "process " + to + " is reachable again at " + address);
@@ -37,6 +37,7 @@ record Handshake(String cluster, Addresses addresses, Sockets sockets, Warnings 
             if (connection != null) {
                 connection.close();
             }
+            addresses.doubt(to);
             String problem = unreachable + address + ": " + describe(e);
             warnings.warn(problem);
             throw new IOException(problem, e);
@@ -50,7 +51,7 @@ record Handshake(String cluster, Addresses addresses, Sockets sockets, Warnings 
             check(greeting);
             admission.admit(greeting);
             learn(greeting.from(), greeting.address(), greeting.book());
-            Greeting.accept(addresses.book(), connection.out);
+            Greeting.accept(addresses.confirmed(), connection.out);
             return greeting;
         } catch (ProtocolException | UTFDataFormatException e) {
             String reason = describe(e);

@@ -14,7 +14,7 @@
  * greeting  magic, int version, UTF cluster, long from, UTF address, long to, byte kind ('P' or 'C'), book
  * answer    magic, UTF reason of a refusal; if the reason is empty, a book follows
  * magic     0x89 "KEELG" CR LF
- * book      short count, and for each process: long id, UTF address
+ * book      short count, and for the sender and each process that it reaches: long id, UTF address
  * frame     int length (1 to 64 MiB), int CRC-32C of the packets, packets
  * </pre>
  *

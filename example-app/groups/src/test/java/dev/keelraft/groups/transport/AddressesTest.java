@@ -33,12 +33,15 @@ class AddressesTest {
     }
 
     @Test
-    void a_process_corrects_its_own_address_and_only_fills_gaps_for_others() throws IOException {
+    void what_a_process_says_about_others_counts_unless_they_were_reached() throws IOException {
         Addresses addresses = new Addresses(file, 1, "a:1", Map.of(2L, "b:2", 3L, "c:3"));
+        addresses.learn(5, "e:5", Map.of());
 
-        addresses.learn(2, "new:2", Map.of(1L, "old:1", 3L, "old:3", 4L, "d:4"));
+        addresses.learn(2, "new:2", Map.of(1L, "old:1", 3L, "new:3", 4L, "d:4", 5L, "old:5"));
 
-        assertThat(file).content().isEqualToNormalizingNewlines("1=a:1\n2=new:2\n3=c:3\n4=d:4\n");
+        assertThat(file).content().isEqualToNormalizingNewlines("1=a:1\n2=new:2\n3=new:3\n4=d:4\n5=e:5\n");
+        addresses.doubt(5);
+        assertThat(addresses.confirmed()).isEqualTo(Map.of(1L, "a:1", 2L, "new:2"));
     }
 
     @Test

@@ -1,0 +1,149 @@
+package dev.keelraft.groups;
+
+import dev.keelraft.groups.host.Founders;
+import dev.keelraft.groups.host.Host;
+import dev.keelraft.groups.host.Offer;
+import dev.keelraft.model.Body;
+import dev.keelraft.model.Message;
+import dev.keelraft.proto.DecodeLimits;
+import dev.keelraft.proto.MalformedMessageException;
+import dev.keelraft.proto.MessageCodec;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** Both ends of the conversations that have a connection of their own: a snapshot, and the tokens of the founders. */
+final class Calls {
+    private static final int SNAPSHOT = 'S';
+    private static final int TOKENS = 'T';
+
+    /** The receiver of a snapshot sends this each second while it decodes, so that the connection is not silent. */
+    private static final int BUSY = 2;
+
+    private static final int MAX_MESSAGE_BYTES = 1 << 20;
+    private static final int BUFFER_BYTES = 64 << 10;
+
+    private Calls() {}
+
+    static Offer.Result sendSnapshot(Offer offer, Path file, DataInputStream in, DataOutputStream out)
+            throws IOException {
+        byte[] message = MessageCodec.encode(offer.message());
+        out.write(SNAPSHOT);
+        out.writeLong(offer.group());
+        out.writeInt(message.length);
+        out.write(message);
+        out.writeLong(offer.bytes());
+        out.writeInt(offer.checksum());
+        out.flush();
+        if (!in.readBoolean()) {
+            return Offer.Result.DECLINED;
+        }
+        Files.copy(file, out);
+        out.flush();
+        int answer = in.read();
+        while (answer == BUSY) {
+            answer = in.read();
+        }
+        return answer == 1 ? Offer.Result.ARRIVED : Offer.Result.FAILED;
+    }
+
+    static Map<Long, Long> exchangeTokens(Map<Long, Long> own, DataInputStream in, DataOutputStream out)
+            throws IOException {
+        out.write(TOKENS);
+        write(own, out);
+        return readTokens(in);
+    }
+
+    /** Answers either call. */
+    static void answer(Founders founders, CompletableFuture<Host> host, DataInputStream in, DataOutputStream out)
+            throws IOException {
+        int kind = in.read();
+        if (kind == TOKENS) {
+            write(founders.learn(readTokens(in)), out);
+        } else if (kind == SNAPSHOT && host.isDone()) {
+            receiveSnapshot(host.join(), in, out);
+        }
+    }
+
+    private static void receiveSnapshot(Host host, DataInputStream in, DataOutputStream out) throws IOException {
+        Offer offer = new Offer(in.readLong(), readMessage(in), in.readLong(), in.readInt());
+        Optional<Offer.Intake> intake = CompletableFuture.supplyAsync(() -> host.admit(offer), host::post)
+                .join();
+        CompletableFuture<Offer.Result> result = new CompletableFuture<>();
+        boolean isComplete = false;
+        try {
+            out.writeBoolean(intake.isPresent());
+            out.flush();
+            if (intake.isEmpty()) {
+                return;
+            }
+            copy(in, offer.bytes(), intake.get().path());
+            isComplete = true;
+        } finally {
+            if (intake.isPresent()) {
+                intake.get().finish(isComplete, result::complete);
+            }
+        }
+        while (!result.thenApply(done -> true)
+                .completeOnTimeout(false, 1, TimeUnit.SECONDS)
+                .join()) {
+            out.write(BUSY);
+            out.flush();
+        }
+        out.writeBoolean(result.join() == Offer.Result.ARRIVED);
+        out.flush();
+    }
+
+    private static Message readMessage(DataInputStream in) throws IOException {
+        try {
+            byte[] bytes = in.readNBytes(Math.max(0, Math.min(in.readInt(), MAX_MESSAGE_BYTES)));
+            Message message = MessageCodec.decode(bytes, DecodeLimits.DEFAULT);
+            if (message.body() instanceof Body.InstallSnapshot) {
+                return message;
+            }
+            throw new IOException("a stream begins with " + message.type() + ", and not with a snapshot");
+        } catch (MalformedMessageException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private static void copy(DataInputStream in, long bytes, Path file) throws IOException {
+        byte[] buffer = new byte[BUFFER_BYTES];
+        try (OutputStream out = Files.newOutputStream(file)) {
+            for (long left = bytes; left > 0; ) {
+                int count = in.read(buffer, 0, (int) Math.min(left, buffer.length));
+                if (count < 0) {
+                    throw new EOFException("a snapshot ends " + left + " bytes early");
+                }
+                out.write(buffer, 0, count);
+                left -= count;
+            }
+        }
+    }
+
+    private static void write(Map<Long, Long> tokens, DataOutputStream out) throws IOException {
+        out.writeShort(tokens.size());
+        for (Map.Entry<Long, Long> pair : tokens.entrySet()) {
+            out.writeLong(pair.getKey());
+            out.writeLong(pair.getValue());
+        }
+        out.flush();
+    }
+
+    private static Map<Long, Long> readTokens(DataInputStream in) throws IOException {
+        Map<Long, Long> tokens = new TreeMap<>();
+        for (int left = in.readUnsignedShort(); left > 0; left--) {
+            tokens.put(in.readLong(), in.readLong());
+        }
+        return tokens;
+    }
+}

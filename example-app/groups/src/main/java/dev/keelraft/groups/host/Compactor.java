@@ -1,0 +1,154 @@
+package dev.keelraft.groups.host;
+
+import dev.keelraft.model.Snapshot;
+import dev.keelraft.wal.PreparedSnapshot;
+import dev.keelraft.wal.SnapshotInUse;
+import dev.keelraft.wal.Wal;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.function.LongPredicate;
+
+/** Chooses the groups that take a snapshot, a few at a time, and releases their entries. */
+final class Compactor {
+    static final int MAX_PER_ROUND = 32;
+
+    /** A round ends with the state that exceeds this. */
+    private static final long MAX_ROUND_BYTES = 16 << 20;
+
+    /** The log copies a smaller tail, which costs less than a file. */
+    private static final long MIN_TAIL_BYTES = 16 << 10;
+
+    /** For a member that lags, a group keeps entries of so many bytes, plus twice the size of its snapshot. */
+    private static final long KEPT_BYTES = 256 << 10;
+
+    private final Limits limits;
+    private final Clock clock;
+    private final Wal wal;
+    private final LogWriter log;
+    private final SnapshotFiles files;
+    private final LongPredicate isDown;
+    private final Events events;
+    private final Set<Group> due = new LinkedHashSet<>();
+
+    /** The groups of the present round. */
+    private final Set<Group> running = new HashSet<>();
+
+    /** False if no group has had work since the log was last asked for its holders. */
+    private boolean hasNews;
+
+    Compactor(
+            Limits limits,
+            Clock clock,
+            Wal wal,
+            LogWriter log,
+            SnapshotFiles files,
+            LongPredicate isDown,
+            Events events) {
+        this.isDown = isDown;
+        this.limits = limits;
+        this.clock = clock;
+        this.wal = wal;
+        this.log = log;
+        this.files = files;
+        this.events = events;
+    }
+
+    /** Limits the entries that a restart must apply. */
+    void check(Group group) {
+        hasNews = true;
+        if (group.appliedIndex - group.snapshotIndex >= limits.entriesPerSnapshot()) {
+            due.add(group);
+        }
+    }
+
+    void tick(Collection<Group> groups) {
+        if (clock.isEvery(clock.timeout) && due.isEmpty() && (hasNews || log.isFull())) {
+            hasNews = false;
+            Set<Long> keys = Set.copyOf(wal.groupsHolding(log.isFull() ? 1 : limits.keptSegments()));
+            groups.stream()
+                    .filter(group -> isWorthIt(group) && keys.contains(group.key))
+                    .forEach(due::add);
+        }
+        if (running.isEmpty()) { // A state is captured only when its file can be written at once.
+            long bytes = 0;
+            for (Iterator<Group> each = due.iterator();
+                    each.hasNext() && running.size() < MAX_PER_ROUND && bytes < MAX_ROUND_BYTES; ) {
+                Group group = each.next();
+                each.remove();
+                bytes += group.snapshotBytes + group.tailBytes;
+                group.call(node -> node.snapshotOfApplied(group.members.snapshotData())
+                        .filter(snapshot -> snapshot.index() > group.snapshotIndex)
+                        .ifPresent(snapshot -> capture(group, snapshot)));
+            }
+        }
+    }
+
+    private boolean isWorthIt(Group group) {
+        return group.tailBytes > (log.isFull() ? 0 : MIN_TAIL_BYTES + group.snapshotBytes);
+    }
+
+    private void capture(Group group, Snapshot snapshot) {
+        running.add(group);
+        long tailBytes = group.tailBytes;
+        Machine.Capture state = group.machine.capture();
+        SnapshotInUse use = wal.newSnapshotFile();
+        Runnable done = () -> {
+            running.remove(group);
+            due.remove(group);
+            files.close(use);
+        };
+        files.add(use, file -> SnapshotFiles.write(state, file), file -> {
+            // A leader's snapshot may be in the log's queue by now.
+            if (file.isEmpty() || group.isRemoved || snapshot.index() <= group.snapshotIndex) {
+                done.run();
+            } else {
+                save(group, snapshot, file.get(), done);
+                group.tailBytes -= tailBytes;
+            }
+        });
+    }
+
+    private void save(Group group, Snapshot snapshot, PreparedSnapshot file, Runnable done) {
+        group.snapshotBytes = file.file().bytes();
+        // Without ticks, the kernel takes a member for live although its process is down.
+        long neededIndex = Arrays.stream(group.peers)
+                .filter(isDown.negate())
+                .map(group::match)
+                .reduce(snapshot.index(), Math::min);
+        long safeIndex = Math.max(neededIndex, Math.min(group.node.safeCompactIndex(), snapshot.index()));
+        boolean keepsTooMuch = log.isFull() || group.bytesAfter(safeIndex) > KEPT_BYTES + 2 * group.snapshotBytes;
+        long index = keepsTooMuch ? snapshot.index() : safeIndex;
+        group.snapshotIndex = snapshot.index();
+        boolean mayPassReadys = snapshot.index() <= group.storage.lastIndex()
+                && group.storage.term(snapshot.index()) == snapshot.term();
+        LogWriter.Write write = new LogWriter.Write() {
+            private boolean isAnnounced;
+
+            @Override
+            public void store() {
+                if (!group.isRemoved) {
+                    if (!isAnnounced) {
+                        isAnnounced = true;
+                        events.saves(group.id, snapshot, index);
+                    }
+                    wal.compact(group.key, snapshot, file, index);
+                }
+            }
+
+            @Override
+            public void stored() {
+                group.call(node -> group.storage.catchUp()); // Until then the log keeps the segments.
+                done.run();
+            }
+        };
+        if (mayPassReadys) {
+            log.addFreeing(write);
+        } else {
+            log.add(write, true, 0);
+        }
+    }
+}

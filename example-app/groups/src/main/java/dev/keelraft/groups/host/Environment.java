@@ -1,0 +1,40 @@
+package dev.keelraft.groups.host;
+
+import dev.keelraft.RaftConfig;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** All that a host needs from outside. A server has threads and sockets; a test has the simulator. */
+public interface Environment extends Events {
+    /** Returns the settings of a node, with asynchronous storage writes, and with the same timeouts for all members. */
+    RaftConfig config(long member);
+
+    /** Returns a new and empty state. It shares nothing with an earlier state of this group, which may still exist. */
+    Machine newMachine(long group);
+
+    /** Returns the other processes whose addresses are known. */
+    List<Long> peers();
+
+    /** Runs a job on the thread of the kernels. An exception in any job must end the process. */
+    void onLoop(Runnable job);
+
+    /** Runs a job on the thread that writes the log. */
+    void onLog(Runnable job);
+
+    /** Runs a short job that reads old entries, or notes a new member. */
+    void onDisk(Runnable job);
+
+    /** Runs a job that encodes or decodes states, and may take long. */
+    void onStates(Runnable job);
+
+    /**
+     * Sends a packet, or drops it. Packets acknowledge each other, so the host learns of each loss.
+     *
+     * @param bytes about the size of the packet
+     */
+    void send(Packet packet, long bytes);
+
+    /** Offers a snapshot to its receiver's {@code Host.admit}, and streams the file. Reports once, on any thread. */
+    void stream(Offer offer, Path file, Consumer<Offer.Result> done);
+}

@@ -1,0 +1,289 @@
+package dev.keelraft.groups.host;
+
+import dev.keelraft.Applied;
+import dev.keelraft.ConfChangeResult;
+import dev.keelraft.RaftConfig;
+import dev.keelraft.RawNode;
+import dev.keelraft.Ready;
+import dev.keelraft.model.Entry;
+import dev.keelraft.model.Message;
+import dev.keelraft.model.Snapshot;
+import dev.keelraft.wal.PreparedSnapshot;
+import dev.keelraft.wal.Wal;
+import dev.keelraft.wal.WalStorage;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** This store's member of one group: its node, its state machine, and the handling of its Readys. */
+final class Group {
+    private static final long ENTRY_OVERHEAD_BYTES = 64;
+    private static final byte[] NO_RESULT = {};
+
+    interface Listener {
+        /** The node may have a Ready. */
+        void touched(Group group);
+
+        void send(Group group, Message message);
+
+        void elected(Group group);
+
+        void membersChanged(Group group, Members before);
+    }
+
+    /** What all groups of a process share. */
+    record Shared(Wal wal, LogWriter log, Events events, Listener listener) {}
+
+    /** A leader's snapshot whose file is durable. {@code done} runs when the log has the file, or does not need it. */
+    record Received(PreparedSnapshot file, Machine.Staged state, Runnable done) {}
+
+    final long id;
+    final long member;
+    final long key;
+    final RawNode node;
+    final WalStorage storage;
+    final Machine machine;
+    final Requests requests;
+    final Admission.Account account = new Admission.Account();
+    final Activity activity = new Activity();
+    boolean isTouched;
+
+    /** The thread of the log skips the writes of a removed member, because its removal may pass them. */
+    volatile boolean isRemoved;
+
+    long leader;
+    long appliedIndex;
+    long appliedTerm;
+    Members members = Members.NONE;
+
+    /** The other members. */
+    long[] peers = {};
+
+    /** False before this member has applied its own addition, and after its removal. */
+    boolean isMember;
+
+    /** The members may be about to change until this index is applied. */
+    long changeIndex;
+
+    /* The newest snapshot that is in the log, or in its queue. */
+    long snapshotIndex;
+    long snapshotBytes;
+
+    /** The bytes of the entries that were applied after that snapshot. */
+    long tailBytes;
+
+    /* How long the balancer waits between two attempts, and when the last transfer is certainly over. */
+    long transferPauseTicks;
+    long transferEndTick;
+
+    private final Shared shared;
+
+    /** Restarts a member. If the log does not have it, bootstraps it with the first voters; without any, it joins. */
+    Group(long id, RaftConfig config, List<Long> firstVoters, Machine machine, Shared shared) {
+        this.id = id;
+        this.machine = machine;
+        this.shared = shared;
+        member = config.id();
+        key = Ids.key(id, member);
+        storage = shared.wal().storage(key);
+        if (!storage.isNew()) {
+            node = RawNode.restart(
+                    config, storage, Applied.of(shared.wal().recovered(key).snapshot()));
+        } else {
+            node = firstVoters.isEmpty()
+                    ? RawNode.join(config, storage)
+                    : RawNode.bootstrap(config, storage, firstVoters);
+        }
+        requests = new Requests(node);
+    }
+
+    /** Calls the node. The host handles its Readys at the end of the turn. */
+    void call(Consumer<RawNode> call) {
+        if (!isRemoved) {
+            call.accept(node);
+            touch();
+        }
+    }
+
+    void touch() {
+        shared.listener().touched(this);
+    }
+
+    void tick() {
+        node.tick();
+        requests.tick(leads());
+        touch();
+    }
+
+    void handleReadys() {
+        while (node.hasReady()) {
+            handle(node.ready(), null);
+        }
+    }
+
+    /** Steps a snapshot. Takes the Ready at once, so that its snapshot belongs to this file. */
+    void install(Message message, Received received) {
+        node.step(message);
+        Ready ready = node.ready();
+        if (ready.snapshot().isNone()) {
+            handle(ready, null);
+            received.state().discard();
+            received.done().run();
+        } else {
+            snapshotIndex = ready.snapshot().index();
+            handle(ready, received);
+        }
+        touch();
+    }
+
+    private void handle(Ready ready, @Nullable Received received) {
+        boolean led = leads();
+        leader = ready.softState().lead();
+        boolean hasData = ready.mustSync() || !ready.hardState().isEmpty();
+        if (hasData || (ready.needsPersist() && node.readysOut() > 1)) {
+            shared.log().add(new QueuedReady(ready, received), ready.mustSync(), Entry.payloadBytes(ready.entries()));
+        } else {
+            persisted(ready); // A heartbeat or a pre-vote need not wait for the sync of other groups.
+        }
+        send(ready.messages());
+        List<Entry> committed = ready.committedEntries();
+        if (!committed.isEmpty()) {
+            for (int i = 0; i < committed.size(); i++) {
+                apply(committed.get(i));
+            }
+            node.applied(ready);
+            requests.reached(appliedIndex);
+        }
+        if (leads() && !led) {
+            shared.listener().elected(this);
+        }
+        requests.handle(ready);
+    }
+
+    private final class QueuedReady implements LogWriter.Write {
+        private final Ready ready;
+        private final @Nullable Received received;
+        private boolean isAnnounced;
+
+        QueuedReady(Ready ready, @Nullable Received received) {
+            this.ready = ready;
+            this.received = received;
+        }
+
+        @Override
+        public void store() {
+            if (isRemoved) {
+                return;
+            }
+            if (!isAnnounced) {
+                isAnnounced = true;
+                shared.events().appends(id, ready);
+            }
+            if (received == null) {
+                shared.wal().append(key, ready);
+            } else {
+                shared.wal().append(key, ready, received.file());
+            }
+        }
+
+        @Override
+        public void stored() {
+            if (!isRemoved) {
+                storage.catchUp();
+                if (received != null) {
+                    restore(
+                            ready.snapshot(),
+                            received.state(),
+                            received.file().file().bytes());
+                }
+                persisted(ready);
+                touch();
+            } else if (received != null) {
+                received.state().discard();
+            }
+            if (received != null) {
+                received.done().run();
+            }
+        }
+    }
+
+    private void persisted(Ready ready) {
+        node.persisted(ready);
+        send(ready.messagesAfterPersist());
+    }
+
+    private void send(List<Message> messages) {
+        for (int i = 0; i < messages.size(); i++) {
+            shared.listener().send(this, messages.get(i));
+        }
+    }
+
+    private void apply(Entry entry) {
+        shared.events().applied(id, entry);
+        appliedIndex = entry.index();
+        appliedTerm = entry.term();
+        tailBytes += ENTRY_OVERHEAD_BYTES + entry.payloadBytes();
+        byte[] result = NO_RESULT;
+        if (entry.type().isConfChange()) {
+            ConfChangeResult change = node.applyConfChange(entry);
+            shared.events().configured(id, entry.index(), change.confState());
+            if (!change.outdated()) {
+                adopt(members.after(entry, change.confState()));
+            }
+        } else if (entry.payloadBytes() > 0) {
+            result = machine.apply(entry.index(), entry.data());
+        }
+        requests.applied(entry, result);
+    }
+
+    void restore(Snapshot snapshot, Machine.Staged state, long bytes) {
+        state.install();
+        shared.events().restored(id, snapshot);
+        appliedIndex = snapshot.index();
+        appliedTerm = snapshot.term();
+        snapshotIndex = Math.max(snapshotIndex, snapshot.index());
+        snapshotBytes = bytes;
+        tailBytes = 0;
+        adopt(Members.of(snapshot));
+        requests.reached(appliedIndex);
+    }
+
+    private void adopt(Members next) {
+        Members before = members;
+        members = next;
+        peers = next.all().filter(each -> each != member).toArray();
+        isMember = next.contains(member);
+        if (leads()) {
+            changeIndex = node.status().lastIndex(); // The others know of the change when they have these entries.
+        }
+        shared.listener().membersChanged(this, before);
+    }
+
+    boolean leads() {
+        return leader == member && !isRemoved;
+    }
+
+    /** Returns whether this member leads, and knows that no change of the members is under way. */
+    boolean leadsSettled() {
+        return leads()
+                && appliedTerm == node.term()
+                && appliedIndex >= changeIndex
+                && !members.state().isJoint();
+    }
+
+    /** Returns the last index that a peer has acknowledged, or the highest number if this node does not lead it. */
+    long match(long peer) {
+        return isRemoved ? Long.MAX_VALUE : node.matchIndex(peer).orElse(Long.MAX_VALUE);
+    }
+
+    boolean lacks(long peer, long index) {
+        return match(peer) < index;
+    }
+
+    /** Estimates the bytes of the stored entries after an index, from the mean size of those after the snapshot. */
+    long bytesAfter(long index) {
+        long entries = storage.lastIndex() - Math.max(index, storage.firstIndex() - 1);
+        long mean = tailBytes / Math.max(1, appliedIndex - snapshotIndex);
+        return Math.max(0, entries) * Math.max(ENTRY_OVERHEAD_BYTES, mean);
+    }
+}

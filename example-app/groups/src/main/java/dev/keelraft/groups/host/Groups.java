@@ -1,0 +1,231 @@
+package dev.keelraft.groups.host;
+
+import dev.keelraft.RaftConfig;
+import dev.keelraft.model.Body;
+import dev.keelraft.model.Message;
+import dev.keelraft.model.MessageType;
+import dev.keelraft.wal.Recovered;
+import dev.keelraft.wal.Wal;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Starts and deletes the members of this store. It has at most one of each group, and a deleted one never returns. */
+final class Groups {
+    static final int MAX_GROUPS = 20_000;
+
+    interface Listener {
+        void started(Group group);
+
+        void removed(Group group);
+
+        /** The files of a removed member can be deleted. */
+        void deleted();
+    }
+
+    private final long store;
+    private final Wal wal;
+    private final MemberFile names;
+    private final LongFunction<RaftConfig> configs;
+    private final LongFunction<Machine> machines;
+    private final Group.Shared shared;
+    private final Listener listener;
+    private final Map<Long, Group> running = new LinkedHashMap<>();
+
+    /** The keys whose removal is not durable yet. */
+    private final Set<Long> removing = new HashSet<>();
+
+    Groups(
+            long store,
+            MemberFile names,
+            LongFunction<RaftConfig> configs,
+            LongFunction<Machine> machines,
+            Group.Shared shared,
+            Listener listener) {
+        this.store = store;
+        this.names = names;
+        this.configs = configs;
+        this.machines = machines;
+        this.shared = shared;
+        this.listener = listener;
+        wal = shared.wal();
+    }
+
+    Collection<Group> all() {
+        return running.values();
+    }
+
+    @Nullable
+    Group get(long id) {
+        return running.get(id);
+    }
+
+    void restart() {
+        Map<Long, MemberFile.Name> hashed = names.read();
+        for (long key : wal.groups()) {
+            MemberFile.Name name = key >= 0 ? new MemberFile.Name(key, store) : hashed.get(key);
+            if (wal.storage(key).isNew()) {
+                continue; // The log always names group 0.
+            }
+            if (name == null) {
+                throw new IllegalStateException("the file MEMBERS is missing or damaged: treat this directory as lost");
+            }
+            start(name.group(), name.member(), List.of());
+        }
+    }
+
+    private Group start(long id, long member, List<Long> firstVoters) {
+        Group group = new Group(id, configs.apply(member), firstVoters, machines.apply(id), shared);
+        Recovered found = wal.recovered(group.key);
+        if (!found.snapshot().isNone()) {
+            Path file = wal.snapshotDirectory().resolve(found.snapshotFile().name());
+            try {
+                group.restore(
+                        found.snapshot(),
+                        SnapshotFiles.stage(group.machine, file),
+                        found.snapshotFile().bytes());
+            } catch (IOException e) {
+                throw new UncheckedIOException("cannot read the snapshot " + file, e);
+            }
+        }
+        running.put(id, group);
+        group.handleReadys();
+        listener.started(group);
+        return group;
+    }
+
+    /** Returns whether a message shows that its group has had a leader. A candidate may need the vote of a missing member. */
+    static boolean startsReceiver(Message message) {
+        return message.type() == MessageType.HEARTBEAT
+                || message.type() == MessageType.APPEND
+                || (message.body() instanceof Body.Vote vote && vote.lastTerm() > 1);
+    }
+
+    /**
+     * Starts the member that a message names, and then runs a job. That is safe: the id has this store, and the log has
+     * neither the member nor its tombstone, so the member has promised nothing.
+     */
+    void join(long id, long member, Runnable then) {
+        if (mayJoin(id, member)) {
+            whenNamed(id, member, isNamed -> {
+                if (isNamed && mayJoin(id, member)) {
+                    Group earlier = running.get(id);
+                    if (earlier != null) {
+                        delete(earlier); // A store gets a member only after its earlier one has left.
+                    }
+                    start(id, member, List.of());
+                    then.run();
+                }
+            });
+        }
+    }
+
+    private boolean mayJoin(long id, long member) {
+        Group earlier = running.get(id);
+        return Ids.store(member) == store
+                && id >= 0
+                && !isRemoved(Ids.key(id, member))
+                && (earlier == null
+                        ? running.size() < MAX_GROUPS
+                        : Ids.lineage(earlier.member) == Ids.lineage(member) && earlier.member < member);
+    }
+
+    private void whenNamed(long id, long member, Consumer<Boolean> then) {
+        if (Ids.key(id, member) == id) {
+            then.accept(true);
+        } else {
+            names.add(new MemberFile.Name(id, member), then);
+        }
+    }
+
+    /** Creates this store's member of a new group, unless the group is here. {@code started} gets a new member. */
+    void create(long id, long lineage, List<Long> stores, Consumer<Group> started, Consumer<Outcome> reply) {
+        long member = Ids.member(lineage, 0, store);
+        Group group = running.get(id);
+        if (group != null && Ids.lineage(group.member) != lineage) {
+            reply.accept(Outcome.refused("group " + id + " exists, and was created with other stores"));
+        } else if (group != null) {
+            shared.log()
+                    .add(LogWriter.of(() -> {}, () -> reply.accept(Outcome.of(Outcome.Kind.OK, "created"))), true, 0);
+        } else if (isRemoved(id) || isRemoved(Ids.key(id, member))) {
+            reply.accept(Outcome.refused("group " + id + " was removed: use a new id"));
+        } else if (running.size() >= MAX_GROUPS) {
+            reply.accept(Outcome.refused("this process has " + MAX_GROUPS + " groups: remove one first"));
+        } else {
+            whenNamed(id, member, isNamed -> {
+                if (!isNamed) {
+                    reply.accept(Outcome.of(Outcome.Kind.UNKNOWN, "the member is not stored yet: ask again"));
+                    return;
+                }
+                if (!running.containsKey(id) && !isRemoved(Ids.key(id, member))) {
+                    started.accept(start(
+                            id,
+                            member,
+                            stores.stream()
+                                    .map(each -> Ids.member(lineage, 0, each))
+                                    .toList()));
+                }
+                create(id, lineage, stores, started, reply);
+            });
+        }
+    }
+
+    /** Deletes this store's member, and refuses to create the group again. */
+    void remove(long id, Consumer<Outcome> reply) {
+        Group group = running.get(id);
+        if (group != null) {
+            delete(group);
+            if (!isRemoved(id)) {
+                bury(id, () -> {}, () -> {});
+            }
+        }
+        Outcome outcome = isRemoved(id) ? Outcome.of(Outcome.Kind.OK, "removed") : missing(id);
+        shared.log().addFreeing(LogWriter.of(() -> {}, () -> reply.accept(outcome)));
+    }
+
+    void delete(Group group) {
+        running.remove(group.id);
+        group.isRemoved = true;
+        group.requests.end(Outcome.refused("group " + group.id + " was removed"));
+        listener.removed(group);
+        bury(group.key, () -> shared.events().deletes(group.id), group.machine::delete);
+    }
+
+    private void bury(long key, Runnable before, Runnable after) {
+        removing.add(key);
+        Runnable removal = () -> {
+            before.run();
+            wal.appendRemoval(key);
+        };
+        shared.log().addFreeing(LogWriter.of(removal, () -> {
+            removing.remove(key);
+            after.run();
+            listener.deleted();
+        }));
+    }
+
+    /** Returns whether this store has deleted a member. The removal need not be durable yet. */
+    boolean isDeleted(long id, long member) {
+        return Ids.store(member) == store && isRemoved(Ids.key(id, member));
+    }
+
+    Outcome missing(long id) {
+        return Outcome.refused(
+                isRemoved(id)
+                        ? "group " + id + " was removed, or has moved away"
+                        : "unknown group " + id + ": it was not created on this process, or has moved away");
+    }
+
+    private boolean isRemoved(long key) {
+        return removing.contains(key) || wal.isRemoved(key);
+    }
+}

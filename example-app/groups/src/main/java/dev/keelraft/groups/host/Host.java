@@ -1,0 +1,586 @@
+package dev.keelraft.groups.host;
+
+import dev.keelraft.RaftConfig;
+import dev.keelraft.RawNode;
+import dev.keelraft.model.Message;
+import dev.keelraft.model.MessageType;
+import dev.keelraft.wal.Wal;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs all groups of one store on one thread, the <i>loop</i>, and connects the parts. It has no thread, clock or socket
+ * of its own. A <i>turn</i> takes the inputs that wait, handles the Readys of their groups, and ends with one write, and
+ * one packet for each peer. Call all methods on the loop, except {@link #post}.
+ */
+public final class Host {
+    private static final byte[] NOTHING = {};
+
+    final long store;
+    final Wal wal;
+    final Clock clock;
+    final Groups groups;
+    final LogWriter log;
+    final Outbox outbox;
+    final FailureDetector detector;
+    final Quiescence quiescence;
+    private final List<Long> founders;
+
+    private final Environment environment;
+
+    private final MemberFile names;
+    private final SnapshotFiles files;
+    private final SnapshotReceiver receiver;
+    private final Compactor compactor;
+    private final SharedReads reads;
+    private final LeaderBalancer balancer;
+    private final Mover mover;
+    private final Orders orders;
+    private final Inventory inventory;
+    private final Laggards laggards;
+    private final Reporter reporter;
+    private final Admission admission = new Admission();
+    private final Admission.Account operators = new Admission.Account();
+
+    private final List<Group> touched = new ArrayList<>();
+    private final Runnable turn = this::turn;
+    private boolean isTurnPlanned;
+    private boolean isPingDue;
+    private @Nullable Runnable whenHandedOver;
+    private String damage = "";
+    private long elections;
+    private long unknownItems;
+
+    /**
+     * Restarts the groups of a log.
+     *
+     * @param store see {@link Founders}
+     * @param founders the stores of a group whose creation names none, in ascending order
+     */
+    public Host(long store, List<Long> founders, Limits limits, Wal wal, Environment environment) {
+        RaftConfig config = environment.config(store);
+        if (!config.asyncStorageWrites()
+                || !wal.isOnItsOwnThread()
+                || config.leaseReads()
+                || config.forwardProposals()) {
+            throw new IllegalArgumentException(
+                    "the host needs asyncStorageWrites and onItsOwnThread, and neither leaseReads nor forwardProposals");
+        }
+        this.store = store;
+        this.founders = founders;
+
+        this.wal = wal;
+        this.environment = environment;
+        long boot = wal.recovered().bootCount();
+        Wiring wiring = new Wiring();
+        clock = new Clock(config.electionTicks());
+        log = new LogWriter(wal, clock, config.diskStallTicks(), environment::onLog, this::post, environment);
+        outbox = new Outbox(store, boot, clock, wiring::transmit, wiring::lost);
+        detector = new FailureDetector(store, clock, wiring);
+        inventory = new Inventory(clock, detector, outbox);
+        quiescence = new Quiescence(clock, config.heartbeatTicks(), detector, outbox, inventory::askAll);
+        reads = new SharedReads(boot, clock, detector, outbox);
+        files = new SnapshotFiles(wal, environment::onStates, this::post, environment);
+        receiver = new SnapshotReceiver(wal, files, this::post);
+        compactor = new Compactor(limits, clock, wal, log, files, detector::isDown, environment);
+        balancer = new LeaderBalancer(clock, detector, quiescence::watch);
+        mover = new Mover(clock, detector, balancer::handOver);
+        orders = new Orders(store, clock, detector, mover);
+        laggards = new Laggards(
+                detector,
+                () -> new CatchUpBudget(limits.catchUpBytes(), clock, detector::isDown, quiescence::alert),
+                () -> new SnapshotSender(wal, environment::stream, this::post));
+        reporter = new Reporter(
+                clock,
+                detector,
+                outbox,
+                log::syncTicks,
+                () -> quiescence.unsettledCount() + laggards.size() + mover.movingCount());
+        names = new MemberFile(Founders.directoryOf(wal), environment::onDisk, this::post, environment);
+        Group.Shared shared = new Group.Shared(wal, log, environment, wiring);
+        groups = new Groups(store, names, environment::config, environment::newMachine, shared, wiring);
+        groups.restart();
+        isPingDue = true;
+        planTurn();
+    }
+
+    // Inputs
+
+    /** Handles a tick of the clock. */
+    public void tick() {
+        clock.now++;
+        log.tick();
+        detector.tick();
+        quiescence.tick();
+        reads.tick();
+        laggards.tick();
+        compactor.tick(groups.all());
+        mover.tick();
+        inventory.tick(groups.all());
+        reporter.tick();
+        balance();
+        if (clock.isTimeToPing()) {
+            isPingDue = true;
+            tickOrders();
+        }
+        wal.damage().filter(found -> !found.equals(damage)).ifPresent(found -> {
+            damage = found;
+            environment.warn(found);
+        });
+        planTurn();
+    }
+
+    private void balance() {
+        if (reporter.stance() == Report.Stance.WILLING) {
+            balancer.tick();
+        } else if (balancer.handOver(groups.all()) && whenHandedOver != null && admission.isIdle()) {
+            whenHandedOver.run();
+        }
+    }
+
+    private void tickOrders() {
+        List<Integer> silent = detector.processes(environment.peers())
+                .filter(each -> !detector.answers(each))
+                .toList();
+        if (orders.tick(groups.all(), silent)) {
+            inventory.hasten(); // A member that has missed its removal counts as work.
+        }
+    }
+
+    /** Handles a packet from another process. */
+    public void receive(Packet packet) {
+        if (log.isStuck() || !detector.accepts(packet.from(), packet.boot())) {
+            return;
+        }
+        if (outbox.receive(packet) && !packet.report().isNone()) {
+            detector.reported(packet.from(), packet.report());
+            orders.learn(packet.report().orders());
+        }
+        if (outbox.acknowledge(packet)) {
+            detector.answered(packet.from());
+        }
+        for (Packet.Item item : packet.items()) {
+            if (item instanceof Packet.Raft raft) {
+                step(raft.group(), raft.message());
+            } else {
+                receive(packet.from(), item);
+            }
+        }
+        planTurn();
+    }
+
+    private void step(long id, Message message) {
+        Group group = groups.get(id);
+        MessageType type = message.type();
+        if (group == null || group.member != message.to() || type == MessageType.INSTALL_SNAPSHOT) {
+            unknownItems++;
+            if (groups.isDeleted(id, message.to()) && type == MessageType.HEARTBEAT) {
+                outbox.add(message.from(), new Packet.Gone(id, message.to()));
+            } else if (Groups.startsReceiver(message)) {
+                groups.join(id, message.to(), () -> step(id, message));
+            }
+        } else if (type == MessageType.APPEND && log.isBusy()) {
+            quiescence.alert(
+                    group); // The leader sends it again. The groups that this process leads need the rest of the queue.
+        } else {
+            quiescence.step(group, message);
+        }
+    }
+
+    private void receive(long from, Packet.Item item) {
+        if (item instanceof Packet.Question question) {
+            outbox.add(from, SharedReads.answer(question, groups::get));
+        } else if (item instanceof Packet.Answer answer) {
+            reads.receive(from, answer);
+        } else if (item instanceof Packet.Wake wake) {
+            find(wake.group()).ifPresent(quiescence::alert);
+        } else if (item instanceof Packet.Gone gone) {
+            find(gone.group()).ifPresent(group -> {
+                if (group.member == gone.member()) {
+                    groups.delete(group);
+                } else {
+                    quiescence.peerDeleted(group, gone.member());
+                }
+            });
+        } else if (item instanceof Packet.Doubt doubt) {
+            Optional<Group> leader = find(doubt.group()).filter(Group::leads);
+            if (leader.isPresent() && Inventory.isGone(leader.get(), doubt.member())) {
+                outbox.add(from, new Packet.Gone(doubt.group(), doubt.member()));
+            } else if (leader.isEmpty() && doubt.expectsLeader()) {
+                outbox.add(from, new Packet.Wake(doubt.group()));
+            }
+        }
+    }
+
+    /** Notes that a process is certainly dead, because nothing listens at its address. */
+    public void ended(long process) {
+        detector.ended(process);
+    }
+
+    /** Returns the place for a snapshot that another process offers, or nothing if that process must ask again. */
+    public Optional<Offer.Intake> admit(Offer offer) {
+        return find(offer.group())
+                .filter(group -> group.member == offer.message().to() && !log.isStuck())
+                .flatMap(group -> receiver.admit(group, offer));
+    }
+
+    // Requests. Each reply is called once, on the loop, and must not call the host.
+
+    /** Replicates a command, and replies with its result. */
+    public void write(long id, byte[] command, Consumer<Outcome> reply) {
+        Group group = admit(id, reply);
+        if (group != null) {
+            boolean isAccepted = group.requests.write(command, admission.count(group.account, command.length, reply));
+            if (!isAccepted && group.leads()) {
+                quiescence.watch(group); // Only ticks end a transfer that fails.
+            }
+            group.touch();
+        }
+    }
+
+    /** Answers a question linearizably. */
+    public void read(long id, byte[] question, Consumer<Outcome> reply) {
+        Group group = admit(id, reply);
+        if (group != null) {
+            read(
+                    group,
+                    new Requests.Read(
+                            () -> group.machine.query(question),
+                            admission.count(group.account, question.length, reply)));
+        }
+    }
+
+    private void read(Group group, Requests.Read read) {
+        if (group.leads()) {
+            reads.add(group, read);
+            planTurn();
+        } else {
+            group.call(node -> group.requests.read(read));
+        }
+    }
+
+    /** Moves a group's member from a process to the present store of a process. If the two are equal, a move is given up. */
+    public void move(long id, long from, long to, Consumer<Outcome> reply) {
+        Group group = knows(from, reply) && knows(to, reply) ? admit(id, reply) : null;
+        if (group != null) {
+            Consumer<Outcome> counted = admission.count(group.account, 0, mover.unlessKept(from, to, reply));
+            // The read shows that this member knows the present members.
+            read(group, new Requests.Read(() -> NOTHING, outcome -> {
+                if (outcome.kind() == Outcome.Kind.OK) {
+                    post(() -> mover.move(group, from, to, counted));
+                } else {
+                    counted.accept(outcome);
+                }
+            }));
+        }
+    }
+
+    /** Moves the members of a process in all groups, as {@link #move} does. With a target of 0, they go to any processes. */
+    public void replace(long from, long to, Consumer<Outcome> reply) {
+        if (knows(from, reply) && (to == 0 || knows(to, reply)) && admits(operators, reply)) {
+            orders.add(from, to, groups.all(), admission.count(operators, 0, mover.unlessKept(from, to, reply)));
+        }
+    }
+
+    /** Creates this store's member of a group. Each of the stores must get the same request; none means the founders. */
+    public void create(long id, List<Long> stores, Consumer<Outcome> reply) {
+        List<Long> first =
+                stores.isEmpty() ? founders : stores.stream().sorted().toList();
+        Optional<String> problem = problemOf(id, first);
+        if (problem.isPresent()) {
+            reply.accept(Outcome.refused(problem.get()));
+        } else if (admits(operators, reply)) {
+            Consumer<Group> started = group -> {
+                if (Ids.store(group.member) == LeaderBalancer.preferred(id, first)) {
+                    quiescence.hurry(group);
+                }
+            };
+            groups.create(
+                    id,
+                    first.equals(founders) ? 0 : Ids.lineageOf(first),
+                    first,
+                    started,
+                    admission.count(operators, 0, reply));
+            planTurn();
+        }
+    }
+
+    private Optional<String> problemOf(long id, List<Long> stores) {
+        String remedy = ". Post 'create GROUP STORE,...' with the stores that 'status' shows";
+        if (id < 0 || stores.stream().map(Ids::process).distinct().count() < stores.size()) {
+            return Optional.of("a group needs an id of 0 or more, and stores of different processes");
+        } else if (!stores.contains(store)) {
+            return Optional.of(
+                    "this directory is store " + store + ", and not among " + stores + ": " + origin() + remedy);
+        }
+        // Such a group would begin with a lost voter.
+        return stores.stream()
+                .filter(each -> groups.get(id) == null
+                        && (!isKnown(Ids.process(each))
+                                || !List.of(0L, each).contains(detector.storeOf(Ids.process(each)))))
+                .findFirst()
+                .map(each -> "no process has the store " + each + remedy);
+    }
+
+    /** Deletes this store's member of a group, also on a full disk. The other members are not told. */
+    public void remove(long id, Consumer<Outcome> reply) {
+        if ((log.isFull() && admission.admits(operators)) || admits(operators, reply)) {
+            groups.remove(id, admission.count(operators, 0, reply));
+            planTurn();
+        }
+    }
+
+    /** Transfers all leaderships, before the process stops. The job runs at each tick after that. */
+    public void handOver(Runnable then) {
+        whenHandedOver = then;
+        reporter.stop();
+        isPingDue = true;
+        balance();
+        planTurn();
+    }
+
+    /** Calls the node of a group, if this store has one. */
+    public void call(long id, Consumer<RawNode> call) {
+        find(id).ifPresent(group -> group.call(call));
+    }
+
+    private @Nullable Group admit(long id, Consumer<Outcome> reply) {
+        Group group = groups.get(id);
+        if (group == null) {
+            reply.accept(groups.missing(id));
+        } else if (admits(group.account, reply)) {
+            if (!group.leads()) {
+                quiescence.requested(group);
+            }
+            return group;
+        }
+        return null;
+    }
+
+    private boolean admits(Admission.Account account, Consumer<Outcome> reply) {
+        if (log.isStuck()) {
+            reply.accept(
+                    Outcome.refused("the disk is " + (log.isFull() ? "full" : "too slow") + ": ask another member"));
+        } else if (!admission.admits(account)) {
+            reply.accept(Outcome.refused("overloaded: too many requests are waiting"));
+        } else {
+            return true;
+        }
+        return false;
+    }
+
+    private boolean knows(long process, Consumer<Outcome> reply) {
+        if (!isKnown(process)) {
+            reply.accept(Outcome.refused("unknown process " + process));
+        }
+        return isKnown(process);
+    }
+
+    private boolean isKnown(long process) {
+        return process == Ids.process(store)
+                || detector.processes(environment.peers()).anyMatch(each -> each == process);
+    }
+
+    private Optional<Group> find(long id) {
+        return Optional.ofNullable(groups.get(id));
+    }
+
+    // What operators are told
+
+    /** Returns whether this process leads a group, as far as it knows. */
+    public boolean leads(long id) {
+        return find(id).filter(Group::leads).isPresent();
+    }
+
+    /** Says what this directory is, and what to do if it has replaced another one. */
+    public String origin() {
+        int process = Ids.process(store);
+        if (store == process) {
+            return "it is the first directory of process " + process;
+        }
+        return "it began without groups. If it replaces a lost directory, and you have not done so yet, post 'replace "
+                + process + " " + process + "'";
+    }
+
+    /** Returns the counts of this process, as pairs of name and value. */
+    public String status() {
+        return "groups=" + groups.all().size() + " leads="
+                + groups.all().stream().filter(Group::leads).count()
+                + " awake=" + quiescence.awakeCount() + " elections=" + elections + " " + balancer.status()
+                + " unknownItems=" + unknownItems + " store=" + store + " " + reporter.status(groups.all());
+    }
+
+    // The turn
+
+    /** Continues on the loop. Any thread may call this. */
+    public void post(Runnable job) {
+        environment.onLoop(() -> {
+            job.run();
+            planTurn();
+        });
+    }
+
+    private void planTurn() {
+        if (!isTurnPlanned) {
+            isTurnPlanned = true;
+            environment.onLoop(turn); // after the inputs that already wait
+        }
+    }
+
+    private void turn() {
+        do {
+            for (int i = 0; i < touched.size(); i++) {
+                handleReadys(touched.get(i));
+            }
+            touched.clear();
+            reads.flush();
+            laggards.flush();
+        } while (!touched.isEmpty());
+        if (isPingDue) {
+            isPingDue = false;
+            Report report = reporter.report(orders.all());
+            detector.processes(environment.peers()).forEach(process -> outbox.ping(process, report));
+        }
+        isTurnPlanned = false;
+        outbox.flush();
+        log.flush();
+        files.flush();
+        names.flush();
+    }
+
+    private void handleReadys(Group group) {
+        if (!group.isRemoved) {
+            group.handleReadys();
+            group.isTouched = false;
+            quiescence.check(group);
+            compactor.check(group);
+            laggards.check(group);
+            if (!group.isMember && group.node.isRemoved()) {
+                groups.delete(group);
+            }
+        }
+    }
+
+    /** Passes the events of each part to the parts that need them. */
+    private final class Wiring implements Group.Listener, Groups.Listener, FailureDetector.Listener {
+        @Override
+        public void touched(Group group) {
+            if (!group.isTouched) {
+                group.isTouched = true;
+                touched.add(group);
+                planTurn();
+            }
+        }
+
+        @Override
+        public void send(Group group, Message message) {
+            if (detector.isDown(message.to())) {
+                lost(group, message);
+            } else if (message.type() == MessageType.INSTALL_SNAPSHOT) {
+                laggards.sendSnapshot(group, message);
+            } else {
+                outbox.add(message.to(), new Packet.Raft(group.id, message));
+            }
+        }
+
+        void transmit(Packet packet, long bytes) {
+            if (!log.isStuck()) {
+                environment.send(packet, bytes);
+            }
+        }
+
+        void lost(Packet.Item item, int process) {
+            if (item instanceof Packet.Raft raft) {
+                find(raft.group()).ifPresent(group -> lost(group, raft.message()));
+            }
+        }
+
+        private void lost(Group group, Message message) {
+            long peer = message.to();
+            if (message.type() == MessageType.INSTALL_SNAPSHOT) {
+                group.call(node -> node.reportSnapshot(peer, false));
+            } else if (message.type() == MessageType.APPEND) {
+                group.call(node -> node.reportUnreachable(peer));
+            }
+            if (!group.leads() || !detector.isDown(peer)) {
+                quiescence.alert(group);
+            } else if (!detector.answers(peer) && group.members.contains(peer)) {
+                laggards.add(group, peer);
+            }
+        }
+
+        @Override
+        public void elected(Group group) {
+            elections++;
+            group.changeIndex = 0; // An entry of an earlier term may have been replaced.
+            group.node.announceCommit(Long.MAX_VALUE); // The clients of the last leader wait for that.
+            quiescence.heardLeader(group);
+            balancer.check(group);
+            mover.check(group);
+        }
+
+        @Override
+        public void membersChanged(Group group, Members before) {
+            before.all().filter(peer -> !group.members.contains(peer)).forEach(peer -> laggards.remove(group, peer));
+            if (group.leads()) {
+                group.members.all().filter(peer -> !before.contains(peer)).forEach(peer -> laggards.add(group, peer));
+                balancer.check(group);
+                mover.check(group);
+            }
+        }
+
+        @Override
+        public void started(Group group) {
+            group.storage.readInBackground(environment::onDisk, () -> post(() -> group.call(RawNode::entriesFetched)));
+            group.touch();
+        }
+
+        @Override
+        public void removed(Group group) {
+            quiescence.remove(group);
+            for (long peer : group.peers) {
+                laggards.remove(group, peer);
+                if (group.isMember && !detector.isDown(peer)) {
+                    outbox.add(peer, new Packet.Gone(group.id, group.member));
+                }
+            }
+        }
+
+        @Override
+        public void deleted() {
+            files.deleteUnused();
+        }
+
+        @Override
+        public void failed(int process, boolean hasEnded) {
+            quiescence.peerFailed(process, hasEnded, groups.all());
+            laggards.peerFailed(process);
+            outbox.abandon(process);
+            isPingDue = true;
+            planTurn();
+        }
+
+        @Override
+        public void returned(int process, boolean hasRestarted) {
+            for (Group group : hasRestarted ? groups.all() : List.<Group>of()) {
+                if (group.leads()
+                        && Arrays.stream(group.peers)
+                                .anyMatch(peer -> Ids.process(peer) == process && !detector.isDown(peer))) {
+                    quiescence.alert(group);
+                }
+            }
+            quiescence.viewChanged();
+            inventory.hasten();
+            isPingDue = true;
+        }
+
+        @Override
+        public void viewChanged() {
+            quiescence.viewChanged();
+        }
+    }
+}

@@ -1,0 +1,70 @@
+package dev.keelraft.groups.host;
+
+import java.util.List;
+
+/**
+ * The names of directories and members. A <i>store</i> is one directory of a process, so a wiped directory is another
+ * store. A member's id has its store and a <i>serial</i> that grows with each member of the group, so no id returns.
+ *
+ * <pre>
+ *   member: lineage (9 bits), serial (22 bits), store (32 bits)
+ *   store:  random (22 bits), process (10 bits)
+ * </pre>
+ *
+ * The first directory of a founder has no random bits. The first members of a group have the serial 0.
+ */
+public final class Ids {
+    /** The highest id of a store. */
+    public static final long MAX_STORE = (1L << 32) - 1;
+
+    static final int MAX_PROCESSES = 1 << 10;
+    static final long MAX_SERIAL = (1L << 22) - 1;
+    private static final int SERIAL_SHIFT = 32;
+    private static final int LINEAGE_SHIFT = 54;
+    private static final long LINEAGES = 1 << 9;
+
+    private Ids() {}
+
+    /** Returns the process of a member or of a store. */
+    public static int process(long id) {
+        return (int) (id & (MAX_PROCESSES - 1));
+    }
+
+    static long store(long member) {
+        return member & MAX_STORE;
+    }
+
+    static long serial(long member) {
+        return member >>> SERIAL_SHIFT & MAX_SERIAL;
+    }
+
+    /** Returns what all members of a group share. It keeps two groups apart that an operator has created with one id. */
+    static long lineage(long member) {
+        return member >>> LINEAGE_SHIFT;
+    }
+
+    /** Returns the lineage of a group that is created in other stores than those of the founders. It is never 0. */
+    static long lineageOf(List<Long> sortedStores) {
+        return 1 + Math.floorMod(sortedStores.stream().reduce(0L, (hash, store) -> mix(hash + store)), LINEAGES - 1);
+    }
+
+    static long member(long lineage, long serial, long store) {
+        return lineage << LINEAGE_SHIFT | serial << SERIAL_SHIFT | store;
+    }
+
+    static long newStore(long process, long random) {
+        return (1 + Math.floorMod(random, MAX_STORE / MAX_PROCESSES)) * MAX_PROCESSES + process;
+    }
+
+    /** Returns the key of a member in the log. Each member has its own, so the log's tombstone stands for one member. */
+    static long key(long group, long member) {
+        return member < MAX_PROCESSES ? group : mix(mix(group) + member) | Long.MIN_VALUE;
+    }
+
+    /** The finalizer of SplitMix64. The log's keys depend on it, so it must never change. */
+    static long mix(long value) {
+        long mixed = (value ^ value >>> 30) * 0xbf58476d1ce4e5b9L;
+        mixed = (mixed ^ mixed >>> 27) * 0x94d049bb133111ebL;
+        return mixed ^ mixed >>> 31;
+    }
+}

@@ -1,0 +1,65 @@
+package dev.keelraft.groups.host;
+
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Queue;
+
+/**
+ * Finds the members that were removed while they were away. The kernel cannot always tell them, and a quiescent one
+ * never asks. So all members ask from time to time, which wakes no group.
+ */
+final class Inventory {
+    private static final int MAX_GROUPS_PER_TICK = 200;
+    static final int PERIOD_TIMEOUTS = 300;
+
+    /** After an outage, the members have so many timeouts to learn from the kernel. */
+    private static final int DELAY_TIMEOUTS = 3;
+
+    private final Clock clock;
+    private final FailureDetector detector;
+    private final Outbox outbox;
+    private final Queue<Group> waiting = new ArrayDeque<>();
+    private long dueTick;
+
+    Inventory(Clock clock, FailureDetector detector, Outbox outbox) {
+        this.clock = clock;
+        this.detector = detector;
+        this.outbox = outbox;
+        dueTick = (long) DELAY_TIMEOUTS * clock.timeout; // This process has been away.
+    }
+
+    /** Takes the next inventory soon, because members may have missed their removal. */
+    void hasten() {
+        dueTick = Math.min(dueTick, clock.now + (long) DELAY_TIMEOUTS * clock.timeout);
+    }
+
+    void tick(Collection<Group> groups) {
+        if (clock.now >= dueTick && waiting.isEmpty()) {
+            dueTick = clock.now + (long) PERIOD_TIMEOUTS * clock.timeout;
+            waiting.addAll(groups);
+        }
+        for (int i = 0; i < MAX_GROUPS_PER_TICK && !waiting.isEmpty(); i++) {
+            Group group = waiting.remove();
+            if (group.leader == 0 || group.leads() || detector.isDown(group.leader)) {
+                askAll(group);
+            } else if (!group.isRemoved) {
+                outbox.add(group.leader, new Packet.Doubt(group.id, group.member, true));
+            }
+        }
+    }
+
+    /** Asks each process, because all members that this one knows may have moved. */
+    void askAll(Group group) {
+        if (!group.isRemoved) {
+            detector.running().forEach(peer -> outbox.add(peer, new Packet.Doubt(group.id, group.member, false)));
+        }
+    }
+
+    /** Returns whether a leader knows that a member has left: its serial was given out before, and no id returns. */
+    static boolean isGone(Group leader, long member) {
+        return leader.leadsSettled()
+                && Ids.lineage(member) == Ids.lineage(leader.member)
+                && Ids.serial(member) <= leader.members.highestSerial()
+                && !leader.members.contains(member);
+    }
+}

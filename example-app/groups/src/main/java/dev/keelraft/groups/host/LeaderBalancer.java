@@ -1,0 +1,140 @@
+package dev.keelraft.groups.host;
+
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * Transfers leaderships: to the preferred voter of each group, so that all processes lead as many groups, and away from
+ * a process that should not lead.
+ */
+public final class LeaderBalancer {
+    private static final int MAX_TRANSFERS_PER_TICK = 20;
+    private static final int MAX_HANDOVERS_PER_TICK = 500;
+
+    /** A process must have run for so many election timeouts, and a leader must have led for as long. */
+    private static final int STEADY_TIMEOUTS = 5;
+
+    private record Attempt(Group group, long tick) {}
+
+    private final Clock clock;
+    private final FailureDetector detector;
+    private final Consumer<Group> watch;
+    private final long steadyTicks;
+    private final Queue<Attempt> attempts = new PriorityQueue<>(Comparator.comparingLong(Attempt::tick));
+
+    /** The groups in {@link #attempts}. */
+    private final Set<Group> planned = new HashSet<>();
+
+    private long transfers;
+
+    /** Creates a balancer. {@code watch} gives a leader the ticks that end a failed transfer. */
+    LeaderBalancer(Clock clock, FailureDetector detector, Consumer<Group> watch) {
+        this.clock = clock;
+        this.detector = detector;
+        this.watch = watch;
+        steadyTicks = (long) STEADY_TIMEOUTS * clock.timeout;
+    }
+
+    /** Returns the position of a group's preferred voter, in the order of their processes. Ids in steps of three spread too. */
+    public static int preferredPosition(long group, int voters) {
+        return (int) ((((group * 0x9e3779b97f4a7c15L) >>> 32) * voters) >>> 32);
+    }
+
+    static long preferred(long group, List<Long> voters) {
+        return voters.stream()
+                .sorted(Comparator.comparingInt(Ids::process))
+                .skip(preferredPosition(group, voters.size()))
+                .findFirst()
+                .orElse(0L);
+    }
+
+    private static long preferred(Group group) {
+        return preferred(group.id, group.members.state().voters());
+    }
+
+    /** Looks at a new leader, or at a leader whose members have changed. */
+    void check(Group leader) {
+        long target = preferred(leader);
+        if (target != leader.member && planned.add(leader)) {
+            // If the preferred member has lost the group while it ran, it is slow, and the long pause stays.
+            boolean isSlow = detector.upTicks(target) >= steadyTicks
+                    && detector.reportOf(target).stance() != Report.Stance.STOPPING;
+            plan(leader, isSlow ? Math.max(steadyTicks, leader.transferPauseTicks) : steadyTicks);
+        }
+    }
+
+    String status() {
+        return "transfers=" + transfers + " misplaced="
+                + planned.stream().filter(Group::leads).count();
+    }
+
+    void tick() {
+        long limit = transfers + MAX_TRANSFERS_PER_TICK;
+        while (transfers < limit && !attempts.isEmpty() && attempts.element().tick() <= clock.now) {
+            Group group = attempts.remove().group();
+            long target = preferred(group);
+            if (!group.leads() || target == group.member) {
+                planned.remove(group);
+            } else if (!isWilling(target)
+                    || detector.upTicks(target) < steadyTicks
+                    || group.lacks(target, group.appliedIndex)
+                    || group.members.learner() != 0) {
+                plan(group, group.transferPauseTicks);
+            } else {
+                transfer(group, target);
+                // A transfer that fails blocks writes for an election timeout.
+                plan(group, Math.min(2 * group.transferPauseTicks, 64 * steadyTicks));
+            }
+        }
+    }
+
+    private void plan(Group group, long pauseTicks) {
+        group.transferPauseTicks = pauseTicks;
+        attempts.add(new Attempt(group, clock.now + pauseTicks));
+    }
+
+    /** Gives away some of the groups that this process leads. Returns whether it leads none that another could take. */
+    boolean handOver(Collection<Group> groups) {
+        long limit = transfers + MAX_HANDOVERS_PER_TICK;
+        boolean isDone = true;
+        for (Group group : groups) {
+            if (transfers < limit && group.leads() && handOver(group)) {
+                isDone = false;
+            } else if (group.leader == 0 && clock.now < group.transferEndTick) {
+                isDone = false; // The successor may need this vote.
+            }
+        }
+        return isDone;
+    }
+
+    /** Transfers a group to the willing voter with the longest log. Returns false if there is none. */
+    boolean handOver(Group leader) {
+        long target = leader.members.state().voters().stream()
+                .filter(voter ->
+                        voter != leader.member && isWilling(voter) && !leader.activity.heldBack.contains(voter))
+                .max(Comparator.<Long>comparingLong(leader::match)
+                        .thenComparingLong(voter -> Ids.mix(leader.id + voter)))
+                .orElse(0L);
+        if (target != 0 && clock.now >= leader.transferEndTick) {
+            transfer(leader, target);
+        }
+        return target != 0;
+    }
+
+    private boolean isWilling(long member) {
+        return !detector.isDown(member) && detector.reportOf(member).stance() == Report.Stance.WILLING;
+    }
+
+    private void transfer(Group leader, long target) {
+        transfers++;
+        leader.transferEndTick = clock.now + 2L * clock.timeout;
+        leader.call(node -> node.transferLeadership(target));
+        watch.accept(leader);
+    }
+}

@@ -1,0 +1,32 @@
+package dev.keelraft.groups.host;
+
+import dev.keelraft.model.Message;
+import java.nio.file.Path;
+import java.util.function.Consumer;
+
+/**
+ * A snapshot that a leader wants to stream to a member.
+ *
+ * @param message the {@code INSTALL_SNAPSHOT}
+ * @param bytes the length of the file
+ * @param checksum its CRC-32C
+ */
+public record Offer(long group, Message message, long bytes, int checksum) {
+    /** The end of a stream, for its sender. */
+    public enum Result {
+        /** The file is durable at the receiver, whose node has the message. */
+        ARRIVED,
+        /** The receiver has taken nothing. Offer the snapshot again soon. */
+        DECLINED,
+        FAILED
+    }
+
+    /** The receiver's place for a snapshot that it has admitted. Any thread may use it. */
+    public interface Intake {
+        /** Returns the file that the transport must create. */
+        Path path();
+
+        /** Ends the stream. Call this exactly once, also after a failure. */
+        void finish(boolean isComplete, Consumer<Result> done);
+    }
+}

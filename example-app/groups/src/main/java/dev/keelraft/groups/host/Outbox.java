@@ -1,0 +1,194 @@
+package dev.keelraft.groups.host;
+
+import dev.keelraft.model.Body;
+import dev.keelraft.model.Entry;
+import dev.keelraft.model.MessageType;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.function.ObjIntConsumer;
+import java.util.function.ObjLongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gathers the items of all groups into one packet for each process. Packets acknowledge each other, so the outbox bounds
+ * the bytes in flight from end to end, and reports each item that may be lost. A group thus needs no timer for that.
+ */
+final class Outbox {
+    static final long MAX_BYTES = 16 << 20;
+    private static final long ITEM_OVERHEAD_BYTES = 128;
+
+    /** Each start numbers its packets above those of all earlier starts. */
+    static final int BOOT_SHIFT = 40;
+
+    private record Sent(long number, long bytes, List<Packet.Item> items) {}
+
+    private static final class Lane {
+        final int process;
+        final Queue<Sent> inFlight = new ArrayDeque<>();
+
+        /** The heartbeats that wait or are in flight. */
+        final Set<Packet.Item> heartbeats = new HashSet<>();
+
+        List<Packet.Item> items = new ArrayList<>();
+        Report report = Report.NONE;
+        boolean isReceiptDue;
+        long waitingBytes;
+        long inFlightBytes;
+
+        /* Of our packets. */
+        long number;
+        long acknowledged;
+        long roundTripTicks = Report.UNKNOWN;
+
+        /* Of the peer's packets. */
+        long store;
+        long boot;
+        long received;
+        long missed;
+        long clockOffset;
+
+        Lane(int process, long number) {
+            this.process = process;
+            this.number = number;
+            acknowledged = number;
+        }
+    }
+
+    private final long store;
+    private final long boot;
+    private final Clock clock;
+    private final ObjLongConsumer<Packet> network;
+    private final ObjIntConsumer<Packet.Item> lost;
+    private final @Nullable Lane[] byProcess = new Lane[Ids.MAX_PROCESSES];
+    private final List<Lane> lanes = new ArrayList<>();
+
+    /** Creates an outbox. {@code lost} gets each item that may not have arrived, with its receiver's process. */
+    Outbox(long store, long boot, Clock clock, ObjLongConsumer<Packet> network, ObjIntConsumer<Packet.Item> lost) {
+        this.store = store;
+        this.boot = boot;
+        this.clock = clock;
+        this.network = network;
+        this.lost = lost;
+    }
+
+    /** Queues an item for the process of a member or of a store. */
+    void add(long to, Packet.Item item) {
+        Lane lane = laneOf(to);
+        long payload = payloadOf(item);
+        // Entries leave half of the space to heartbeats, votes and acknowledgements.
+        if (lane.waitingBytes + lane.inFlightBytes >= (payload > 0 ? MAX_BYTES / 2 : MAX_BYTES)) {
+            lost.accept(item, lane.process);
+        } else if (!isHeartbeat(item) || lane.heartbeats.add(item)) { // Copies would keep a slow peer from catching up.
+            lane.items.add(item);
+            lane.waitingBytes += ITEM_OVERHEAD_BYTES + payload;
+        }
+    }
+
+    /** Makes the next {@link #flush} send a report, even without items. */
+    void ping(long process, Report report) {
+        laneOf(process).report = report;
+    }
+
+    void flush() {
+        for (int i = 0; i < lanes.size(); i++) {
+            Lane lane = lanes.get(i);
+            if (!lane.items.isEmpty() || lane.isReceiptDue || !lane.report.isNone()) {
+                send(lane);
+            }
+        }
+    }
+
+    private void send(Lane lane) {
+        Sent sent = new Sent(++lane.number, lane.waitingBytes, lane.items);
+        var receipt =
+                new Packet.Receipt(lane.number, clock.now, lane.received, lane.missed, clock.now + lane.clockOffset);
+        Packet packet = new Packet(store, lane.process, boot, receipt, lane.report, lane.items);
+        if (!sent.items().isEmpty()) {
+            lane.inFlight.add(sent);
+            lane.inFlightBytes += sent.bytes();
+        }
+        lane.items = new ArrayList<>(sent.items().size());
+        lane.waitingBytes = 0;
+        lane.report = Report.NONE;
+        lane.isReceiptDue = false;
+        network.accept(packet, ITEM_OVERHEAD_BYTES + sent.bytes());
+    }
+
+    /** Notes the number of a packet. Returns false if a later packet has arrived before it. */
+    boolean receive(Packet packet) {
+        Lane lane = laneOf(packet.from());
+        long number = packet.receipt().number();
+        if (packet.from() == lane.store && packet.boot() == lane.boot && number <= lane.received) {
+            return false;
+        }
+        if (number != lane.received + 1 || packet.from() != lane.store) {
+            lane.missed = number - 1;
+            lane.isReceiptDue = true;
+        }
+        lane.store = packet.from();
+        lane.boot = packet.boot();
+        lane.received = number;
+        lane.clockOffset = packet.receipt().tick() - clock.now;
+        return true;
+    }
+
+    /** Frees what a packet acknowledges. Returns whether that is news, which shows that the link works both ways. */
+    boolean acknowledge(Packet packet) {
+        Lane lane = laneOf(packet.from());
+        Packet.Receipt receipt = packet.receipt();
+        if (receipt.received() <= lane.acknowledged || receipt.received() > lane.number) {
+            return false;
+        }
+        lane.acknowledged = receipt.received();
+        lane.roundTripTicks = Math.max(0, clock.now - receipt.echoTick());
+        settle(lane, receipt.received(), receipt.missed());
+        return true;
+    }
+
+    /** Reports all items in flight to a process as lost. */
+    void abandon(long process) {
+        settle(laneOf(process), Long.MAX_VALUE, Long.MAX_VALUE);
+    }
+
+    private void settle(Lane lane, long received, long missed) {
+        while (!lane.inFlight.isEmpty() && lane.inFlight.element().number() <= received) {
+            Sent sent = lane.inFlight.remove();
+            lane.inFlightBytes -= sent.bytes();
+            if (!lane.heartbeats.isEmpty()) {
+                sent.items().stream().filter(Outbox::isHeartbeat).forEach(lane.heartbeats::remove);
+            }
+            if (sent.number() <= missed) {
+                sent.items().forEach(item -> lost.accept(item, lane.process));
+            }
+        }
+    }
+
+    long roundTripTicks(long process) {
+        return laneOf(process).roundTripTicks;
+    }
+
+    private Lane laneOf(long id) {
+        Lane lane = byProcess[Ids.process(id)];
+        if (lane == null) {
+            lane = new Lane(Ids.process(id), boot << BOOT_SHIFT);
+            byProcess[lane.process] = lane;
+            lanes.add(lane);
+        }
+        return lane;
+    }
+
+    private static boolean isHeartbeat(Packet.Item item) {
+        return item instanceof Packet.Raft raft && raft.message().type() == MessageType.HEARTBEAT;
+    }
+
+    private static long payloadOf(Packet.Item item) {
+        if (item instanceof Packet.Raft raft) {
+            return raft.message().body() instanceof Body.Append append ? Entry.wireBytes(append.entries()) : 0;
+        }
+        return item instanceof Packet.Question question ? (long) Long.BYTES * question.numbers().length : 0;
+    }
+}

@@ -1,0 +1,145 @@
+package dev.keelraft.groups.host;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import dev.keelraft.model.Message;
+import dev.keelraft.proto.DecodeLimits;
+import dev.keelraft.proto.MalformedMessageException;
+import dev.keelraft.proto.MessageCodec;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/** The bytes of a {@link Packet}: its components in order, as varints. A list begins with its length. */
+public final class PacketCodec {
+    /** Above all numbers of a question: one for each group. */
+    private static final int MAX_NUMBERS = 1 << 18;
+
+    private static final int ORDER_NUMBERS = 5;
+    private static final List<Report.Stance> STANCES = List.of(Report.Stance.values());
+
+    private PacketCodec() {}
+
+    /** Writes a packet, which needs no length around it. */
+    public static void encode(Packet packet, CodedOutputStream out) throws IOException {
+        Packet.Receipt receipt = packet.receipt();
+        write(out, packet.from(), packet.to(), packet.boot());
+        write(out, receipt.number(), receipt.tick(), receipt.received(), receipt.missed(), receipt.echoTick());
+        encode(packet.report(), out);
+        out.writeUInt32NoTag(packet.items().size());
+        for (Packet.Item item : packet.items()) {
+            encode(item, out);
+        }
+    }
+
+    private static void encode(Report report, CodedOutputStream out) throws IOException {
+        out.writeUInt32NoTag(STANCES.indexOf(report.stance()));
+        if (!report.isNone()) {
+            writeList(out, report.running().stream().mapToLong(Long::longValue).toArray());
+            write(out, report.syncTicks(), report.roundTripTicks(), report.unsettled());
+            out.writeUInt32NoTag(report.orders().size());
+            for (Report.Order order : report.orders()) {
+                write(out, order.version(), order.from(), order.to(), order.isDone() ? 1 : 0, order.left());
+            }
+        }
+    }
+
+    private static void encode(Packet.Item item, CodedOutputStream out) throws IOException {
+        if (item instanceof Packet.Raft raft) {
+            out.writeUInt32NoTag('M');
+            out.writeUInt64NoTag(raft.group());
+            out.writeUInt32NoTag(MessageCodec.encodedBytes(raft.message()));
+            MessageCodec.encode(raft.message(), out);
+        } else if (item instanceof Packet.Wake wake) {
+            write(out, 'W', wake.group());
+        } else if (item instanceof Packet.Doubt doubt) {
+            write(out, 'D', doubt.group(), doubt.member(), doubt.expectsLeader() ? 1 : 0);
+        } else if (item instanceof Packet.Gone gone) {
+            write(out, 'G', gone.group(), gone.member());
+        } else if (item instanceof Packet.Question question) {
+            write(out, 'Q', question.round());
+            writeList(out, question.numbers());
+        } else if (item instanceof Packet.Answer answer) {
+            write(out, 'A', answer.round());
+            writeList(out, answer.refusals());
+        }
+    }
+
+    private static void writeList(CodedOutputStream out, long[] numbers) throws IOException {
+        out.writeUInt32NoTag(numbers.length);
+        write(out, numbers);
+    }
+
+    private static void write(CodedOutputStream out, long... numbers) throws IOException {
+        for (long number : numbers) {
+            out.writeUInt64NoTag(number);
+        }
+    }
+
+    /** Reads one packet, or throws if it is malformed. */
+    public static Packet decode(CodedInputStream in) throws IOException {
+        long[] head = read(in, 8);
+        Packet.Receipt receipt = new Packet.Receipt(head[3], head[4], head[5], head[6], head[7]);
+        Report report = decodeReport(in);
+        List<Packet.Item> items = new ArrayList<>();
+        for (int left = count(in, Integer.MAX_VALUE); left > 0; left--) {
+            items.add(decodeItem(in));
+        }
+        return new Packet(head[0], head[1], head[2], receipt, report, items);
+    }
+
+    private static Report decodeReport(CodedInputStream in) throws IOException {
+        Report.Stance stance = STANCES.get(count(in, STANCES.size() - 1));
+        if (stance == Report.Stance.NONE) {
+            return Report.NONE;
+        }
+        long[] running = read(in, count(in, Ids.MAX_PROCESSES));
+        long[] figures = read(in, 3);
+        List<Report.Order> orders = new ArrayList<>();
+        for (int left = count(in, Ids.MAX_PROCESSES); left > 0; left--) {
+            long[] order = read(in, ORDER_NUMBERS);
+            orders.add(
+                    new Report.Order(order[0], Ids.process(order[1]), Ids.process(order[2]), order[3] != 0, order[4]));
+        }
+        return new Report(stance, Arrays.stream(running).boxed().toList(), figures[0], figures[1], figures[2], orders);
+    }
+
+    private static Packet.Item decodeItem(CodedInputStream in) throws IOException {
+        int kind = in.readUInt32();
+        long first = in.readUInt64();
+        return switch (kind) {
+            case 'M' -> new Packet.Raft(first, decodeMessage(in));
+            case 'W' -> new Packet.Wake(first);
+            case 'D' -> new Packet.Doubt(first, in.readUInt64(), in.readBool());
+            case 'G' -> new Packet.Gone(first, in.readUInt64());
+            case 'Q' -> new Packet.Question(first, read(in, count(in, MAX_NUMBERS)));
+            case 'A' -> new Packet.Answer(first, read(in, count(in, MAX_NUMBERS)));
+            default -> throw new IOException("unknown kind of item: " + kind);
+        };
+    }
+
+    private static Message decodeMessage(CodedInputStream in) throws IOException {
+        try {
+            return MessageCodec.decode(in, count(in, Integer.MAX_VALUE), DecodeLimits.DEFAULT);
+        } catch (MalformedMessageException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private static int count(CodedInputStream in, int max) throws IOException {
+        int count = in.readUInt32();
+        if (count < 0 || count > max) {
+            throw new IOException("invalid count: " + count + " is not from 0 to " + max);
+        }
+        return count;
+    }
+
+    private static long[] read(CodedInputStream in, int count) throws IOException {
+        long[] numbers = new long[count];
+        for (int i = 0; i < count; i++) {
+            numbers[i] = in.readUInt64();
+        }
+        return numbers;
+    }
+}

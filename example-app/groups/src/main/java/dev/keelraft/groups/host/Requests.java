@@ -1,0 +1,158 @@
+package dev.keelraft.groups.host;
+
+import dev.keelraft.ProposalResult;
+import dev.keelraft.RawNode;
+import dev.keelraft.ReadResult;
+import dev.keelraft.ReadState;
+import dev.keelraft.Ready;
+import dev.keelraft.model.Entry;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** The open writes and reads of one member. Each gets exactly one {@link Outcome}. */
+final class Requests {
+    /** A read waits so long for a member that lags. */
+    private static final int READ_TIMEOUT_TICKS = 40;
+
+    /** A former leader waits so long for a successor, which tells it what has become of its entries. */
+    private static final int SUCCESSOR_TICKS = 5;
+
+    /** With a successor, it waits so long: its own disk may be slow. */
+    private static final int WRITE_TIMEOUT_TICKS = 30;
+
+    /** A read. Its result is computed when the state is new enough. */
+    record Read(Supplier<byte[]> result, Consumer<Outcome> reply) {
+        void serve() {
+            reply.accept(Outcome.ok(result.get()));
+        }
+    }
+
+    private record Write(long term, long index, Consumer<Outcome> reply) {}
+
+    private record Confirmed(Read read, long index, long endTick) {}
+
+    private final RawNode node;
+    private final Queue<Write> writes = new ArrayDeque<>(0);
+    private final Map<Long, Read> unconfirmed = new TreeMap<>();
+    private final Queue<Confirmed> confirmed = new ArrayDeque<>(0);
+    private int reads;
+    private long lastRead;
+    private long appliedIndex;
+    private long ticks;
+    private long ledTick;
+
+    Requests(RawNode node) {
+        this.node = node;
+    }
+
+    /** Proposes a command. Returns false if the reply has its refusal. */
+    boolean write(byte[] command, Consumer<Outcome> reply) {
+        ProposalResult result = node.propose(command);
+        if (result.isAccepted()) {
+            if (!writes.isEmpty() && writes.element().term() != result.term()) {
+                abandonWrites(); // Their indexes may be used again.
+            }
+            ledTick = ticks;
+            writes.add(new Write(result.term(), result.index(), reply));
+        } else if (result.outcome() == ProposalResult.Outcome.NOT_LEADER) {
+            reply.accept(Outcome.leader(result.leader()));
+        } else {
+            reply.accept(Outcome.refused("cannot write now: " + result.outcome()));
+        }
+        return result.isAccepted();
+    }
+
+    void read(Read read) {
+        ReadResult result = node.readIndex(
+                ByteBuffer.allocate(Long.BYTES).putLong(++lastRead).array());
+        if (result == ReadResult.ACCEPTED || result == ReadResult.FORWARDED) {
+            unconfirmed.put(lastRead, read);
+            reads++;
+        } else {
+            read.reply().accept(Outcome.refused("cannot read now: " + result));
+        }
+    }
+
+    /** Serves a read as soon as an index is applied. */
+    void serveAt(long index, Read read) {
+        if (index <= appliedIndex) {
+            read.serve();
+        } else {
+            confirmed.add(new Confirmed(read, index, ticks + READ_TIMEOUT_TICKS));
+            reads++;
+        }
+    }
+
+    void applied(Entry entry, byte[] result) {
+        while (!writes.isEmpty() && writes.element().index() <= entry.index()) {
+            Write write = writes.remove();
+            boolean isOwn = write.index() == entry.index() && write.term() == entry.term();
+            write.reply().accept(isOwn ? Outcome.ok(result) : noLongerLeads());
+        }
+    }
+
+    /** Serves the reads that have waited for the state to reach an index. */
+    void reached(long index) {
+        appliedIndex = index;
+        while (reads > 0 && !confirmed.isEmpty() && confirmed.element().index() <= index) {
+            reads--;
+            confirmed.remove().read().serve();
+        }
+    }
+
+    void handle(Ready ready) {
+        if (reads > 0) {
+            ready.failedReads()
+                    .forEach(read ->
+                            take(read.context()).reply().accept(Outcome.refused("cannot read now: " + read.reason())));
+            for (ReadState state : ready.readStates()) {
+                serveAt(state.index(), take(state.context()));
+            }
+        }
+    }
+
+    void tick(boolean leads) {
+        ticks++;
+        if (leads) {
+            ledTick = ticks;
+        } else if (ticks - ledTick >= (node.leader() == 0 ? SUCCESSOR_TICKS : WRITE_TIMEOUT_TICKS)) {
+            abandonWrites();
+        }
+        while (!confirmed.isEmpty() && confirmed.element().endTick() <= ticks) {
+            reads--;
+            confirmed.remove().read().reply().accept(Outcome.refused("this member lags: ask another one"));
+        }
+    }
+
+    boolean isWaiting() {
+        return reads > 0 || !writes.isEmpty();
+    }
+
+    void end(Outcome refusal) {
+        abandonWrites();
+        unconfirmed.values().forEach(read -> read.reply().accept(refusal));
+        confirmed.forEach(each -> each.read().reply().accept(refusal));
+    }
+
+    private void abandonWrites() {
+        while (!writes.isEmpty()) {
+            writes.remove().reply().accept(noLongerLeads());
+        }
+    }
+
+    private static Outcome noLongerLeads() {
+        return Outcome.of(Outcome.Kind.UNKNOWN, "this member no longer leads");
+    }
+
+    private Read take(byte[] context) {
+        reads--;
+        return Objects.requireNonNull(
+                unconfirmed.remove(ByteBuffer.wrap(context).getLong()));
+    }
+}

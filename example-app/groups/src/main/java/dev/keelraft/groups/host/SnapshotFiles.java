@@ -1,0 +1,134 @@
+package dev.keelraft.groups.host;
+
+import dev.keelraft.wal.PreparedSnapshot;
+import dev.keelraft.wal.SnapshotFile;
+import dev.keelraft.wal.SnapshotInUse;
+import dev.keelraft.wal.Wal;
+import dev.keelraft.wal.WalAppendRefused;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedOutputStream;
+
+/** Writes and decodes the files of snapshots on their own thread, in rounds. The files of a round share the sync of their names. */
+final class SnapshotFiles {
+    private static final int BUFFER_BYTES = 16 << 10;
+
+    /** Completes a file on that thread, and describes it. */
+    interface Content {
+        SnapshotFile complete(Path file) throws IOException;
+    }
+
+    private record Job(SnapshotInUse use, Content content, Consumer<Optional<PreparedSnapshot>> then) {}
+
+    private final Wal wal;
+    private final Executor onStates;
+    private final Executor onLoop;
+    private final Events events;
+    private final List<Job> waiting = new ArrayList<>();
+    private boolean isWriting;
+    private boolean hasGarbage = true;
+
+    /** Only the thread of the files uses this. */
+    private boolean hasWarned;
+
+    SnapshotFiles(Wal wal, Executor onStates, Executor onLoop, Events events) {
+        this.wal = wal;
+        this.onStates = onStates;
+        this.onLoop = onLoop;
+        this.events = events;
+    }
+
+    static SnapshotFile write(Machine.Capture state, Path file) throws IOException {
+        CRC32C checksum = new CRC32C();
+        try (state;
+                OutputStream out = new BufferedOutputStream(
+                        new CheckedOutputStream(Files.newOutputStream(file), checksum), BUFFER_BYTES)) {
+            state.writeTo(out);
+        }
+        return new SnapshotFile(String.valueOf(file.getFileName()), Files.size(file), (int) checksum.getValue());
+    }
+
+    static Machine.Staged stage(Machine machine, Path file) throws IOException {
+        try (InputStream in = new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES)) {
+            return machine.stage(in);
+        }
+    }
+
+    /** Makes a file durable. The caller bounds the jobs. {@code then} gets nothing after a failure, such as a full disk. */
+    void add(SnapshotInUse use, Content content, Consumer<Optional<PreparedSnapshot>> then) {
+        waiting.add(new Job(use, content, then));
+    }
+
+    /** Ends the use of a file, when the log has it or does not need it. */
+    void close(SnapshotInUse use) {
+        use.close();
+        deleteUnused();
+    }
+
+    void deleteUnused() {
+        hasGarbage = true;
+    }
+
+    void flush() {
+        if (isWriting || (waiting.isEmpty() && !hasGarbage)) {
+            return;
+        }
+        List<Job> round = List.copyOf(waiting);
+        waiting.clear();
+        isWriting = true;
+        hasGarbage = false;
+        onStates.execute(() -> {
+            List<PreparedSnapshot> prepared = store(round);
+            onLoop.execute(() -> finish(round, prepared));
+        });
+    }
+
+    private List<PreparedSnapshot> store(List<Job> round) {
+        List<SnapshotFile> files = new ArrayList<>();
+        for (Job job : round) {
+            try {
+                files.add(job.content().complete(job.use().path()));
+            } catch (IOException e) {
+                warn(e);
+            }
+        }
+        try {
+            wal.deleteUnusedSnapshots();
+            List<PreparedSnapshot> prepared = files.isEmpty() ? List.of() : wal.prepareAll(files);
+            hasWarned &= prepared.isEmpty();
+            return prepared;
+        } catch (IOException | WalAppendRefused e) {
+            warn(e);
+            return List.of();
+        }
+    }
+
+    private void warn(Exception cause) {
+        if (!hasWarned) {
+            hasWarned = true;
+            events.warn("cannot store a snapshot: " + cause);
+        }
+    }
+
+    private void finish(List<Job> round, List<PreparedSnapshot> prepared) {
+        isWriting = false;
+        for (Job job : round) {
+            String name = String.valueOf(job.use().path().getFileName());
+            job.then()
+                    .accept(prepared.stream()
+                            .filter(each -> each.file().name().equals(name))
+                            .findAny());
+        }
+    }
+}

@@ -1,0 +1,94 @@
+package dev.keelraft.groups.host;
+
+import dev.keelraft.model.Body;
+import dev.keelraft.model.Message;
+import dev.keelraft.model.Snapshot;
+import dev.keelraft.wal.SnapshotInUse;
+import dev.keelraft.wal.Wal;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/** Streams snapshots to one process, a few at a time. A snapshot that waits holds no file and no memory. */
+final class SnapshotSender {
+    static final int MAX_STREAMS = 2;
+
+    interface Network {
+        void stream(Offer offer, Path file, Consumer<Offer.Result> done);
+    }
+
+    private final Wal wal;
+    private final Network network;
+    private final Executor onLoop;
+    private final Map<Group, Message> waiting = new LinkedHashMap<>();
+    private final Set<Group> streaming = new HashSet<>();
+
+    /** True from a refusal until the next tick. */
+    private boolean isPaused;
+
+    SnapshotSender(Wal wal, Network network, Executor onLoop) {
+        this.wal = wal;
+        this.network = network;
+        this.onLoop = onLoop;
+    }
+
+    void add(Group group, Message message) {
+        if (!streaming.contains(group)) { // A long stream outlasts the kernel's timeout.
+            waiting.put(group, message);
+        }
+    }
+
+    void tick() {
+        isPaused = false;
+    }
+
+    void peerFailed() {
+        waiting.forEach((group, message) -> report(group, message, false));
+        waiting.clear();
+    }
+
+    void flush() {
+        while (!waiting.isEmpty() && streaming.size() < MAX_STREAMS && !isPaused) {
+            Group group = waiting.keySet().iterator().next();
+            start(group, Objects.requireNonNull(waiting.remove(group)));
+        }
+    }
+
+    private void start(Group group, Message message) {
+        Snapshot snapshot = ((Body.InstallSnapshot) message.body()).snapshot();
+        Optional<SnapshotInUse> found = group.lacks(message.to(), snapshot.index())
+                ? wal.snapshotToSend(group.key, snapshot)
+                : Optional.empty();
+        if (found.isEmpty()) { // If it is still needed, the kernel tries again with its newest snapshot.
+            report(group, message, false);
+            return;
+        }
+        SnapshotInUse use = found.get();
+        streaming.add(group);
+        Offer offer =
+                new Offer(group.id, message, use.file().bytes(), use.file().crc32c());
+        network.stream(
+                offer,
+                use.path(),
+                result -> onLoop.execute(() -> {
+                    use.close();
+                    streaming.remove(group);
+                    if (result == Offer.Result.DECLINED) {
+                        isPaused = true;
+                        add(group, message);
+                    } else {
+                        report(group, message, result == Offer.Result.ARRIVED);
+                    }
+                }));
+    }
+
+    private static void report(Group group, Message message, boolean arrived) {
+        group.call(node -> node.reportSnapshot(message.to(), arrived));
+    }
+}

@@ -1,0 +1,76 @@
+package dev.keelraft.groups;
+
+import dev.keelraft.groups.host.Machine;
+import dev.keelraft.testkit.StateMachine;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/** Lets the simulator call a {@link Machine}, and checks the two duties that come from the host's other threads. */
+final class CheckedMachine implements StateMachine {
+    private record Pending(Machine.Capture capture, byte[] expected) {}
+
+    private final Machine machine;
+    private final List<Pending> pending = new ArrayList<>();
+
+    CheckedMachine(Machine machine) {
+        this.machine = machine;
+    }
+
+    @Override
+    public byte[] apply(long index, byte[] command) {
+        byte[] result = machine.apply(index, command);
+        for (Pending each : pending) {
+            require(
+                    encode(each.capture()),
+                    each.expected(),
+                    "a command has changed an earlier capture: copy or pin the state in capture()");
+        }
+        pending.clear();
+        return result;
+    }
+
+    @Override
+    public byte[] query(byte[] question) {
+        return machine.query(question);
+    }
+
+    @Override
+    public byte[] snapshot() {
+        byte[] state = encode(machine.capture());
+        pending.add(new Pending(machine.capture(), state));
+        return state;
+    }
+
+    @Override
+    public void restore(byte[] snapshot) {
+        byte[] before = encode(machine.capture());
+        try {
+            Machine.Staged staged = machine.stage(new ByteArrayInputStream(snapshot));
+            require(encode(machine.capture()), before, "stage() has changed the present state: only install() may");
+            staged.install();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static byte[] encode(Machine.Capture capture) {
+        try (capture) {
+            ByteArrayOutputStream out = new ByteArrayOutputStream();
+            capture.writeTo(out);
+            return out.toByteArray();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static void require(byte[] found, byte[] expected, String problem) {
+        if (!Arrays.equals(found, expected)) {
+            throw new AssertionError(problem);
+        }
+    }
+}

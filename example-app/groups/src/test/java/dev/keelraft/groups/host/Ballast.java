@@ -1,0 +1,63 @@
+package dev.keelraft.groups.host;
+
+import dev.keelraft.groups.Numbers;
+import java.io.IOException;
+import java.io.InputStream;
+
+/** A set of numbers whose snapshots are large, and that counts the calls for them. */
+final class Ballast implements Machine {
+    static final class Counts {
+        int captures;
+        int encodings;
+        int installs;
+        int discards;
+    }
+
+    private final Machine numbers = new Numbers();
+    private final int bytes;
+    private final Counts counts;
+
+    Ballast(int bytes, Counts counts) {
+        this.bytes = bytes;
+        this.counts = counts;
+    }
+
+    @Override
+    public byte[] apply(long index, byte[] command) {
+        return numbers.apply(index, command);
+    }
+
+    @Override
+    public byte[] query(byte[] question) {
+        return numbers.query(question);
+    }
+
+    @Override
+    public Capture capture() {
+        counts.captures++;
+        Capture state = numbers.capture();
+        return out -> {
+            counts.encodings++;
+            out.write(new byte[bytes]);
+            state.writeTo(out);
+        };
+    }
+
+    @Override
+    public Staged stage(InputStream snapshot) throws IOException {
+        snapshot.skipNBytes(bytes);
+        Staged state = numbers.stage(snapshot);
+        return new Staged() {
+            @Override
+            public void install() {
+                counts.installs++;
+                state.install();
+            }
+
+            @Override
+            public void discard() {
+                counts.discards++;
+            }
+        };
+    }
+}

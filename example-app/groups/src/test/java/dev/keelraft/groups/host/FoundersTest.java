@@ -1,0 +1,136 @@
+package dev.keelraft.groups.host;
+
+import static dev.keelraft.groups.host.VirtualCluster.FOUNDERS;
+import static dev.keelraft.groups.host.VirtualCluster.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.keelraft.RaftConfig;
+import dev.keelraft.RawNode;
+import dev.keelraft.testkit.Dice;
+import dev.keelraft.wal.Wal;
+import dev.keelraft.wal.WalIdentity;
+import dev.keelraft.wal.WalOptions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** An empty directory never acts for its predecessor. */
+class FoundersTest {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_wiped_process_loses_no_write_whatever_is_created_again(boolean isLaggardWipedToo) {
+        VirtualCluster cluster = new VirtualCluster(1);
+        cluster.losePower(3);
+        for (int i = 0; i < 5; i++) {
+            cluster.writeAll(0);
+        }
+        cluster.losePower(1);
+        cluster.start(3);
+        cluster.wipe(2);
+        cluster.pass(TIMEOUT);
+        if (isLaggardWipedToo) {
+            cluster.wipe(3);
+            cluster.pass(TIMEOUT);
+        }
+
+        assertThat(cluster.ask(reply -> cluster.host(2).create(0, List.of(), reply)))
+                .startsWith("refused")
+                .contains("post 'replace 2 2'");
+        cluster.pass(10 * TIMEOUT);
+        assertThat(cluster.leaders()).isZero();
+        cluster.start(1);
+        if (!isLaggardWipedToo) {
+            assertThat(cluster.insist(reply -> cluster.host(2).replace(2, 2, reply)))
+                    .isEqualTo("ok moved");
+            assertThat(cluster.read(2, 0)).isEqualTo("ok all below 5, and 0 more");
+        }
+    }
+
+    @Test
+    void a_wiped_process_waits_while_it_reaches_no_other() {
+        VirtualCluster cluster = new VirtualCluster(1);
+        cluster.isCut = (from, to) -> to == 1;
+        cluster.wipe(1);
+        cluster.pass(5 * TIMEOUT);
+
+        assertThat(cluster.member(1).founders.store()).isEmpty();
+    }
+
+    @Test
+    void two_of_three_founders_can_begin_and_the_third_must_meet_both(@TempDir Path directory) throws IOException {
+        try (Wal first = create(directory, 1);
+                Wal second = create(directory, 2);
+                Wal third = create(directory, 3)) {
+            Founders one = new Founders(first, 1, FOUNDERS);
+            Founders two = new Founders(second, 2, FOUNDERS);
+            Founders three = new Founders(third, 3, FOUNDERS);
+            one.witness(2, two.learn(one.tokens()));
+            three.witness(2, two.learn(three.tokens()));
+            assertThat(one.store()).hasValue(1);
+            assertThat(three.store()).as("1 could confirm its successor").isEmpty();
+
+            three.witness(1, one.learn(three.tokens()));
+
+            assertThat(three.store()).hasValue(3);
+            assertThat(new Founders(third, 3, FOUNDERS).store()).hasValue(3);
+        }
+    }
+
+    @Test
+    void a_majority_that_has_founded_anew_is_refused_by_the_survivor() {
+        VirtualCluster cluster = new VirtualCluster(1);
+        cluster.losePower(1);
+        cluster.wipe(2);
+        cluster.wipe(3);
+        cluster.pass(TIMEOUT);
+        long token = cluster.member(2).founders.token();
+        cluster.start(1);
+
+        assertThatThrownBy(() -> cluster.member(1).founders.check(2, token))
+                .hasMessageContaining("had another directory");
+    }
+
+    @Test
+    void a_directory_of_the_last_release_is_a_founder_and_knows_that_an_empty_one_is_none(@TempDir Path directory)
+            throws IOException {
+        try (Wal released = create(directory, 1);
+                Wal empty = create(directory, 2)) {
+            RaftConfig config = RaftConfig.builder(1, new Dice(1)).build();
+            released.append(
+                    7, RawNode.bootstrap(config, released.storage(7), FOUNDERS).ready());
+            Founders one = new Founders(released, 1, FOUNDERS);
+            Founders two = new Founders(empty, 2, FOUNDERS);
+            two.witness(1, one.learn(two.tokens()));
+
+            assertThat(one.store()).hasValue(1);
+            assertThat(two.store().orElseThrow()).isGreaterThan(999);
+            Files.delete(directory.resolve("1/STORE"));
+            assertThatThrownBy(() -> new Founders(released, 1, FOUNDERS)).hasMessageContaining("STORE is missing");
+        }
+    }
+
+    private static Wal create(Path directory, long id) {
+        return Wal.create(
+                directory.resolve("" + id),
+                new WalIdentity(1, id),
+                WalOptions.defaults().withSegmentBytes(1 << 16));
+    }
+
+    @Test
+    void no_group_begins_with_a_voter_in_a_lost_directory() {
+        VirtualCluster cluster = new VirtualCluster(1);
+        cluster.wipe(2);
+        cluster.pass(2 * TIMEOUT);
+
+        assertThat(cluster.ask(reply -> cluster.host(1).create(0, List.of(), reply)))
+                .isEqualTo("ok created");
+        assertThat(cluster.ask(reply -> cluster.host(1).create(1, List.of(), reply)))
+                .startsWith("refused no process has the store 2");
+    }
+}

@@ -1,0 +1,182 @@
+package dev.keelraft.groups.host;
+
+import static dev.keelraft.groups.host.VirtualCluster.COMMAND;
+import static dev.keelraft.groups.host.VirtualCluster.TICK;
+import static dev.keelraft.groups.host.VirtualCluster.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.LongStream;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the creation and the removal of members. */
+class GroupsTest {
+    private static final int GROUPS = 120;
+
+    @Test
+    void a_removed_group_never_returns_and_its_other_members_continue() {
+        VirtualCluster cluster = new VirtualCluster(1);
+        Host leader = cluster.member(1).host;
+        List<Outcome> outcomes = new ArrayList<>();
+        leader.write(0, COMMAND, outcomes::add);
+        leader.read(0, new byte[0], outcomes::add);
+        leader.remove(0, outcomes::add);
+        leader.create(0, List.of(), outcomes::add);
+        cluster.pass(3 * TIMEOUT);
+
+        assertThat(outcomes)
+                .map(Outcome::toString)
+                .containsExactlyInAnyOrder(
+                        "unknown this member no longer leads",
+                        "refused group 0 was removed",
+                        "refused group 0 was removed: use a new id",
+                        "ok removed");
+        assertThat(cluster.leaders()).isOne();
+        cluster.losePower(1);
+        cluster.start(1);
+        assertThat(cluster.ask(reply -> cluster.host(1).create(0, List.of(), reply)))
+                .contains("use a new id");
+    }
+
+    @Test
+    void removals_share_their_syncs(@TempDir Path directory) throws IOException {
+        VirtualCluster cluster = new VirtualCluster(GROUPS);
+        Host host = cluster.member(1).host;
+        List<Outcome> outcomes = new ArrayList<>();
+        Path file = directory.resolve("syncs.jfr");
+        try (Recording recording = new Recording()) {
+            recording.start();
+            LongStream.range(0, GROUPS).forEach(group -> host.remove(group, outcomes::add));
+            cluster.pass(TICK);
+            recording.dump(file);
+        }
+
+        assertThat(outcomes).hasSize(GROUPS);
+        assertThat(RecordingFile.readAllEvents(file))
+                .filteredOn(event -> event.getEventType().getName().equals("dev.keelraft.wal.Sync"))
+                .filteredOn(event -> event.getThread().getJavaThreadId()
+                        == Thread.currentThread().getId())
+                .hasSizeBetween(1, 10);
+    }
+
+    @Test
+    void a_created_group_survives_a_power_loss() {
+        VirtualCluster cluster = new VirtualCluster(0);
+        cluster.ask(reply -> cluster.host(1).create(7, List.of(), reply));
+        cluster.losePower(1);
+        cluster.start(1);
+
+        assertThat(cluster.host(1).groups.all()).extracting(group -> group.id).containsExactly(7L);
+    }
+
+    @Test
+    void a_founder_that_has_missed_the_creation_gets_the_group() {
+        VirtualCluster cluster = new VirtualCluster(0);
+        cluster.ask(reply -> cluster.host(1).create(7, List.of(), reply));
+        cluster.ask(reply -> cluster.host(2).create(7, List.of(), reply));
+        cluster.pass(3 * TIMEOUT);
+
+        assertThat(cluster.read(3, 7)).startsWith("ok all below 0");
+        assertThat(cluster.ask(reply -> cluster.host(3).create(7, List.of(), reply)))
+                .isEqualTo("ok created");
+    }
+
+    @Test
+    void so_does_one_whose_vote_is_needed() {
+        VirtualCluster cluster = new VirtualCluster(0);
+        cluster.kill(3);
+        cluster.running().forEach(member -> member.host.create(7, List.of(), outcome -> {}));
+        cluster.pass(3 * TIMEOUT);
+        cluster.kill((int) cluster.leaderOf(7).id);
+        cluster.start(3);
+        cluster.pass(5 * TIMEOUT);
+
+        assertThat(cluster.read(3, 7)).startsWith("ok all below 0");
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {7, 999_999_999_999_999_999L})
+    void a_group_can_begin_in_other_stores_and_survives_a_power_loss_there(long group) {
+        VirtualCluster cluster = new VirtualCluster(0);
+        List<Long> stores = List.of(cluster.add().host.store, 2L, 3L);
+        assertThat(cluster.ask(reply -> cluster.host(1).create(group, stores, reply)))
+                .startsWith("refused this directory is store 1");
+        for (int id = 2; id <= 4; id++) {
+            Host host = cluster.host(id);
+            assertThat(cluster.ask(reply -> host.create(group, stores, reply))).isEqualTo("ok created");
+        }
+        assertThat(cluster.insist(reply -> cluster.leaderOf(group).host.write(group, COMMAND, reply)))
+                .isEqualTo("ok added");
+        cluster.losePower(4);
+        cluster.start(4);
+        cluster.pass(3 * TIMEOUT);
+
+        assertThat(cluster.read(4, group)).startsWith("ok all below 1");
+    }
+
+    @Test
+    void two_creations_with_different_stores_do_not_mix() {
+        VirtualCluster cluster = new VirtualCluster(1);
+        cluster.writeAll(0);
+        List<Long> stores = List.of(cluster.add().host.store, 2L, 3L);
+
+        assertThat(cluster.ask(reply -> cluster.host(2).create(0, stores, reply)))
+                .contains("was created with other stores");
+        cluster.ask(reply -> cluster.host(4).create(0, stores, reply));
+        cluster.pass(10 * TIMEOUT);
+
+        assertThat(cluster.read(4, 0)).startsWith("refused");
+        assertThat(cluster.read(2, 0)).startsWith("ok all below 1");
+        assertThat(cluster.ask(reply -> cluster.host(2).create(1, List.of(2L, 2L), reply)))
+                .contains("different processes");
+    }
+
+    @Test
+    void a_late_message_does_not_start_a_deleted_member_again() {
+        VirtualCluster cluster = new VirtualCluster(1);
+        cluster.add();
+        cluster.move(0, 3, 4);
+        long member = cluster.group(4, 0).member;
+        cluster.move(0, 4, 3);
+        cluster.pass(TIMEOUT);
+        cluster.losePower(4);
+        cluster.start(4);
+
+        cluster.host(4).groups.join(0, member, () -> {});
+        cluster.pass(TICK);
+
+        assertThat(cluster.host(4).groups.all()).isEmpty();
+    }
+
+    @Test
+    void nor_a_member_of_an_earlier_directory() {
+        VirtualCluster cluster = new VirtualCluster(1);
+        cluster.wipe(3);
+        cluster.pass(TICK + 1);
+
+        cluster.host(3).groups.join(0, 3, () -> {});
+
+        assertThat(cluster.host(3).groups.all()).isEmpty();
+    }
+
+    @Test
+    void a_start_without_the_names_of_the_members_is_refused() throws IOException {
+        VirtualCluster cluster = new VirtualCluster(1);
+        cluster.add();
+        cluster.move(0, 3, 4);
+        Files.delete(Founders.directoryOf(cluster.member(4).wal).resolve("MEMBERS"));
+        cluster.kill(4);
+
+        assertThatThrownBy(() -> cluster.start(4)).hasMessageContaining("MEMBERS is missing");
+    }
+}

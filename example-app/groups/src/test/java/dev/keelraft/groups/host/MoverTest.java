@@ -1,0 +1,150 @@
+package dev.keelraft.groups.host;
+
+import static dev.keelraft.groups.host.VirtualCluster.BUDGET;
+import static dev.keelraft.groups.host.VirtualCluster.COMMAND;
+import static dev.keelraft.groups.host.VirtualCluster.TICK;
+import static dev.keelraft.groups.host.VirtualCluster.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.keelraft.model.ConfState;
+import dev.keelraft.model.MessageType;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Moves the members of one group. */
+class MoverTest {
+    private static List<Integer> voters(VirtualCluster cluster) {
+        ConfState state = cluster.leaderOf(0).host.groups.get(0).members.state();
+        assertThat(state.learners()).isEmpty();
+        return state.voters().stream().map(Ids::process).sorted().toList();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 1000", "2, 1000", "2, 3"})
+    void a_leader_or_a_follower_moves_there_and_back_and_a_repetition_does_nothing(int from, int entriesPerSnapshot) {
+        VirtualCluster cluster = new VirtualCluster(1, new Limits(BUDGET, 100, entriesPerSnapshot));
+        cluster.add();
+        for (int round = 0; round < 3; round++) {
+            cluster.writeAll(0);
+            assertThat(cluster.move(0, from, 4)).isEqualTo("ok moved");
+            assertThat(cluster.move(0, from, 4)).isEqualTo("ok moved");
+            cluster.pass(TICK);
+            assertThat(cluster.host(from).groups.all()).isEmpty();
+            cluster.writeAll(0);
+            assertThat(cluster.move(0, 4, from)).isEqualTo("ok moved");
+        }
+        cluster.pass(2 * TIMEOUT);
+
+        assertThat(voters(cluster)).containsExactly(1, 2, 3);
+        assertThat(cluster.hasAll(from)).isTrue();
+        assertThat(cluster.host(4).groups.all()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 4})
+    void a_move_ends_without_a_further_request_after_a_crash_in_its_middle(int crashed) {
+        VirtualCluster cluster = beginMove();
+        cluster.losePower(crashed);
+        cluster.start(crashed);
+        cluster.member(4).diskMillis = 1;
+        cluster.pass(10 * TIMEOUT);
+
+        assertThat(voters(cluster)).containsExactly(1, 3, 4);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 5})
+    void a_move_to_a_process_that_never_answers_is_given_up_or_redirected(int target) {
+        VirtualCluster cluster = beginMove();
+        cluster.losePower(4);
+        cluster.add();
+        assertThat(cluster.ask(reply -> cluster.host(1).move(0, 2, 4, reply)))
+                .contains("unknown still moving", "'move 0 2 2' gives up");
+
+        assertThat(cluster.move(0, 2, target)).isEqualTo("ok moved");
+
+        assertThat(voters(cluster)).containsExactlyInAnyOrder(1, 3, target);
+        cluster.start(4);
+        cluster.pass(10 * TIMEOUT);
+        assertThat(cluster.host(4).groups.all()).isEmpty();
+    }
+
+    /** Returns a cluster in which process 4 has a learner that lags, and is to replace the member of process 2. */
+    private static VirtualCluster beginMove() {
+        VirtualCluster cluster = new VirtualCluster(1);
+        cluster.add().diskMillis = 300;
+        cluster.host(1).move(0, 2, 4, outcome -> {});
+        assertThat(cluster.until(
+                        2 * TIMEOUT,
+                        () -> cluster.group(4, 0) != null
+                                && !cluster.group(4, 0).storage.isNew()))
+                .isTrue();
+        assertThat(cluster.group(1, 0).members.learner()).isPositive();
+        return cluster;
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "2, 3, already has a member on process 3",
+        "4, 5, has no member on process 4",
+        "2, 5, process 5 does not answer",
+        "2, 9, unknown process 9"
+    })
+    void a_wrong_move_gets_its_cause_and_changes_nothing(int from, int to, String cause) {
+        VirtualCluster cluster = new VirtualCluster(1);
+        cluster.add();
+        cluster.add();
+        cluster.kill(5);
+        cluster.pass(TICK);
+
+        assertThat(cluster.move(0, from, to)).startsWith("refused").endsWith(cause);
+        assertThat(voters(cluster)).containsExactly(1, 2, 3);
+        assertThat(cluster.ask(reply -> cluster.host(2).move(0, 2, 4, reply))).isEqualTo("leader 1");
+    }
+
+    @Test
+    void a_change_that_another_leader_has_replaced_blocks_no_later_move() {
+        VirtualCluster cluster = new VirtualCluster(1);
+        cluster.add();
+        cluster.isCut = (from, to) -> from == 1 || to == 1;
+        for (int i = 0; i < 20; i++) {
+            cluster.host(1).write(0, COMMAND, outcome -> {});
+        }
+        new Mover(cluster.host(1).clock, cluster.host(1).detector, group -> false).begin(cluster.group(1, 0), 2, 4);
+        cluster.pass(5 * TIMEOUT);
+        cluster.isCut = (from, to) -> false;
+        assertThat(cluster.until(30 * TIMEOUT, () -> cluster.host(1).leads(0))).isTrue();
+
+        assertThat(cluster.move(0, 2, 4)).isEqualTo("ok moved");
+    }
+
+    @Test
+    void no_id_returns_after_a_restart_from_a_snapshot() {
+        VirtualCluster cluster = new VirtualCluster(1, new Limits(BUDGET, 100, 1));
+        cluster.add();
+        cluster.move(0, 3, 4);
+        cluster.move(0, 4, 3);
+        cluster.pass(2 * TIMEOUT);
+        for (int id = 1; id <= 3; id++) {
+            cluster.kill(id);
+            cluster.start(id);
+        }
+
+        assertThat(cluster.move(0, 3, 4)).isEqualTo("ok moved");
+        assertThat(Ids.serial(cluster.group(4, 0).member)).isEqualTo(3);
+    }
+
+    @Test
+    void a_learner_that_lags_gets_no_vote() {
+        VirtualCluster cluster = beginMove();
+        cluster.member(4).loses = packet -> packet.items().stream()
+                .anyMatch(item ->
+                        item instanceof Packet.Raft raft && raft.message().type() == MessageType.APPEND_RESPONSE);
+        cluster.pass(5 * TIMEOUT);
+
+        assertThat(cluster.group(1, 0).members.state().voters()).isEqualTo(VirtualCluster.FOUNDERS);
+    }
+}

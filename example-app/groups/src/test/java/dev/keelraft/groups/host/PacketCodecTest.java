@@ -1,0 +1,91 @@
+package dev.keelraft.groups.host;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import dev.keelraft.model.Body;
+import dev.keelraft.model.Message;
+import dev.keelraft.model.MessageType;
+import dev.keelraft.testkit.Dice;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests the bytes of packets. */
+class PacketCodecTest {
+    private static final Message MESSAGE =
+            new Message(MessageType.HEARTBEAT, 2, 1, 9, new Body.Heartbeat(0, new byte[0]));
+    private static final Report REPORT = new Report(
+            Report.Stance.SLOW,
+            List.of(3L, 2052L),
+            Report.UNKNOWN,
+            2,
+            7,
+            List.of(new Report.Order(1025, 1, 4, true, 0)));
+    private static final Packet PACKET = new Packet(
+            2,
+            1,
+            3,
+            new Packet.Receipt(4, 5, 6, 7, -8),
+            REPORT,
+            List.of(
+                    new Packet.Raft(9, MESSAGE),
+                    new Packet.Wake(1),
+                    new Packet.Doubt(2, 3, true),
+                    new Packet.Gone(4, 5),
+                    new Packet.Question(6, new long[] {7, 8, 9}),
+                    new Packet.Answer(6, new long[] {0})));
+
+    private static byte[] encode(Packet packet) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+        PacketCodec.encode(packet, out);
+        out.flush();
+        return bytes.toByteArray();
+    }
+
+    @Test
+    void each_part_survives_and_each_prefix_is_refused() throws IOException {
+        byte[] bytes = encode(PACKET);
+
+        assertThat(PacketCodec.decode(CodedInputStream.newInstance(bytes)))
+                .usingRecursiveComparison()
+                .isEqualTo(PACKET);
+        for (int length = 0; length < bytes.length; length++) {
+            CodedInputStream in = CodedInputStream.newInstance(bytes, 0, length);
+            assertThatThrownBy(() -> PacketCodec.decode(in)).isInstanceOf(IOException.class);
+        }
+    }
+
+    @Test
+    void a_changed_packet_is_refused_or_ends_no_host() throws IOException {
+        VirtualCluster cluster = new VirtualCluster(10);
+        Dice dice = new Dice(1);
+        int refused = 0;
+        for (int i = 0; i < 2000; i++) {
+            byte[] bytes = encode(PACKET);
+            bytes[dice.between(3, bytes.length - 1)] = (byte) dice.nextInt(256);
+            try {
+                Packet changed = PacketCodec.decode(CodedInputStream.newInstance(bytes));
+                cluster.host(1)
+                        .receive(new Packet(
+                                2,
+                                1,
+                                1,
+                                changed.receipt(),
+                                changed.report(),
+                                changed.items().stream()
+                                        .filter(item -> !(item instanceof Packet.Raft))
+                                        .toList()));
+            } catch (IOException malformed) {
+                refused++;
+            }
+            cluster.pass(1);
+        }
+
+        assertThat(refused).isBetween(100, 1900);
+    }
+}

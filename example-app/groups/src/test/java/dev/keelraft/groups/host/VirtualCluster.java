@@ -1,0 +1,475 @@
+package dev.keelraft.groups.host;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.keelraft.RaftConfig;
+import dev.keelraft.groups.Numbers;
+import dev.keelraft.model.Body;
+import dev.keelraft.model.Entry;
+import dev.keelraft.model.Snapshot;
+import dev.keelraft.testkit.Dice;
+import dev.keelraft.wal.Wal;
+import dev.keelraft.wal.WalOptions;
+import dev.keelraft.wal.testkit.WalDisk;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/** Hosts with their real logs in virtual milliseconds. The first three are the founders. Packets and disk jobs take one millisecond. */
+final class VirtualCluster {
+    static final int TICK = 100;
+    static final int TIMEOUT = 10 * TICK;
+    static final List<Long> FOUNDERS = List.of(1L, 2L, 3L);
+    static final long BUDGET = 16 << 10;
+    static final Limits NO_SNAPSHOTS = new Limits(BUDGET, Integer.MAX_VALUE, Integer.MAX_VALUE);
+    static final byte[] COMMAND = Numbers.add(0, "");
+
+    final List<Member> members = new ArrayList<>();
+    final int groups;
+    final Dice dice;
+
+    /** Tells from which process to which one nothing passes. */
+    BiPredicate<Long, Long> isCut = (from, to) -> false;
+
+    /** Each packet takes up to so much longer, and may overtake others. */
+    int jitterMillis;
+
+    boolean keepsPackets = true;
+    long now;
+    private final Limits limits;
+    private final Supplier<Machine> machines;
+    private final TreeMap<Long, List<Runnable>> events = new TreeMap<>();
+    private final long[] written;
+
+    VirtualCluster(int groups) {
+        this(groups, NO_SNAPSHOTS);
+    }
+
+    VirtualCluster(int groups, Limits limits) {
+        this(groups, limits, Numbers::new, 1);
+    }
+
+    /** Creates the groups, and waits until they are quiescent. */
+    VirtualCluster(int groups, Limits limits, Supplier<Machine> machines, long seed) {
+        this.groups = groups;
+        this.limits = limits;
+        this.machines = machines;
+        dice = new Dice(seed);
+        written = new long[groups];
+        FOUNDERS.forEach(id -> members.add(new Member(id, newDisk(id))));
+        pass(2 * TICK);
+        members.forEach(member ->
+                LongStream.range(0, groups).forEach(group -> member.host.create(group, List.of(), outcome -> {})));
+        pass(10 * TIMEOUT);
+    }
+
+    WalDisk newDisk(long id) {
+        return new WalDisk(id, new Dice(dice.nextLong()), WalOptions.defaults().onItsOwnThread());
+    }
+
+    Member member(int id) {
+        return members.get(id - 1);
+    }
+
+    Host host(int id) {
+        return member(id).host;
+    }
+
+    Group group(int id, long group) {
+        return host(id).groups.get(group);
+    }
+
+    /** Returns the process that leads a group. */
+    Member leaderOf(long group) {
+        assertThat(until(5 * TIMEOUT, () -> running().anyMatch(member -> member.host.leads(group))))
+                .isTrue();
+        return running().filter(member -> member.host.leads(group)).findFirst().orElseThrow();
+    }
+
+    /** Starts a further process, and waits until the others know it. */
+    Member add() {
+        members.add(new Member(members.size() + 1, newDisk(members.size() + 1)));
+        pass(5 * TICK);
+        return member(members.size());
+    }
+
+    /** The other processes notice this only by the silence. */
+    void losePower(int id) {
+        member(id).isUp = false;
+        member(id).disk.losePower(dice);
+    }
+
+    /** The other processes notice this at once. */
+    void kill(int id) {
+        member(id).isUp = false;
+        member(id).disk.kill();
+        running()
+                .filter(other -> !isCut.test(other.id, (long) id))
+                .forEach(other -> other.after(2, () -> other.host.ended(id)));
+    }
+
+    void start(int id) {
+        members.set(id - 1, new Member(id, member(id).disk));
+    }
+
+    /** Restarts a process on an empty directory. */
+    void wipe(int id) {
+        member(id).isUp = false;
+        members.set(id - 1, new Member(id, newDisk(id)));
+    }
+
+    void pass(long millis) {
+        until(millis, () -> false);
+    }
+
+    /** Returns whether the condition holds within the time. */
+    boolean until(long millis, BooleanSupplier condition) {
+        long end = now + millis;
+        while (!condition.getAsBoolean()) {
+            if (events.isEmpty() || events.firstKey() > end) {
+                now = end;
+                return false;
+            }
+            now = events.firstKey();
+            events.pollFirstEntry().getValue().forEach(Runnable::run);
+        }
+        return true;
+    }
+
+    private void at(long time, Runnable job) {
+        events.computeIfAbsent(time, key -> new ArrayList<>()).add(job);
+    }
+
+    String ask(Consumer<Consumer<Outcome>> request) {
+        List<Outcome> outcomes = new ArrayList<>();
+        request.accept(outcomes::add);
+        until(6 * TIMEOUT, () -> !outcomes.isEmpty());
+        assertThat(outcomes).hasSize(1);
+        return outcomes.get(0).toString();
+    }
+
+    /** Repeats a request while its outcome is unknown, or it has reached no leader. */
+    String insist(Consumer<Consumer<Outcome>> request) {
+        String answer = ask(request);
+        for (int i = 0; i < 50 && answer.matches("(unknown|leader|refused cannot read now).*"); i++) {
+            pass(TICK);
+            answer = ask(request);
+        }
+        return answer;
+    }
+
+    String move(long group, int from, int to) {
+        return insist(reply -> leaderOf(group).host.move(group, from, to, reply));
+    }
+
+    String read(int id, long group) {
+        return ask(reply -> host(id).read(group, new byte[0], reply));
+    }
+
+    /** Adds a number to each group, by asking all processes at each tick. Returns the time that this took. */
+    long writeAll(int noteBytes) {
+        long start = now;
+        Set<Integer> open = IntStream.range(0, groups).boxed().collect(Collectors.toCollection(TreeSet::new));
+        while (!open.isEmpty()) {
+            assertThat(now - start)
+                    .as(() -> "groups " + open + " take no write: "
+                            + running().map(member -> member.host.status()).toList())
+                    .isLessThan(10 * TIMEOUT);
+            for (int group : open) {
+                byte[] command = Numbers.add(written[group], "x".repeat(noteBytes));
+                running()
+                        .forEach(member -> member.host.write(group, command, outcome -> {
+                            if (outcome.kind() == Outcome.Kind.OK && open.remove(group)) {
+                                written[group]++;
+                            }
+                        }));
+            }
+            until(TICK, open::isEmpty);
+        }
+        return now - start;
+    }
+
+    /** Returns whether a process has applied each acknowledged write. This wakes no group. */
+    boolean hasAll(int id) {
+        return host(id).groups.all().stream()
+                        .filter(group -> new String(group.machine.query(new byte[0]), UTF_8)
+                                .startsWith("all below " + written[(int) group.id] + ","))
+                        .count()
+                == groups;
+    }
+
+    long leaders() {
+        return running().mapToLong(Member::leads).sum();
+    }
+
+    long awake() {
+        return running()
+                .mapToLong(member -> member.host.quiescence.awakeCount())
+                .sum();
+    }
+
+    /** Returns the items that all processes have sent since the last call. */
+    List<Packet.Item> takeItems() {
+        List<Packet.Item> items = running()
+                .flatMap(member -> member.sent.stream())
+                .flatMap(packet -> packet.items().stream())
+                .toList();
+        members.forEach(member -> member.sent.clear());
+        return items;
+    }
+
+    Stream<Member> running() {
+        return members.stream().filter(Member::runs);
+    }
+
+    /** One process, and what it has done. */
+    final class Member implements Environment {
+        final long id;
+        final WalDisk disk;
+        final Wal wal;
+        final Founders founders;
+
+        /** Null until the founders have decided what this directory is. */
+        Host host;
+
+        final List<Packet> sent = new ArrayList<>();
+        final List<String> warnings = new ArrayList<>();
+        final List<Long> saveTimes = new ArrayList<>();
+        final Map<Long, Long> maxPayloadInFlight = new HashMap<>();
+        long syncs;
+        long restores;
+        long streamsOut;
+        long maxStreamsOut;
+        long streamsIn;
+        long maxStreamsIn;
+        long streamedBytes;
+        long diskMillis = 1;
+        long streamMillis = 1;
+
+        /** The time of each packet to this process, and that of each packet from it. */
+        long receiveMillis = 1;
+
+        long sendMillis;
+        long pausedUntil;
+        Predicate<Packet> loses = packet -> false;
+        Consumer<Runnable> aroundStates = Runnable::run;
+        private final Dice random = new Dice(dice.nextLong());
+        private final Map<Long, Long> payloadInFlight = new HashMap<>();
+        private boolean isUp = true;
+
+        private Member(long id, WalDisk disk) {
+            this.id = id;
+            this.disk = disk;
+            wal = WalDisk.walOf(disk.open());
+            try {
+                founders = new Founders(wal, id, FOUNDERS);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            startIfDecided();
+            after(dice.nextInt(TICK), this::tick);
+        }
+
+        boolean runs() {
+            return isUp && host != null;
+        }
+
+        long leads() {
+            return host.groups.all().stream().filter(Group::leads).count();
+        }
+
+        long sumOfTerms() {
+            return host.groups.all().stream()
+                    .mapToLong(group -> group.node.term())
+                    .sum();
+        }
+
+        private void tick() {
+            if (host == null) {
+                FOUNDERS.stream()
+                        .filter(other -> other != id && reaches(other))
+                        .forEach(other -> meet(member(other.intValue())));
+                startIfDecided();
+            } else {
+                host.tick();
+            }
+            after(TICK, this::tick);
+        }
+
+        private void meet(Member other) {
+            try {
+                founders.witness(other.id, other.founders.learn(founders.tokens()));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+
+        private boolean reaches(long other) {
+            return member((int) other).isUp && !isCut.test(id, other) && !isCut.test(other, id);
+        }
+
+        private void startIfDecided() {
+            founders.store().ifPresent(store -> host = new Host(store, FOUNDERS, limits, wal, this));
+        }
+
+        private void after(long millis, Runnable job) {
+            at(now + millis, () -> {
+                if (now < pausedUntil) {
+                    after(pausedUntil - now, job);
+                } else if (isUp) {
+                    job.run();
+                }
+            });
+        }
+
+        @Override
+        public RaftConfig config(long member) {
+            return RaftConfig.builder(member, random)
+                    .asyncStorageWrites(true)
+                    .announceCommits(false)
+                    .build();
+        }
+
+        @Override
+        public Machine newMachine(long group) {
+            return machines.get();
+        }
+
+        @Override
+        public List<Long> peers() {
+            return members.stream()
+                    .map(member -> member.id)
+                    .filter(other -> other != id)
+                    .toList();
+        }
+
+        @Override
+        public void onLoop(Runnable job) {
+            after(0, job);
+        }
+
+        @Override
+        public void onLog(Runnable job) {
+            after(diskMillis, job);
+        }
+
+        @Override
+        public void onDisk(Runnable job) {
+            after(1, job); // The test's disks have almost no cache, so each entry is read here.
+        }
+
+        @Override
+        public void onStates(Runnable job) {
+            after(diskMillis, () -> aroundStates.accept(job));
+        }
+
+        @Override
+        public void send(Packet packet, long bytes) {
+            if (keepsPackets) {
+                sent.add(packet);
+            }
+            long payload = packet.items().stream()
+                    .mapToLong(item ->
+                            item instanceof Packet.Raft raft && raft.message().body() instanceof Body.Append append
+                                    ? Entry.payloadBytes(append.entries())
+                                    : 0)
+                    .sum();
+            maxPayloadInFlight.merge(packet.to(), payloadInFlight.merge(packet.to(), payload, Long::sum), Math::max);
+            Member receiver = member((int) packet.to());
+            at(now + sendMillis + receiver.receiveMillis + (jitterMillis == 0 ? 0 : dice.nextInt(jitterMillis)), () -> {
+                payloadInFlight.merge(packet.to(), -payload, Long::sum);
+                if (receiver.runs()
+                        && !isCut.test(id, packet.to())
+                        && !loses.test(packet)
+                        && !receiver.loses.test(packet)) {
+                    receiver.after(0, () -> receiver.host.receive(packet));
+                }
+            });
+        }
+
+        @Override
+        public void stream(Offer offer, Path file, Consumer<Offer.Result> done) {
+            maxStreamsOut = Math.max(maxStreamsOut, ++streamsOut);
+            Consumer<Offer.Result> ended = result -> after(1, () -> {
+                streamsOut--;
+                done.accept(result);
+            });
+            Member receiver = member(Ids.process(offer.message().to()));
+            after(1, () -> {
+                if (!receiver.runs() || !reaches(receiver.id)) {
+                    ended.accept(Offer.Result.FAILED);
+                    return;
+                }
+                Optional<Offer.Intake> intake = receiver.host.admit(offer);
+                intake.ifPresentOrElse(
+                        admitted -> receiver.take(file, admitted, this, ended),
+                        () -> ended.accept(Offer.Result.DECLINED));
+            });
+        }
+
+        private void take(Path file, Offer.Intake intake, Member sender, Consumer<Offer.Result> done) {
+            maxStreamsIn = Math.max(maxStreamsIn, ++streamsIn);
+            List<Offer.Result> results = new ArrayList<>();
+            after(
+                    streamMillis,
+                    () -> intake.finish(sender.isUp && reaches(sender.id) && copy(file, intake.path()), result -> {
+                        streamsIn--;
+                        results.add(result);
+                    }));
+            sender.await(
+                    () -> !isUp || !results.isEmpty(), () -> done.accept(isUp ? results.get(0) : Offer.Result.FAILED));
+        }
+
+        private void await(BooleanSupplier condition, Runnable then) {
+            after(1, condition.getAsBoolean() ? then : () -> await(condition, then));
+        }
+
+        private boolean copy(Path from, Path to) {
+            try {
+                streamedBytes += Files.size(Files.write(to, Files.readAllBytes(from)));
+                return true;
+            } catch (IOException full) {
+                return false;
+            }
+        }
+
+        @Override
+        public void warn(String problem) {
+            warnings.add(problem);
+        }
+
+        @Override
+        public void saves(long group, Snapshot snapshot, long compactTo) {
+            saveTimes.add(now);
+        }
+
+        @Override
+        public void synced() {
+            syncs++;
+        }
+
+        @Override
+        public void restored(long group, Snapshot snapshot) {
+            restores++;
+        }
+    }
+}
