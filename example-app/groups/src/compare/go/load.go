@@ -1,0 +1,113 @@
+package main
+
+import (
+	"fmt"
+	"math"
+	"math/bits"
+	"math/rand"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	allDraws       = 1 << 18
+	latencyBits    = 7
+	requestTimeout = 20 * time.Second
+)
+
+// load is ClosedLoop.java: change both.
+type load struct {
+	member   *member
+	size     int
+	inFlight int
+	draws    []int32
+	next     int64
+}
+
+func plan(m *member, size, allInFlight int, isSkewed bool, seed int) load {
+	leads, _ := m.led()
+	groups := float64(len(leads))
+	random := rand.New(rand.NewSource(int64(seed)))
+	draws := make([]int32, 0, allDraws)
+	for i := 0; i < allDraws; i++ {
+		x := random.Float64()
+		if isSkewed {
+			x = math.Pow(groups+1, x) - 1
+		} else {
+			x *= groups
+		}
+		if group := min(len(leads)-1, int(x)); leads[group] {
+			draws = append(draws, int32(group))
+		}
+	}
+	return load{member: m, size: size, inFlight: (allInFlight*len(draws) + allDraws - 1) / allDraws, draws: draws}
+}
+
+func (l *load) run(length time.Duration) string {
+	var histogram [64 << latencyBits]atomic.Int64
+	var failed atomic.Int64
+	var clients sync.WaitGroup
+	first, begin := l.next, time.Now()
+	for i := 0; i < l.inFlight; i++ {
+		clients.Add(1)
+		go func() {
+			defer clients.Done()
+			for now := time.Since(begin); now < length; {
+				sent, sequence := now, int(atomic.AddInt64(&l.next, 1))
+				_, ok := l.member.call(int(l.draws[sequence%len(l.draws)]), l.size, sequence, requestTimeout)
+				now = time.Since(begin)
+				if ok {
+					shift := max(0, bits.Len64(uint64(now-sent))-latencyBits)
+					histogram[shift<<latencyBits+int((now-sent)>>shift)].Add(1)
+				} else {
+					failed.Add(1)
+					time.Sleep(time.Millisecond)
+				}
+			}
+		}()
+	}
+	clients.Wait()
+	var answer strings.Builder
+	fmt.Fprint(&answer, l.next-first-failed.Load(), failed.Load(), int64(time.Since(begin)))
+	for i := range histogram {
+		if count := histogram[i].Load(); count > 0 {
+			fmt.Fprint(&answer, " ", (i&(1<<latencyBits-1))<<(i>>latencyBits), count)
+		}
+	}
+	return answer.String()
+}
+
+// sweep is Sweep.java: change both.
+func sweep(m *member, size int) string {
+	leads, _ := m.led()
+	timeout := requestTimeout
+	if size == 0 {
+		timeout = max(time.Second, 2*m.tick) // A read that went to a dead leader ends only by its timeout.
+	}
+	var done, failed, counts atomic.Uint64
+	var clients sync.WaitGroup
+	for group := range leads {
+		if size > 0 && !leads[group] {
+			continue
+		}
+		clients.Add(1)
+		go func() {
+			defer clients.Done()
+			for pause := 20 * time.Millisecond; ; pause = min(320*time.Millisecond, 2*pause) {
+				if count, ok := m.call(group, size, group, timeout); ok {
+					done.Add(1)
+					counts.Add(count)
+					return
+				}
+				if failed.Add(1); size > 0 {
+					return
+				}
+				time.Sleep(pause)
+			}
+		}()
+	}
+	clients.Wait()
+	return fmt.Sprint(done.Load(), failed.Load(), counts.Load())
+}

@@ -1,0 +1,238 @@
+package dev.keelraft.groups;
+
+import dev.keelraft.groups.host.Machine;
+import dev.keelraft.groups.transport.Transport;
+import dev.keelraft.map.Endpoint;
+import dev.keelraft.map.Flags;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+
+/**
+ * Measures what operations cost the clients of real processes with 256 MiB of heap, and checks each acknowledged write.
+ * Arguments: a directory on the disk to measure, and any of {@code groups} and {@code states}; by default both.
+ */
+final class Drill {
+    private static final int GROUPS = 10_000;
+    private static final int STATES = 40;
+    private static final int STATE_MEBIBYTES = 32;
+
+    private interface Step {
+        void run() throws Exception;
+    }
+
+    private final Processes processes;
+    private final Client client;
+    private final int groups;
+
+    private Drill(Processes processes, int groups) {
+        this.processes = processes;
+        this.groups = groups;
+        client = new Client(processes.addresses, groups);
+        client.create(0, groups);
+    }
+
+    public static void main(String[] args) throws Exception {
+        List<String> parts = args.length > 1 ? List.of(args) : List.of("groups", "states");
+        System.out.println(
+                "| operation | seconds | writes/s | p99 of a call, ms | longest, ms | unknown outcomes | elections besides transfers |");
+        System.out.println("| --- | --- | --- | --- | --- | --- | --- |");
+        for (String part : List.of("groups", "states")) {
+            if (parts.contains(part)) {
+                Path directory = Files.createTempDirectory(Path.of(args[0]), "drill");
+                List<String> program = List.of(
+                        "-XX:+UseParallelGC", "-XX:TieredStopAtLevel=1", "-Dpart=" + part, Member.class.getName());
+                try (Processes processes = new Processes(directory, 4, program)) {
+                    if (part.equals("groups")) {
+                        new Drill(processes, GROUPS).manyGroups(directory);
+                    } else {
+                        new Drill(processes, STATES).largeStates();
+                    }
+                }
+            }
+        }
+    }
+
+    private void manyGroups(Path directory) throws Exception {
+        client.write(IntStream.range(0, groups), "");
+        await(1, "misplaced=0 ");
+        await(2, "misplaced=0 ");
+        await(3, "misplaced=0 ");
+        measure("10,000 groups, no fault", () -> TimeUnit.SECONDS.sleep(15));
+        Files.createFile(directory.resolve("member-1/SLOW"));
+        measure("one disk begins to take 500 ms, until its process leads nothing", () -> await(1, "leads=0 "));
+        measure("with that disk", () -> TimeUnit.SECONDS.sleep(15));
+        Files.delete(directory.resolve("member-1/SLOW"));
+        measure("the disk is fast again, until its process is healthy", () -> await(1, "slow=false"));
+        measure("a rolling restart of three processes", () -> {
+            for (int id = 1; id <= 3; id++) {
+                await(id, "safeToStop=true");
+                processes.process(id).destroy();
+                processes.process(id).waitFor();
+                processes.start(id);
+            }
+            await(3, "safeToStop=true");
+        });
+        measure("`replace 1 4` after `kill -9` of 1", () -> {
+            processes.kill(1);
+            replace();
+        });
+    }
+
+    private void largeStates() throws Exception {
+        for (int i = 0; i < STATE_MEBIBYTES; i++) {
+            client.write(IntStream.range(0, groups), FileMachine.GROW);
+        }
+        // Snapshots become due when the log's segments grow old.
+        for (int i = 0; i < 150; i++) {
+            client.write(IntStream.range(0, 25 * groups).map(each -> each % groups), "x".repeat(1000));
+        }
+        TimeUnit.SECONDS.sleep(15);
+        measure("40 states of 32 MiB, no fault", () -> TimeUnit.SECONDS.sleep(5));
+        measure("`replace 1 4`", this::replace);
+    }
+
+    /** Moves all members of process 1 to a new process, which is killed and restarted in the middle. */
+    private void replace() throws IOException {
+        processes.start(4);
+        while (figure(4, "groups") < groups / 3) {
+            client.post(2, List.of("replace 1 4"));
+        }
+        processes.kill(4);
+        processes.start(4);
+        client.move(2, "replace 1 4");
+    }
+
+    private void await(int id, String text) {
+        while (!client.post(id, List.of("status")).get(0).contains(text)) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(200));
+        }
+    }
+
+    private long figure(int id, String name) {
+        String status = client.post(id, List.of("status")).get(0);
+        return status.startsWith("ok ") ? Long.parseLong(status.replaceAll(".* " + name + "=(\\d+).*", "$1")) : 0;
+    }
+
+    private long ownElections() {
+        return IntStream.rangeClosed(1, 4)
+                .mapToLong(id -> figure(id, "elections") - figure(id, "transfers"))
+                .sum();
+    }
+
+    private void measure(String name, Step step) throws Exception {
+        List<Long> pids = pids();
+        long elections = ownElections();
+        long unknown = client.unknownOutcomes.get();
+        Load load = new Load(client, groups);
+        step.run();
+        String figures = load.stop();
+        String elected = pids.equals(pids()) ? Long.toString(ownElections() - elections) : "";
+        System.out.println("| " + name + " | " + figures + " | " + (client.unknownOutcomes.get() - unknown) + " | "
+                + elected + " |");
+        client.check(figure(4, "groups") == groups ? 4 : 3);
+    }
+
+    /** The counts of a process begin again at each start. */
+    private List<Long> pids() {
+        return IntStream.rangeClosed(1, 3)
+                .mapToObj(id -> processes.process(id))
+                .filter(Process::isAlive)
+                .map(Process::pid)
+                .toList();
+    }
+
+    /** Clients that write without a pause, each to its own groups. */
+    private static final class Load {
+        private static final int CLIENTS = 8;
+        private static final int WRITES_PER_CALL = 50;
+
+        private final List<Thread> threads = new ArrayList<>();
+        private final List<Long> nanos = new ArrayList<>();
+        private final long begin = System.nanoTime();
+        private final int writesPerCall;
+        private volatile boolean isOver;
+
+        Load(Client client, int groups) {
+            int share = groups / CLIENTS;
+            writesPerCall = Math.min(share, WRITES_PER_CALL);
+            for (int i = 0; i < CLIENTS; i++) {
+                int first = i * share;
+                threads.add(new Thread(() -> run(client, first, share)));
+            }
+            threads.forEach(Thread::start);
+        }
+
+        private void run(Client client, int first, int share) {
+            for (int at = 0; !isOver; at = (at + writesPerCall) % share) {
+                long start = System.nanoTime();
+                client.write(IntStream.range(first + at, first + at + writesPerCall), "x".repeat(100));
+                synchronized (nanos) {
+                    nanos.add(System.nanoTime() - start);
+                }
+            }
+        }
+
+        String stop() throws InterruptedException {
+            double seconds = (System.nanoTime() - begin) / 1e9;
+            isOver = true;
+            for (Thread thread : threads) {
+                thread.join();
+            }
+            nanos.sort(null);
+            return "%.1f | %,.0f | %,d | %,d"
+                    .formatted(
+                            seconds,
+                            nanos.size() * writesPerCall / seconds,
+                            nanos.get(nanos.size() * 99 / 100) / 1_000_000,
+                            nanos.get(nanos.size() - 1) / 1_000_000);
+        }
+    }
+
+    /** A process of the example. While its directory has a file {@code SLOW}, each write of its log takes 500 ms longer. */
+    static final class Member {
+        private Member() {}
+
+        public static void main(String[] args) throws IOException {
+            Flags flags = Flags.parse(args);
+            Server server = new Server(flags, () -> Transport.bind(flags.address()), new Application() {
+                @Override
+                public Machine newMachine(long group) {
+                    return System.getProperty("part").equals("states") ? new FileMachine(flags.data()) : new Numbers();
+                }
+
+                @Override
+                public Endpoint.Service newApi(Backend backend) {
+                    return new Api(backend);
+                }
+            });
+            new Thread(() -> delay(server, flags.data().resolve("SLOW"))).start();
+            Main.run(server);
+        }
+
+        private static void delay(Server server, Path file) {
+            while (!Files.exists(file)) {
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(200));
+            }
+            sleepInLog(server, file);
+        }
+
+        private static void sleepInLog(Server server, Path file) {
+            server.log.execute(() -> {
+                try {
+                    TimeUnit.MILLISECONDS.sleep(500);
+                } catch (InterruptedException closed) {
+                    Thread.currentThread().interrupt();
+                }
+                if (Files.exists(file)) {
+                    sleepInLog(server, file);
+                }
+            });
+        }
+    }
+}

@@ -1,0 +1,226 @@
+package dev.keelraft.groups.compare;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.Stream;
+
+/** The three processes of one side, on free ports of this machine. */
+final class Cluster {
+    static final List<Integer> IDS = List.of(1, 2, 3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    /** After such a stop, the members may close their silent connections, and need a moment to connect again. */
+    private static final Duration LONG_STOP = Duration.ofSeconds(8);
+
+    private static final Duration RECONNECT = Duration.ofSeconds(1);
+
+    final Side side;
+    private final Path home;
+    private final Map<Integer, Child> children = new ConcurrentSkipListMap<>();
+    private Side.Setup setup = new Side.Setup(0, false);
+    private Ledger ledger = new Ledger();
+    private Stopwatch suspended = new Stopwatch();
+    private String ports = "";
+    private int busiest;
+    private boolean isClosed;
+
+    Cluster(Side side, Path home) {
+        this.side = side;
+        this.home = home;
+    }
+
+    boolean hasProcesses() {
+        return !children.isEmpty();
+    }
+
+    List<Long> pids() {
+        return children.values().stream().map(Child::pid).toList();
+    }
+
+    /** Returns the member that led the most groups in the last call of {@link #awaitLeaders}. */
+    int busiest() {
+        return busiest;
+    }
+
+    /** Starts with empty logs, and returns how many groups each member leads. */
+    List<Long> open(Side.Setup next) throws IOException {
+        if (side.keepsProcesses() && hasProcesses()) {
+            ask("close", IDS);
+            deleteData();
+        } else {
+            discard();
+        }
+        setup = next;
+        ledger = new Ledger();
+        Files.createDirectory(home.resolve("data"));
+        for (int id : IDS) {
+            if (!children.containsKey(id)) {
+                start(id);
+            }
+        }
+        ports = freePorts();
+        ask("open " + setup.groups() + ports, IDS);
+        for (String order : side.creation(setup.groups())) {
+            ask(order, IDS);
+        }
+        return awaitLeaders(true);
+    }
+
+    private synchronized void start(int id) throws IOException {
+        if (isClosed) {
+            throw new IOException("the comparison was interrupted");
+        }
+        ProcessBuilder command = side.member(id, setup, home).directory(home.toFile());
+        children.put(id, new Child(command, home.resolve("member-" + id + ".txt")));
+    }
+
+    private static String freePorts() throws IOException {
+        InetAddress loopback = InetAddress.getByAddress(new byte[] {127, 0, 0, 1});
+        try (ServerSocket one = new ServerSocket(0, 1, loopback);
+                ServerSocket two = new ServerSocket(0, 1, loopback);
+                ServerSocket three = new ServerSocket(0, 1, loopback)) {
+            return " " + one.getLocalPort() + " " + two.getLocalPort() + " " + three.getLocalPort();
+        }
+    }
+
+    /** Waits until each group has a leader, and if {@code mustBePlaced} until the library wants to move none. */
+    List<Long> awaitLeaders(boolean mustBePlaced) throws IOException {
+        Stopwatch waited = new Stopwatch();
+        while (true) {
+            List<long[]> answers = ask("leads", IDS);
+            List<Long> leads = answers.stream().map(answer -> answer[0]).toList();
+            if (sum(answers, 0) == setup.groups() && (!mustBePlaced || sum(answers, 1) == 0)) {
+                busiest =
+                        IDS.get(leads.indexOf(leads.stream().max(Long::compare).orElseThrow()));
+                return leads;
+            }
+            if (waited.exceeds(TIMEOUT)) {
+                throw new IOException("after " + TIMEOUT.toSeconds() + " s, the members lead " + leads + " groups, and "
+                        + sum(answers, 1) + " leaders are misplaced");
+            }
+            Stopwatch.sleep(Duration.ofMillis(200));
+        }
+    }
+
+    List<long[]> ask(String order, List<Integer> ids) throws IOException {
+        return ask(order, ids, Duration.ZERO);
+    }
+
+    private List<long[]> ask(String order, List<Integer> ids, Duration length) throws IOException {
+        List<Child> asked =
+                ids.stream().map(children::get).filter(Objects::nonNull).toList();
+        if (asked.size() < ids.size()) {
+            throw new IOException("a member has ended before the order '" + order + "'");
+        }
+        asked.forEach(child -> child.tell(order));
+        List<long[]> answers = new ArrayList<>();
+        for (Child child : asked) {
+            answers.add(child.answer(order, TIMEOUT.plus(length)));
+        }
+        return answers;
+    }
+
+    static long sum(List<long[]> answers, int position) {
+        return answers.stream().mapToLong(answer -> answer[position]).sum();
+    }
+
+    /** Lets the members draw the groups for the next calls of {@link #load}. */
+    void plan(Row row, int seed) throws IOException {
+        ask("plan " + row.bytes() + " " + row.inFlight() + " " + row.isSkewed() + " " + seed, loaders(row));
+    }
+
+    List<long[]> load(Row row, Duration length) throws IOException {
+        List<long[]> answers = ask("load " + length.toMillis(), loaders(row), length);
+        if (row.bytes() > 0) {
+            ledger.add(sum(answers, 0), sum(answers, 1));
+        }
+        return answers;
+    }
+
+    private List<Integer> loaders(Row row) {
+        return row.inFlight() == 1 ? List.of(busiest) : IDS;
+    }
+
+    void writeToEachGroup(int bytes) throws IOException {
+        List<long[]> answers = ask("sweep " + bytes, List.copyOf(children.keySet()));
+        ledger.add(sum(answers, 0), sum(answers, 1));
+    }
+
+    /** Reads each group on these members, and checks that they have the acknowledged writes. */
+    void check(List<Integer> ids) throws IOException {
+        for (long[] answer : ask("sweep 0", ids)) {
+            ledger.check(answer[2]);
+        }
+    }
+
+    void kill(int id) {
+        Child child = children.remove(id);
+        if (child != null) {
+            child.kill();
+        }
+    }
+
+    void restart(int id) throws IOException {
+        start(id);
+        ask("open " + setup.groups() + ports, List.of(id));
+    }
+
+    /** Stops the processes. They keep their state and their compiled code, and take no processor time. */
+    void suspend() throws IOException {
+        signal("STOP");
+        suspended = new Stopwatch();
+    }
+
+    void resume() throws IOException {
+        signal("CONT");
+        if (hasProcesses() && suspended.exceeds(LONG_STOP)) {
+            Stopwatch.sleep(RECONNECT);
+        }
+    }
+
+    /** Ignores a process that has ended: the next order reports it. */
+    private void signal(String name) throws IOException {
+        if (hasProcesses()) {
+            StringBuilder command = new StringBuilder("kill -" + name);
+            pids().forEach(pid -> command.append(' ').append(pid));
+            new ProcessBuilder("sh", "-c", command.toString()).start().onExit().join();
+        }
+    }
+
+    /** Kills the processes, and deletes their data. */
+    synchronized void discard() throws IOException {
+        IDS.forEach(this::kill);
+        deleteData();
+    }
+
+    /** Ends the processes permanently. Any thread may call this. */
+    synchronized void close() throws IOException {
+        isClosed = true;
+        try {
+            signal("CONT");
+            children.values().forEach(Child::end);
+        } finally {
+            discard();
+        }
+    }
+
+    private void deleteData() throws IOException {
+        if (Files.exists(home.resolve("data"))) {
+            try (Stream<Path> paths = Files.walk(home.resolve("data"))) {
+                for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
+                    Files.delete(path);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,133 @@
+package dev.keelraft.groups.compare;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.keelraft.testsupport.LongRun;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ComparisonTest {
+    private final ByteArrayOutputStream out = new ByteArrayOutputStream();
+    private final ByteArrayOutputStream progress = new ByteArrayOutputStream();
+
+    private int run(String... args) {
+        return Comparison.run(new PrintStream(out, true, UTF_8), new PrintStream(progress, true, UTF_8), args);
+    }
+
+    @Test
+    @LongRun
+    @EnabledOnOs(OS.LINUX)
+    void a_tiny_comparison_of_keel_alone_fills_each_table(@TempDir Path directory) {
+        int status = run(
+                "--sides=keel",
+                "--rows=6:128x1,6:readx8,6:1024x8s,6:idle,6:memory,6:kill",
+                "--turns=1",
+                "--seconds=0.1",
+                "--warm-up=0.1",
+                "--idle=0.2",
+                "--threads",
+                "--options=-XX:+UseSerialGC -XX:TieredStopAtLevel=1",
+                "--directory=" + directory);
+
+        assertThat(status).as(progress.toString(UTF_8)).isZero();
+        assertThat(progress.toString(UTF_8)).contains("each member has the acknowledged writes");
+        for (String what : List.of(
+                "128 B, 1 in flight",
+                "reads, 8 in flight",
+                "1 KiB, skewed, 8 in flight",
+                "reads, 8 in flight \\| allocated",
+                "live heap of a process, MiB",
+                "restart until caught up, s")) {
+            assertThat(out.toString(UTF_8)).containsPattern("\\| 6 \\| " + what + " \\| [\\d,.]*[1-9][\\d,.]* \\|\n");
+        }
+        assertThat(out.toString(UTF_8)).contains("| 6 | an idle process");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "--turn 3 | unknown flag: --turn",
+                "--turns --threads | --turns needs a value",
+                "--turns 0 | invalid --turns '0'",
+                "--turns 1 --turns=2 | --turns is given twice",
+                "--seconds 1s | invalid --seconds '1s'",
+                "--rows 100:128 | invalid row '100:128'",
+                "--rows 30000:idle | at most 20000 groups",
+                "--sides keel,keel | --sides has keel twice",
+                "--sides dragonbot | invalid side 'dragonbot'",
+                "--keel-g1.options -Xmx1g | --keel-g1.options fits none of the --sides",
+                "--options -Xms1g -Xmx1g | unexpected argument '-Xmx1g'",
+                "--classpath no-such.jar | no-such.jar does not exist",
+                "--settings log=rocks | invalid setting 'log=rocks'"
+            })
+    void a_wrong_flag_is_named_before_anything_runs(String flags, String message) {
+        assertThat(run(flags.split(" ", -1))).isEqualTo(2);
+        assertThat(progress.toString(UTF_8)).contains(message);
+    }
+
+    @Test
+    void a_flag_for_one_side_replaces_the_flag_for_all() {
+        Options options = Options.parse("--sides=keel,keel-b", "--options=-Da=1", "--keel-b.options=-Db=1 -Dc=1");
+
+        assertThat(options.sides())
+                .map(side -> side.describe(new Side.Setup(1, false)).replaceFirst(".* with ", ""))
+                .containsExactly("`-Xmx1g -Da=1`", "`-Xmx1g -Db=1 -Dc=1`");
+    }
+
+    @Test
+    void a_lost_or_invented_write_fails_the_check() throws IOException {
+        Ledger ledger = new Ledger();
+        ledger.add(10, 2);
+
+        ledger.check(10);
+        ledger.check(12);
+        assertThatThrownBy(() -> ledger.check(9)).hasMessageContaining("has applied 9");
+        assertThatThrownBy(() -> ledger.check(13)).hasMessageContaining("has applied 13");
+    }
+
+    @Test
+    void the_report_divides_neighbouring_turns_and_adds_up_the_members() {
+        Options options = Options.parse("--rows=100:128x64", "--turns=3");
+        Row row = options.rows().get(0);
+        Results results = new Results(new PrintStream(progress, true, UTF_8));
+        List.of(100, 400, 200).forEach(done -> results.recorder(row, "a").turn(turn(done)));
+        List.of(500, 400, 600).forEach(done -> results.recorder(row, "b").turn(turn(done)));
+
+        assertThat(new Report(options, List.of("a", "b"), results).markdown())
+                .contains("| 100 | 128 B, 64 in flight | 100 (75 to 150) | 250 (225 to 275) | 3 (2 to 4) |")
+                .contains("| 100 | 128 B, 64 in flight | 1; 7 | 1; 7 | 5,000 (JIT 25 %) | 2,000 (JIT 25 %) |");
+    }
+
+    @Test
+    void the_report_says_that_turns_are_missing() {
+        Options options = Options.parse("--rows=100:128x64", "--turns=2");
+        Results results = new Results(new PrintStream(progress, true, UTF_8));
+        results.recorder(options.rows().get(0), "a").turn(turn(100));
+
+        assertThat(new Report(options, List.of("a"), results).markdown()).contains("a, 100:128x64: **only 1 of");
+    }
+
+    /** One member does a tenth of the requests. It takes two seconds, and 7 ms for each. */
+    private static Turn turn(int done) {
+        long slow = done / 10;
+        return Turn.of(
+                List.of(
+                        new long[] {slow, 0, 2_000_000_000, 7_000_000, slow},
+                        new long[] {done - slow, 0, 1_000_000_000, 1_000_000, done - slow}),
+                new Usage(2, 1, 1, Map.of("JIT", 0.25), 0),
+                0);
+    }
+}

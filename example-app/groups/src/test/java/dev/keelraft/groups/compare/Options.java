@@ -1,0 +1,165 @@
+package dev.keelraft.groups.compare;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** The flags of the command. */
+record Options(
+        List<Row> rows,
+        List<Side> sides,
+        int turns,
+        Duration turnLength,
+        Duration warmUpLimit,
+        Duration idleLength,
+        int kills,
+        boolean showsThreads,
+        Path directory) {
+    static final String USAGE = """
+            usage: java -cp groups.jar:test-classes dev.keelraft.groups.compare.Comparison [FLAG VALUE]... [--threads]
+              --rows ROW,...        default: those of BENCHMARK.md. A row is GROUPS:BYTESxIN_FLIGHT or GROUPS:readxIN_FLIGHT,
+                                    with an s at its end for a skewed load, or GROUPS:idle, GROUPS:memory or GROUPS:kill
+              --sides SIDE,...      default: dragonboat,keel. Further sides have names such as keel-g1 or dragonboat-2.
+                                    Ratios compare each side with the first
+              --turns N             turns of each side in a row with load; default: 5
+              --seconds S           length of a turn; default: 1
+              --warm-up S           the longest warm-up of one side; default: 120
+              --idle S              how long an idle row measures; default: 6
+              --kills N             kills in a row kill; default: 1
+              --threads             also prints processor time by thread, and allocation
+              --directory PATH      on the disk to measure; default: target/compare of the example
+            These flags hold for all sides of their library. --SIDE.FLAG, such as --keel-g1.options, holds for one side:
+              --java PROGRAM        Keel's java; default: the one that runs this command
+              --options 'A B'       options of Keel's JVMs; default: those of BENCHMARK.md
+              --classpath PATHS     goes before the class path of this command in Keel's JVMs
+              --settings 'A=1 B=2'  replaces settings of dragonboat: log, workers, tick, election, quiesce, GOGC, GOMEMLIMIT""";
+
+    private static final String JVM_OPTIONS =
+            "-XX:+UseParallelGC -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=6";
+
+    /** Large commands leave work behind, so they follow the other loads. */
+    private static final String ROWS = """
+            10000:128x1,10000:readx3000,10000:128x3000,10000:128x3000s,10000:1024x3000,10000:idle,10000:memory,\
+            1000:128x1,1000:readx3000,1000:128x3000,1000:128x3000s,1000:1024x3000,\
+            100:128x1,100:readx3000,100:128x3000,100:128x3000s,100:1024x3000,10000:kill""";
+
+    /** Reads the arguments, or throws {@link IllegalArgumentException}. */
+    static Options parse(String... args) {
+        Given given = new Given(args);
+        Options options = new Options(
+                given.list("rows", ROWS).stream().map(Row::parse).toList(),
+                given.list("sides", "dragonboat,keel").stream()
+                        .map(name -> side(name, given))
+                        .toList(),
+                given.count("turns", "5"),
+                given.seconds("seconds", "1", 0.01),
+                given.seconds("warm-up", "120", 0),
+                given.seconds("idle", "6", 0.01),
+                given.count("kills", "1"),
+                given.text("threads", "false").equals("true"),
+                Path.of(given.text(
+                                "directory",
+                                Comparison.MODULE.resolve("target/compare").toString()))
+                        .toAbsolutePath());
+        given.requireAllUsed();
+        return options;
+    }
+
+    private static Side side(String name, Given given) {
+        if (name.matches("keel(-[\\w-]+)?")) {
+            String java =
+                    Path.of(System.getProperty("java.home"), "bin", "java").toString();
+            return new KeelSide(
+                    name,
+                    given.ofSide(name, "java", java),
+                    words(given.ofSide(name, "options", JVM_OPTIONS)),
+                    given.ofSide(name, "classpath", ""));
+        }
+        require(
+                name.matches("dragonboat(-[\\w-]+)?"),
+                "invalid side '" + name + "': write keel, keel-NAME, dragonboat or dragonboat-NAME");
+        return new DragonboatSide(name, words(given.ofSide(name, "settings", "")));
+    }
+
+    private static List<String> words(String text) {
+        return Stream.of(text.split("\\s+", -1)).filter(word -> !word.isEmpty()).toList();
+    }
+
+    static void require(boolean condition, String problem) {
+        if (!condition) {
+            throw new IllegalArgumentException(problem);
+        }
+    }
+
+    /** The flags as they were typed. A flag that nothing asks for is a mistake. */
+    private static final class Given {
+        private final Map<String, String> values = new LinkedHashMap<>();
+        private final List<String> used = new ArrayList<>();
+
+        Given(String... args) {
+            int next = 0;
+            while (next < args.length) {
+                String[] parts = args[next++].split("=", 2);
+                String flag = parts[0];
+                require(flag.startsWith("--"), "unexpected argument '" + flag + "': put a value with spaces in quotes");
+                String value;
+                if (flag.equals("--threads")) {
+                    require(parts.length == 1, "--threads takes no value");
+                    value = "true";
+                } else if (parts.length == 2) {
+                    value = parts[1];
+                } else {
+                    require(next < args.length && !args[next].matches("--[\\w.-]+"), flag + " needs a value");
+                    value = args[next++];
+                }
+                require(values.put(flag.substring(2), value) == null, flag + " is given twice");
+            }
+        }
+
+        String text(String flag, String otherwise) {
+            used.add(flag);
+            return values.getOrDefault(flag, otherwise);
+        }
+
+        String ofSide(String side, String flag, String otherwise) {
+            return text(side + "." + flag, text(flag, otherwise));
+        }
+
+        List<String> list(String flag, String otherwise) {
+            List<String> items = words(text(flag, otherwise).replace(',', ' '));
+            require(!items.isEmpty(), "--" + flag + " is empty");
+            for (String item : items) {
+                require(items.indexOf(item) == items.lastIndexOf(item), "--" + flag + " has " + item + " twice");
+            }
+            return items;
+        }
+
+        int count(String flag, String otherwise) {
+            String text = text(flag, otherwise);
+            require(text.matches("[1-9]\\d{0,2}"), "invalid --" + flag + " '" + text + "': use a number from 1 to 999");
+            return Integer.parseInt(text);
+        }
+
+        Duration seconds(String flag, String otherwise, double min) {
+            String text = text(flag, otherwise);
+            require(
+                    text.matches("\\d{1,4}(\\.\\d+)?") && Double.parseDouble(text) >= min,
+                    "invalid --" + flag + " '" + text + "': use seconds from " + Figures.of(min) + " to 9999");
+            return Duration.ofMillis(Math.round(1000 * Double.parseDouble(text)));
+        }
+
+        void requireAllUsed() {
+            for (String flag : values.keySet()) {
+                require(
+                        used.contains(flag),
+                        flag.matches("(.*\\.)?(java|options|classpath|settings)")
+                                ? "--" + flag + " fits none of the --sides"
+                                : "unknown flag: --" + flag);
+            }
+        }
+    }
+}

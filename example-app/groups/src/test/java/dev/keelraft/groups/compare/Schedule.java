@@ -1,0 +1,124 @@
+package dev.keelraft.groups.compare;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.List;
+
+/** Measures the rows. One side runs at a time, and the processes of the others are stopped meanwhile. */
+final class Schedule {
+    /** For JVMs that have already warmed up with another number of groups. */
+    private static final Duration MAX_LATER_WARM_UP = Duration.ofSeconds(10);
+
+    private interface Job {
+        void run(Cluster cluster) throws IOException;
+    }
+
+    private final Options options;
+    private final List<Cluster> clusters;
+    private final Results results;
+
+    Schedule(Options options, List<Cluster> clusters, Results results) {
+        this.options = options;
+        this.clusters = clusters;
+        this.results = results;
+    }
+
+    /** Kills come last, because a restarted JVM has lost its compiled code. */
+    void run() {
+        List<Row> steady = options.rows().stream()
+                .filter(row -> row.kind() != Row.Kind.KILL)
+                .toList();
+        for (int groups : steady.stream().map(Row::groups).distinct().toList()) {
+            runSteady(
+                    groups,
+                    steady.stream().filter(row -> row.groups() == groups).toList());
+        }
+        for (Row row : options.rows()) {
+            if (row.kind() == Row.Kind.KILL) {
+                clusters.forEach(cluster -> visit(cluster, row.groups(), unused -> {
+                    open(cluster, new Side.Setup(row.groups(), true));
+                    Recovery.measure(cluster, options, recorder(row, cluster));
+                }));
+            }
+        }
+    }
+
+    private void runSteady(int groups, List<Row> rows) {
+        List<Row> loads =
+                rows.stream().filter(row -> row.kind() == Row.Kind.LOAD).toList();
+        clusters.forEach(cluster -> visit(cluster, groups, unused -> prepare(cluster, groups, loads)));
+        for (Row row : rows) {
+            if (row.kind() == Row.Kind.LOAD) {
+                for (int turn = 0; turn < options.turns(); turn++) {
+                    int seed = turn;
+                    visitAll(turn, groups, each -> recorder(row, each).turn(Turn.measure(each, row, seed, options)));
+                }
+            } else if (row.kind() == Row.Kind.IDLE) {
+                visitAll(0, groups, each -> AtRest.measureIdle(each, options.idleLength(), recorder(row, each)));
+            } else {
+                visitAll(0, groups, each -> AtRest.measureMemory(each, recorder(row, each)));
+            }
+        }
+        visitAll(0, groups, cluster -> {
+            cluster.check(Cluster.IDS);
+            results.say(cluster.side.name() + ": each member has the acknowledged writes");
+        });
+    }
+
+    private void prepare(Cluster cluster, int groups, List<Row> loads) throws IOException {
+        Duration limit = options.warmUpLimit();
+        if (cluster.hasProcesses() && limit.compareTo(MAX_LATER_WARM_UP) > 0) {
+            limit = MAX_LATER_WARM_UP;
+        }
+        open(cluster, new Side.Setup(groups, false));
+        if (!loads.isEmpty() && !limit.isZero()) {
+            Stopwatch warming = new Stopwatch();
+            double share = WarmUp.run(cluster, loads, limit);
+            results.say(cluster.side.name() + ": after a warm-up of " + Math.round(warming.seconds())
+                    + " s, the JIT takes " + Math.round(100 * share) + " %");
+        }
+    }
+
+    private void open(Cluster cluster, Side.Setup setup) throws IOException {
+        Side side = cluster.side;
+        String scope = side.keepsProcesses()
+                ? ""
+                : ", " + Figures.of(setup.groups()) + " groups" + (setup.isForKills() ? ", for the kill" : "");
+        results.note(side.name() + scope + ": " + side.describe(setup) + ".");
+        Stopwatch opening = new Stopwatch();
+        List<Long> leads = cluster.open(setup);
+        results.say(side.name() + ": the processes " + cluster.pids() + " lead " + leads + " groups after "
+                + Math.round(opening.seconds()) + " s");
+    }
+
+    private Results.Recorder recorder(Row row, Cluster cluster) {
+        return results.recorder(row, cluster.side.name());
+    }
+
+    /** Begins with the side at position {@code first}, so that no side always follows the same other side. */
+    private void visitAll(int first, int groups, Job job) {
+        for (int i = 0; i < clusters.size(); i++) {
+            Cluster cluster = clusters.get((first + i) % clusters.size());
+            if (cluster.hasProcesses()) {
+                visit(cluster, groups, job);
+            }
+        }
+    }
+
+    /** A side that fails takes part again with the next number of groups. */
+    private void visit(Cluster cluster, int groups, Job job) {
+        try {
+            cluster.resume();
+            job.run(cluster);
+            cluster.suspend();
+        } catch (IOException | UncheckedIOException e) {
+            results.fail(cluster.side.name() + ", " + Figures.of(groups) + " groups: " + e.getMessage());
+            try {
+                cluster.discard();
+            } catch (IOException undeleted) {
+                results.fail(undeleted.toString());
+            }
+        }
+    }
+}

@@ -1,0 +1,28 @@
+package dev.keelraft.groups.compare;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/** A library with its settings. */
+interface Side {
+    /** What a cluster is started for: its number of groups, and whether a process of it will be killed. */
+    record Setup(int groups, boolean isForKills) {}
+
+    String name();
+
+    /** Prepares the program of the members. Returns false if a tool for that is not installed. */
+    boolean build(Path home) throws IOException;
+
+    /** Returns the command of a member that runs in {@code home}. */
+    ProcessBuilder member(int id, Setup setup, Path home) throws IOException;
+
+    /** Returns whether the processes continue with the next setup, to keep their compiled code. */
+    boolean keepsProcesses();
+
+    /** Returns the orders that create the groups, after {@code open}. All members end one order before they get the next. */
+    List<String> creation(int groups);
+
+    /** Returns the settings, for the report. */
+    String describe(Setup setup);
+}

@@ -1,0 +1,12 @@
+/**
+ * Compares this example with dragonboat. {@code BENCHMARK.md} has the command and the method.
+ *
+ * <p>{@code Comparison} is the command. Its {@code Schedule} gives each {@code Side} a {@code Cluster} of three processes, and
+ * measures the rows on them in turns. {@code Report} prints the {@code Results}.
+ *
+ * <p>{@code KeelMember} is a process of Keel's side, and {@code src/compare/go} has the one of dragonboat.
+ */
+@NullMarked
+package dev.keelraft.groups.compare;
+
+import org.jspecify.annotations.NullMarked;
