@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 class ReadmeChartTest {
     private static final String KERNEL = "kernel/docs/benchmarks.md";
-    private static final String GROUPS = "kernel/docs/benchmarks.md";
+    private static final String GROUPS = "example-app/groups/BENCHMARK.md";
     private static final String LOG = "wal/docs/benchmarks.md";
     private static final List<String> LOG_TABLES =
             List.of("| steady load |", "| latency of steady writes |", "| heap and disk |", "| fresh log |");
