@@ -46,6 +46,11 @@ final class ElectionChecker {
 
         private final Set<Long> grants = new HashSet<>();
 
+        /** The members that have received a snapshot of an earlier term after they had received the request. */
+        private final Set<Long> restoredSince = new HashSet<>();
+
+        private final Set<Long> asked = new HashSet<>();
+
         /** The votes that have reached the candidate while it was a voter itself. */
         private final Set<Long> counted = new HashSet<>();
     }
@@ -131,6 +136,14 @@ final class ElectionChecker {
                 && !((Body.VoteResponse) message.body()).rejected()
                 && Members.isVoter(of.known().get(0), member.id())) {
             bid(message.term(), member.id()).counted.add(message.from());
+        } else if (message.type() == MessageType.VOTE) {
+            bid(message.term(), message.from()).asked.add(member.id());
+        } else if (message.type() == MessageType.INSTALL_SNAPSHOT) {
+            bids.entrySet().stream()
+                    .filter(term -> term.getKey() > message.term())
+                    .flatMap(term -> term.getValue().values().stream())
+                    .filter(bid -> bid.asked.contains(member.id()))
+                    .forEach(bid -> bid.restoredSince.add(member.id()));
         }
     }
 
@@ -264,8 +277,10 @@ final class ElectionChecker {
         }
         Storage log = voter.expectedLog().durable();
         long lastTerm = log.term(log.lastIndex());
-        // Entries of the term itself came from a candidate that has won it meanwhile.
+        // Entries of the term itself came from a candidate that has won it meanwhile. An old snapshot may have come
+        // too.
         if (cluster.options().checkGuarantees()
+                && !bid.restoredSince.contains(voter.id())
                 && lastTerm < message.term()
                 && isAhead(lastTerm, log.lastIndex(), bid.request)) {
             throw new Violation(
