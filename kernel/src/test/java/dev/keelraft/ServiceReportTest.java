@@ -291,6 +291,37 @@ class ServiceReportTest {
                 .doesNotContain("entriesFetched");
     }
 
+    @Test
+    void a_host_may_drop_the_packets_of_a_process_that_has_restarted_since() {
+
+        List<Message> sent = new ArrayList<>();
+        Map<Long, Integer> firstOfProcess = new HashMap<>();
+        Host.Factory hosts = site -> {
+            firstOfProcess.put(site.config().id(), sent.size());
+            return new Wrapper(replacing(Site.class, site, "send", arguments -> {
+                Message message = (Message) arguments[0];
+                sent.add(message);
+                site.sendPacket(message.to(), bytes(sent.size() - 1), List.of(message), arrived -> {});
+                return true;
+            })) {
+                @Override
+                public void receivePacket(long from, byte[] packet) {
+                    int number = Integer.parseInt(text(packet));
+                    if (number >= firstOfProcess.getOrDefault(from, 0)) {
+                        step(sent.get(number));
+                    }
+                }
+            };
+        };
+        SimulationOptions options = SimulationOptions.defaults()
+                .withMembers(2)
+                .withKinds(Set.of(Fault.Kind.REPLAY, Fault.Kind.CRASH, Fault.Kind.ONE_WAY))
+                .withFaultsPerMinute(200)
+                .withHosts(hosts);
+
+        assertThat(Simulation.run(options, 286).violation()).isEmpty();
+    }
+
     /** Returns a host that sends a peer no heartbeat while an earlier one is on its way, and forgets that a lost one is not. */
     private static Host packetHost(Site site, List<Message> sent) {
         Set<Long> waiting = new HashSet<>();
