@@ -184,8 +184,8 @@ public final class Host {
                 groups.join(id, message.to(), () -> step(id, message));
             }
         } else if (type == MessageType.APPEND && log.isBusy()) {
-            quiescence.alert(
-                    group); // The leader sends it again. The groups that this process leads need the rest of the queue.
+            // The leader sends it again. The groups that this process leads need the rest of the queue.
+            quiescence.alert(group);
         } else {
             quiescence.step(group, message);
         }
@@ -234,10 +234,7 @@ public final class Host {
     public void write(long id, byte[] command, Consumer<Outcome> reply) {
         Group group = admit(id, reply);
         if (group != null) {
-            boolean isAccepted = group.requests.write(command, admission.count(group.account, command.length, reply));
-            if (!isAccepted && group.leads()) {
-                quiescence.watch(group); // Only ticks end a transfer that fails.
-            }
+            group.requests.write(command, admission.count(group.account, command.length, reply));
             group.touch();
         }
     }
@@ -345,7 +342,10 @@ public final class Host {
 
     /** Calls the node of a group, if this store has one. */
     public void call(long id, Consumer<RawNode> call) {
-        find(id).ifPresent(group -> group.call(call));
+        find(id).ifPresent(group -> {
+            group.call(call);
+            quiescence.watchTransfer(group);
+        });
     }
 
     private @Nullable Group admit(long id, Consumer<Outcome> reply) {

@@ -50,7 +50,11 @@ final class Orders {
             return;
         }
         Order order = byProcess.get(from);
-        if (order == null || order.isDone() || order.to() != to) {
+        // A repetition gets a new version too: a peer may have ended the order before a disk was lost.
+        if (order == null
+                || order.isDone()
+                || order.to() != to
+                || requests.stream().noneMatch(open -> open.order().from() == from)) {
             // The low bits keep apart the orders that two processes take at once.
             long version = ((order == null ? 0 : order.version()) | (Ids.MAX_PROCESSES - 1)) + 1 + Ids.process(store);
             order = new Order(version, from, to, false, Report.UNKNOWN);

@@ -241,6 +241,13 @@ final class Quiescence {
         group.activity.troubleEndTick = clock.now + 2L * clock.timeout;
     }
 
+    /** Watches a leader that has begun a transfer: only ticks end one that fails. */
+    void watchTransfer(Group group) {
+        if (group.leads() && group.node.status().transferTarget() != 0) {
+            watch(group);
+        }
+    }
+
     /** Notes that another member was deleted without a change of the members. Its followers, or its leader, must act. */
     void peerDeleted(Group group, long peer) {
         if (group.leads() && group.members.contains(peer)) {
@@ -292,6 +299,8 @@ final class Quiescence {
         group.node.step(message);
         if ((type == MessageType.APPEND || type == MessageType.HEARTBEAT) && group.node.leader() == message.from()) {
             heardLeader(group);
+        } else if (type == MessageType.TRANSFER_LEADER) {
+            watchTransfer(group);
         }
         group.touch();
     }

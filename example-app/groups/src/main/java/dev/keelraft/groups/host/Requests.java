@@ -51,8 +51,7 @@ final class Requests {
         this.node = node;
     }
 
-    /** Proposes a command. Returns false if the reply has its refusal. */
-    boolean write(byte[] command, Consumer<Outcome> reply) {
+    void write(byte[] command, Consumer<Outcome> reply) {
         ProposalResult result = node.propose(command);
         if (result.isAccepted()) {
             if (!writes.isEmpty() && writes.element().term() != result.term()) {
@@ -65,7 +64,6 @@ final class Requests {
         } else {
             reply.accept(Outcome.refused("cannot write now: " + result.outcome()));
         }
-        return result.isAccepted();
     }
 
     void read(Read read) {

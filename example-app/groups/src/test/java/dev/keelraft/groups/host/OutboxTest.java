@@ -97,6 +97,9 @@ class OutboxTest {
         one.acknowledge(send(two, 1, new Packet.Wake(0)));
 
         assertThat(send(one, 2, heartbeat).items()).containsExactly(heartbeat);
+        one.abandon(2);
+        send(one, 2, heartbeat);
+        assertThat(packets).as("nor after its loss").hasSize(4);
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.keelraft.groups.host;
 
 import dev.keelraft.testsupport.Sampled;
 import java.util.Random;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
@@ -16,5 +17,10 @@ class PlacementPropertyTest {
         } catch (AssertionError | RuntimeException e) {
             throw new AssertionError("new RandomMoves(" + seed + "L).run() fails", e);
         }
+    }
+
+    @Example
+    void a_repeated_order_reaches_the_processes_that_have_ended_it() {
+        new RandomMoves(1037).run();
     }
 }

@@ -328,4 +328,13 @@ class QuiescenceTest {
 
         assertThat(followed).allMatch(group -> cluster.group(3, group).leader != 0);
     }
+
+    @Test
+    void a_transfer_that_fails_ends_after_one_timeout() {
+        VirtualCluster cluster = new VirtualCluster(1);
+        cluster.kill(2);
+        cluster.host(1).call(0, node -> node.transferLeadership(2));
+
+        assertThat(cluster.writeAll(0)).isBetween(TIMEOUT / 2L, TIMEOUT + 2L * TICK);
+    }
 }
