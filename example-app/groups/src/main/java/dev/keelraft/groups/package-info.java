@@ -8,4 +8,7 @@
  *   <li>{@code Main} runs one process, or the {@code Demo} with its {@code Processes} and its {@code Client}.
  * </ol>
  */
+@NullMarked
 package dev.keelraft.groups;
+
+import org.jspecify.annotations.NullMarked;

@@ -14,4 +14,7 @@
  *   <li>{@code LeaderBalancer}, {@code Reporter} and {@code Health}: which process leads.
  * </ol>
  */
+@NullMarked
 package dev.keelraft.groups.host;
+
+import org.jspecify.annotations.NullMarked;

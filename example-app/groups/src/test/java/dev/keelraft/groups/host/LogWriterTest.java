@@ -66,7 +66,7 @@ class LogWriterTest {
     void a_disk_that_hangs_leaves_a_bounded_number_of_readys(MessageType type, int least, int most, int later) {
         VirtualCluster cluster = new VirtualCluster(1);
         Host host = cluster.member(2).host;
-        Group group = host.groups.get(0);
+        Group group = cluster.group(2, 0);
         cluster.member(2).diskMillis = 1000 * TIMEOUT;
         cluster.writeAll(0);
         long term = group.storage.hardState().term();

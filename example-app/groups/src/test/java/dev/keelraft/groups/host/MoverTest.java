@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Moves the members of one group. */
 class MoverTest {
     private static List<Integer> voters(VirtualCluster cluster) {
-        ConfState state = cluster.leaderOf(0).host.groups.get(0).members.state();
+        ConfState state = cluster.group((int) cluster.leaderOf(0).id, 0).members.state();
         assertThat(state.learners()).isEmpty();
         return state.voters().stream().map(Ids::process).sorted().toList();
     }
@@ -79,7 +79,7 @@ class MoverTest {
         cluster.host(1).move(0, 2, 4, outcome -> {});
         assertThat(cluster.until(
                         2 * TIMEOUT,
-                        () -> cluster.group(4, 0) != null
+                        () -> !cluster.host(4).groups.all().isEmpty()
                                 && !cluster.group(4, 0).storage.isNew()))
                 .isTrue();
         assertThat(cluster.group(1, 0).members.learner()).isPositive();

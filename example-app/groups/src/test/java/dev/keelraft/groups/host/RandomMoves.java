@@ -173,8 +173,9 @@ final class RandomMoves {
                 .as("only three quiescent members of each group are left")
                 .isTrue();
         for (int group = 0; group < GROUPS; group++) {
-            ConfState state =
-                    cluster.leaderOf(group).host.groups.get(group).members.state();
+            ConfState state = cluster.group((int) cluster.leaderOf(group).id, group)
+                    .members
+                    .state();
             assertThat(state.voters()).hasSize(3);
             for (long voter : state.voters()) {
                 Group member = cluster.group(Ids.process(voter), group);

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -95,7 +96,7 @@ final class VirtualCluster {
     }
 
     Group group(int id, long group) {
-        return host(id).groups.get(group);
+        return Objects.requireNonNull(host(id).groups.get(group));
     }
 
     /** Returns the process that leads a group. */
@@ -249,6 +250,7 @@ final class VirtualCluster {
         final Founders founders;
 
         /** Null until the founders have decided what this directory is. */
+        @SuppressWarnings("NullAway.Init")
         Host host;
 
         final List<Packet> sent = new ArrayList<>();
