@@ -89,9 +89,11 @@ final class Mover {
         } else if (group.leader != 0 && Ids.process(group.member) != request.from()) {
             outcome = Optional.of(stillMoving("another member leads now"));
         }
-        String waits = "the new member catches up; 'move " + group.id + " " + request.from() + " " + request.from()
-                + "' gives up";
-        return outcome.or(() -> Optional.of(stillMoving(waits)).filter(late -> clock.now >= request.endTick()));
+        if (outcome.isPresent() || clock.now < request.endTick()) {
+            return outcome;
+        }
+        String giveUp = "move " + group.id + " " + request.from() + " " + request.from();
+        return Optional.of(stillMoving("the new member catches up; '" + giveUp + "' gives up"));
     }
 
     static Outcome stillMoving(String reason) {
