@@ -15,16 +15,17 @@ public final class Main {
             run(new Store(), args, Keys::serve);
             return;
         }
+        Exit.onUncaught();
         try {
             new Demo().run();
-        } catch (IOException | InterruptedException | RuntimeException e) {
-            e.printStackTrace();
-            System.exit(1); // Its members would keep the process alive.
+        } catch (IOException | InterruptedException e) {
+            Exit.fail(e);
         }
     }
 
     /** Runs a member. Exits with 0 if the member was removed, with 1 if it has failed, and with 2 if a flag is wrong. */
     static void run(Machine machine, String[] args, Api.Routes routes) {
+        Exit.onUncaught();
         try {
             if (List.of(args).contains("--help")) {
                 System.out.println(Flags.USAGE);
@@ -39,10 +40,9 @@ public final class Main {
         } catch (RuntimeException e) {
             if (e.getCause() instanceof Refusal || e.getCause() instanceof WalException) {
                 System.err.println(e.getCause().getMessage());
-            } else {
-                e.printStackTrace();
+                System.exit(1);
             }
-            System.exit(1);
+            throw e;
         }
     }
 }

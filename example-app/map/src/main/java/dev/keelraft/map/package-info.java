@@ -9,7 +9,7 @@
  *   <li>{@code Member}: the thread, the inbox and the clock.
  *   <li>{@code Store} and {@code Keys}: the {@code Machine} of the map, and its requests. Replace them with your own.
  *   <li>{@code Api}, {@code Network}, {@code Endpoint} and {@code Links}: HTTP.
- *   <li>{@code Main}: runs one member with its {@code Flags}, or the {@code Demo} with three.
+ *   <li>{@code Main}: runs one member with its {@code Flags}, or the {@code Demo} with three. {@code Exit} ends a failed process.
  * </ol>
  */
 package dev.keelraft.map;
