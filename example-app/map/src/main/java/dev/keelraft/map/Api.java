@@ -60,7 +60,7 @@ final class Api implements Endpoint.Service {
             return route(exchange.getRequestMethod(), path, body);
         } catch (Refusal refusal) {
             String leader = refusal.leader.filter(address -> !isForwarded).orElseThrow(() -> refusal);
-            return network.call(exchange.getRequestMethod(), leader + path, body);
+            return network.forward(exchange.getRequestMethod(), leader + path, body);
         } finally {
             clients.release();
         }

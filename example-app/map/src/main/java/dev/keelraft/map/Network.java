@@ -1,6 +1,5 @@
 package dev.keelraft.map;
 
-import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -36,9 +35,9 @@ final class Network implements Replica.Transport, Links.Sender<Packet>, AutoClos
         inbox.accept(replica -> replica.refused(refusal));
     }
 
-    /** Sends one request to another member. Any thread may call this. */
-    Endpoint.Answer call(String method, String target, byte[] body) throws IOException {
-        return Links.call(cluster, method, target, body);
+    /** Passes a client's request to the leader. Any thread may call this. */
+    Endpoint.Answer forward(String method, String target, byte[] body) {
+        return Links.forward(cluster, method, target, body);
     }
 
     @Override

@@ -1,0 +1,199 @@
+package dev.keelraft.map;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import dev.keelraft.map.Endpoint.Answer;
+import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
+import java.io.BufferedReader;
+import java.io.ByteArrayOutputStream;
+import java.io.FileNotFoundException;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintStream;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests {@link Endpoint} and {@link Links} without a member. */
+class HttpTest implements Endpoint.Service {
+    /** More than the buffers of two sockets hold. */
+    private static final int LARGE_BYTES = 32 << 20;
+
+    private final HttpServer server = Endpoint.bind("127.0.0.1:0");
+    private final List<AutoCloseable> opened = new ArrayList<>();
+    private final CompletableFuture<Thread> largeWriter = new CompletableFuture<>();
+
+    @AfterEach
+    void close() throws Exception {
+        for (AutoCloseable each : opened) {
+            each.close();
+        }
+        server.stop(0);
+    }
+
+    @Test
+    void the_service_answers_a_get() throws IOException {
+        start(Await.SECONDS);
+        assertThat(get("/health")).startsWith("HTTP/1.1 200").endsWith("GET /health\n");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "/file, FileNotFoundException",
+        "/database, ConnectException",
+        "/future, ArithmeticException",
+        "/error, StackOverflowError"
+    })
+    void a_failure_of_the_service_gets_status_500_and_is_printed(String path, String cause) throws IOException {
+        start(Await.SECONDS);
+        PrintStream original = System.err;
+        ByteArrayOutputStream printed = new ByteArrayOutputStream();
+        System.setErr(new PrintStream(printed, true, UTF_8));
+        try {
+            assertThat(get(path)).startsWith("HTTP/1.1 500").contains(cause);
+        } finally {
+            System.setErr(original);
+        }
+        assertThat(printed.toString(UTF_8)).contains("GET " + path, cause, "serveClient");
+    }
+
+    @Test
+    void a_timeout_or_an_incomplete_request_is_no_failure_of_the_service() throws IOException {
+        start(Await.SECONDS);
+        assertThat(get("/timeout")).startsWith("HTTP/1.1 504");
+        Socket socket = send(connect(), "PUT /echo HTTP/1.0\r\nContent-Length: 5");
+        socket.shutdownOutput();
+        assertThat(readHeaders(socket)).startsWith("HTTP/1.1 400");
+    }
+
+    @Test
+    void a_failed_forwarding_says_whether_the_request_may_have_arrived() {
+        server.createContext("/", HttpExchange::close);
+        server.start();
+        String target = target("/");
+        assertThat(Links.forward("cluster", "PUT", target, new byte[1]).status())
+                .isEqualTo(504);
+        server.stop(0);
+        assertThat(Links.forward("cluster", "PUT", target, new byte[1]).status())
+                .isEqualTo(503);
+    }
+
+    @Test
+    @LongRun
+    void a_large_request_and_a_large_answer_arrive_unchanged() throws IOException {
+        start(Await.SECONDS);
+        byte[] body = new byte[3_000_001];
+        new Random(1).nextBytes(body);
+        assertThat(Links.call("cluster", "POST", target("/echo"), body).body()).isEqualTo(body);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, LARGE_BYTES})
+    @LongRun
+    void a_request_that_is_never_read_ends_at_its_deadline(int bytes) throws IOException {
+        try (ServerSocket deaf = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+            String target = "127.0.0.1:" + deaf.getLocalPort();
+            var call = new FutureTask<>(() -> Links.call("cluster", "POST", target, new byte[bytes], 0));
+            new Thread(call).start();
+            Await.that("the end of the call", call::isDone);
+            assertThatThrownBy(call::get).hasMessageContaining("IOException: the request has taken over 0 s");
+        }
+    }
+
+    @Test
+    @LongRun
+    void an_answer_that_is_never_read_frees_its_thread() throws IOException {
+        start(1);
+        Socket socket = send(connect(), "GET /large HTTP/1.0");
+        Thread writer = largeWriter.join();
+        Await.that("an idle thread", () -> writer.getState() == Thread.State.TIMED_WAITING);
+        assertThat(socket.getInputStream().readAllBytes().length).isLessThan(LARGE_BYTES);
+    }
+
+    @Test
+    @LongRun
+    void a_pool_keeps_its_idle_connections() throws IOException {
+        start(Await.SECONDS);
+        List<Socket> pool = new ArrayList<>();
+        while (pool.size() < 400) {
+            pool.add(connect());
+        }
+        for (int round = 0; round < 2; round++) {
+            for (Socket socket : pool) {
+                assertThat(readHeaders(send(socket, "HEAD / HTTP/1.1"))).startsWith("HTTP/1.1 200");
+            }
+        }
+    }
+
+    private void start(int timeoutSeconds) {
+        Endpoint endpoint = new Endpoint(server, "cluster", this, timeoutSeconds);
+        opened.add(endpoint);
+        endpoint.start();
+    }
+
+    private String target(String path) {
+        return "127.0.0.1:" + server.getAddress().getPort() + path;
+    }
+
+    private String get(String path) throws IOException {
+        return new String(
+                send(connect(), "GET " + path + " HTTP/1.0").getInputStream().readAllBytes(), UTF_8);
+    }
+
+    private Socket connect() throws IOException {
+        Socket socket = new Socket();
+        opened.add(socket);
+        socket.setSoTimeout(Await.SECONDS * 1000);
+        socket.connect(server.getAddress());
+        return socket;
+    }
+
+    private static Socket send(Socket socket, String headers) throws IOException {
+        socket.getOutputStream().write((headers + "\r\n\r\n").getBytes(UTF_8));
+        return socket;
+    }
+
+    private static String readHeaders(Socket socket) throws IOException {
+        var lines = new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8)).lines();
+        return String.join("\n", lines.takeWhile(line -> !line.isEmpty()).toList());
+    }
+
+    @Override
+    public void receive(List<byte[]> packets) {}
+
+    @Override
+    public Answer serveClient(HttpExchange exchange, boolean isForwarded) throws IOException {
+        String path = exchange.getRequestURI().getPath();
+        return switch (path) {
+            case "/file" -> throw new FileNotFoundException("page.html");
+            case "/database" -> throw new ConnectException("refused");
+            case "/future" -> throw new CompletionException(new ArithmeticException());
+            case "/error" -> throw new StackOverflowError();
+            case "/timeout" -> throw new CompletionException(new TimeoutException());
+            case "/echo" -> new Answer(200, Endpoint.body(exchange, LARGE_BYTES));
+            case "/large" -> {
+                largeWriter.complete(Thread.currentThread());
+                yield new Answer(200, new byte[LARGE_BYTES]);
+            }
+            default -> new Answer(200, exchange.getRequestMethod() + " " + path);
+        };
+    }
+}
