@@ -175,6 +175,20 @@ class MemberTest {
     }
 
     @Test
+    void a_file_that_cannot_be_deleted_costs_one_warning() throws IOException {
+        Member member = start(1, 1);
+        ask(1, "PUT /keys/k", "v");
+        Path snapshots = directory.resolve("1/raft/snap");
+        Files.createDirectories(snapshots.resolve("lost+found/inner"));
+        for (int i = 0; i < 56; i++) { // three snapshots
+            assertThat(ask(1, "PUT /keys/k", "v".repeat(Api.MAX_VALUE_BYTES))).isEqualTo("204 ");
+        }
+        member.close();
+        assertThat(snapshots.toFile().list()).contains("1-3.snap").doesNotContain("1-1.snap");
+        assertThat(log).filteredOn(line -> line.contains("lost+found")).hasSize(1);
+    }
+
+    @Test
     void a_port_in_use_is_named() {
         assertThatThrownBy(() -> Endpoint.bind(address(1))).hasMessageContaining("cannot listen at " + address(1));
     }

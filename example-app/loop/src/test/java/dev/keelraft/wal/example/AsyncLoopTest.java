@@ -20,8 +20,11 @@ import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalIdentity;
 import dev.keelraft.wal.WalOptions;
 import dev.keelraft.wal.testkit.WalDisk;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.Random;
@@ -43,6 +46,7 @@ class AsyncLoopTest implements AsyncLoop.Application {
     private final ExecutorService thread = Executors.newSingleThreadExecutor();
     private final ExecutorService disk = Executors.newFixedThreadPool(3);
     private final Random random = new Random(1);
+    private final List<String> warnings = new ArrayList<>();
     private volatile Runnable beforeAppend = () -> {};
     private Executor encoder = disk;
     private int count;
@@ -119,6 +123,29 @@ class AsyncLoopTest implements AsyncLoop.Application {
         runAll(jobs);
         assertThat(wal.storage().snapshot()).isEqualTo(newer);
         assertThat(count).isEqualTo(9);
+    }
+
+    @Test
+    void a_file_that_cannot_be_deleted_costs_one_warning(@TempDir Path data) throws IOException {
+        try (Wal wal = Wal.create(
+                data, IDENTITY, WalOptions.defaults().withSegmentBytes(1 << 16).onItsOwnThread())) {
+            Files.createDirectories(wal.snapshotDirectory().resolve("lost+found/inner"));
+            RaftConfig config =
+                    RaftConfig.builder(1, random).asyncStorageWrites(true).build();
+            Queue<Runnable> jobs = new ArrayDeque<>();
+            encoder = jobs::add;
+            AsyncLoop loop = new AsyncLoop(config, List.of(1L, 2L), wal, this, jobs::add, jobs::add, 1);
+            loop.tick();
+            runAll(jobs);
+            assertThat(wal.storage().snapshot().index()).isEqualTo(2);
+
+            Body newer = new Body.InstallSnapshot(new Snapshot(20, 2, ConfState.of(List.of(1L, 2L)), new byte[0]));
+            loop.stepSnapshot(new Message(MessageType.INSTALL_SNAPSHOT, 2, 1, 2, newer), new byte[] {9});
+            runAll(jobs);
+            assertThat(count).isEqualTo(9);
+            assertThat(wal.snapshotDirectory().toFile().list()).hasSize(2);
+            assertThat(warnings).singleElement().asString().contains("cannot delete", "lost+found");
+        }
     }
 
     @Test
@@ -222,6 +249,11 @@ class AsyncLoopTest implements AsyncLoop.Application {
     @Override
     public void restore(Snapshot snapshot, byte[] state) {
         count = state[0];
+    }
+
+    @Override
+    public void warn(String problem) {
+        warnings.add(problem);
     }
 
     @Override

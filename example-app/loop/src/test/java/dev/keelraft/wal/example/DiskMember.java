@@ -50,7 +50,11 @@ final class DiskMember {
 
     /** Returns the file for all snapshots of all groups. Call this once after the log is opened. */
     static PreparedSnapshot prepareEmptyFile(Wal wal) throws IOException {
-        wal.deleteUnusedSnapshots(); // the files of earlier starts
+        try {
+            wal.deleteUnusedSnapshots(); // the files of earlier starts
+        } catch (IOException e) {
+            System.err.println("cannot delete an unused file: " + e);
+        }
         SnapshotInUse file = wal.newSnapshotFile(); // never closed, so never deleted
         return wal.prepare(SnapshotFile.of(Files.write(file.path(), new byte[0])));
     }

@@ -9,16 +9,20 @@ import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.testkit.Dice;
 import dev.keelraft.wal.Wal;
+import dev.keelraft.wal.WalIdentity;
 import dev.keelraft.wal.WalOptions;
 import dev.keelraft.wal.example.DiskMember.Transfer;
 import dev.keelraft.wal.testkit.WalDisk;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -47,6 +51,15 @@ class DiskMemberTest {
                     .doesNotThrowAnyException();
         }
         assertThat(operations).isGreaterThan(15);
+    }
+
+    @Test
+    void a_file_that_cannot_be_deleted_does_not_prevent_a_start(@TempDir Path data) throws IOException {
+        try (Wal wal =
+                Wal.create(data, new WalIdentity(1, 1), WalOptions.defaults().withSegmentBytes(1 << 16))) {
+            Files.createDirectories(wal.snapshotDirectory().resolve("kept/inner"));
+            assertThatCode(() -> DiskMember.prepareEmptyFile(wal)).doesNotThrowAnyException();
+        }
     }
 
     private boolean losesPowerAt(int operations) throws IOException {
