@@ -1,6 +1,9 @@
 package dev.keelraft.map;
 
-/** The replicated state; {@link Store} is that of the map. Only the thread of its {@link Replica} calls it. */
+/**
+ * The replicated state; {@link Store} is that of the map. Only the thread of its {@link Replica} calls it. It lives on the
+ * heap, and must be empty at each start, because the replica applies the commands after its last snapshot again.
+ */
 interface Machine {
     /**
      * Executes a command, and returns its result. The result and the next state must depend only on the arguments and the

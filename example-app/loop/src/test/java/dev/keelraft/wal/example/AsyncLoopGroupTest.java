@@ -49,6 +49,9 @@ class AsyncLoopGroupTest {
 
     private boolean compactsEarly;
 
+    /** A state has this many bytes, and one for each command. */
+    private int fixedStateBytes;
+
     @Test
     void a_refused_command_is_told_from_one_that_may_take_effect() {
         start(List.of(1L, 2L, 3L));
@@ -146,6 +149,54 @@ class AsyncLoopGroupTest {
             write(10, bytes);
         }
         assertThat(keptEntries()).isBetween(bound, bound + 2 * ENTRIES_PER_SNAPSHOT);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"saved", "found at the start", "received"})
+    void a_snapshot_waits_until_the_log_has_grown_by_the_size_of_the_last(String last) {
+        fixedStateBytes = 50_000;
+        start(List.of(1L));
+        compactsEarly = last.equals("received");
+        while (member(1).captures < 3) {
+            write(1, 1000);
+        }
+        compactsEarly = false;
+        if (last.equals("found at the start")) {
+            restart(1);
+            tick(25);
+        } else if (last.equals("received")) {
+            add(2, List.of());
+            change(1, ChangeType.ADD_LEARNER, 2);
+            tick(5);
+            transfers.remove().run();
+        }
+        Member member = member(members.size());
+        member.captures = 0;
+        write(45, 1000);
+        assertThat(member.captures).isZero();
+        write(110, 1000);
+        assertThat(member.captures).isEqualTo(3);
+    }
+
+    @Test
+    void a_simulation_gets_frequent_snapshots_of_a_large_state() {
+        fixedStateBytes = 50_000;
+        compactsEarly = true;
+        start(List.of(1L));
+        write(5 * ENTRIES_PER_SNAPSHOT, 1);
+        assertThat(member(1).captures).isEqualTo(5);
+    }
+
+    @Test
+    void a_state_that_survives_a_restart_gets_its_commands_twice() {
+        start(List.of(1L));
+        write(1, 1);
+        int survived = member(1).commands;
+        restart(1);
+        member(1).commands = survived;
+        tick(25);
+        assertThat(member(1).restores).isZero();
+        assertThat(member(1).commands).isEqualTo(2);
     }
 
     @Test
@@ -318,6 +369,7 @@ class AsyncLoopGroupTest {
         final AsyncLoop loop;
         int commands;
         int restores;
+        int captures;
         boolean isRemoved;
 
         Member(long id, List<Long> founders, WalDisk disk) {
@@ -347,12 +399,13 @@ class AsyncLoopGroupTest {
 
         @Override
         public void capture(Consumer<byte[]> encoded) {
-            encoded.accept(new byte[commands]);
+            captures++;
+            encoded.accept(new byte[fixedStateBytes + commands]);
         }
 
         @Override
         public void restore(Snapshot snapshot, byte[] state) {
-            commands = state.length;
+            commands = state.length - fixedStateBytes;
             restores++;
         }
 
