@@ -63,6 +63,7 @@ final class Cluster {
         setup = next;
         ledger = new Ledger();
         Files.createDirectory(home.resolve("data"));
+        side.configure(setup, home);
         for (int id : IDS) {
             if (!children.containsKey(id)) {
                 start(id);

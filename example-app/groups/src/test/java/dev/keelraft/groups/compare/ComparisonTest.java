@@ -8,6 +8,7 @@ import dev.keelraft.testsupport.LongRun;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,20 @@ class ComparisonTest {
 
     private int run(String... args) {
         return Comparison.run(new PrintStream(out, true, UTF_8), new PrintStream(progress, true, UTF_8), args);
+    }
+
+    @Test
+    void the_start_of_a_member_does_not_rewrite_the_settings_that_another_one_reads(@TempDir Path home)
+            throws IOException {
+        Side side = new DragonboatSide("dragonboat", List.of());
+        Side.Setup setup = new Side.Setup(1000, false);
+        Path settings = home.resolve("dragonboat-soft-settings.json");
+        side.configure(setup, home);
+        assertThat(settings).content(UTF_8).contains("\"IncomingProposalQueueLength\": 512");
+
+        Files.delete(settings);
+        side.member(2, setup, home);
+        assertThat(settings).doesNotExist();
     }
 
     @Test

@@ -90,8 +90,12 @@ final class DragonboatSide implements Side {
     }
 
     @Override
-    public ProcessBuilder member(int id, Setup setup, Path home) throws IOException {
+    public void configure(Setup setup, Path home) throws IOException {
         Files.writeString(home.resolve("dragonboat-soft-settings.json"), queues(setup.groups()));
+    }
+
+    @Override
+    public ProcessBuilder member(int id, Setup setup, Path home) {
         ProcessBuilder builder = new ProcessBuilder(program(home), Integer.toString(id));
         settings(setup).forEach((setting, value) -> {
             if (setting.startsWith("GO")) {

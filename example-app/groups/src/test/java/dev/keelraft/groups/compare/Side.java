@@ -14,6 +14,9 @@ interface Side {
     /** Prepares the program of the members. Returns false if a tool for that is not installed. */
     boolean build(Path home) throws IOException;
 
+    /** Writes the files that all members read at their start. This precedes the first start of a setup. */
+    default void configure(Setup setup, Path home) throws IOException {}
+
     /** Returns the command of a member that runs in {@code home}. */
     ProcessBuilder member(int id, Setup setup, Path home) throws IOException;
 
