@@ -2,9 +2,14 @@ package dev.keelraft.example;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.wal.Wal;
+import dev.keelraft.wal.WalIdentity;
+import dev.keelraft.wal.WalOptions;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine.Help;
 
 class MainTest {
@@ -35,6 +40,19 @@ class MainTest {
     void an_argument_that_does_not_exist_is_named() {
         assertThat(run("--no-such-thing")).isEqualTo(2);
         assertThat(err.toString()).contains("--no-such-thing").contains("keel-kv --help");
+    }
+
+    @Test
+    void the_commands_for_logs_have_the_ids_and_the_errors_of_this_program(@TempDir Path data) {
+        assertThat(run("wal", "verify", data.toString())).isEqualTo(4);
+        assertThat(err.toString()).startsWith("keel-kv wal verify: there is no log in");
+
+        WalOptions options = WalOptions.defaults().withSegmentBytes(WalOptions.MIN_SEGMENT_BYTES);
+        Wal.create(data, new WalIdentity(-1, 7), options).close();
+        assertThat(run("wal", "inspect", data.toString())).isZero();
+        assertThat(out.toString()).contains("member 7 of cluster 18446744073709551615");
+        assertThat(run("wal", "repair", "--accept-loss", data.toString())).isEqualTo(2);
+        assertThat(err.toString()).contains("error: --cut-at and --accept-loss", "Try 'keel-kv wal repair");
     }
 
     @Test

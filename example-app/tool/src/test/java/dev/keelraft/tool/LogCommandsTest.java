@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests {@code wal} as a part of keel-tool. keel-kv's {@code WalToolTest} has the cases of each command. */
+/** Tests {@code wal} as a part of keel-tool. {@link WalToolTest} has the cases of each command. */
 class LogCommandsTest {
     @ParameterizedTest
     @ValueSource(strings = {"inspect", "dump", "verify", "repair", "upgrade"})

@@ -1,4 +1,4 @@
-package dev.keelraft.example;
+package dev.keelraft.tool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -11,16 +11,17 @@ import dev.keelraft.model.Entry;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.testsupport.Await;
-import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.tool.internal.wal.WalCommand;
 import dev.keelraft.wal.SnapshotFile;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalIdentity;
 import dev.keelraft.wal.WalOptions;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.io.RandomAccessFile;
+import java.io.Reader;
 import java.io.StringWriter;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -40,10 +41,8 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
-import picocli.CommandLine.Help;
 
-/** Tests the commands of {@code keel-kv wal} on real files. */
-@LongRun
+/** Tests the commands of {@code keel-tool wal} on real files. */
 class WalToolTest {
     private static final WalIdentity IDENTITY = new WalIdentity(-1, 7);
     private static final WalOptions OPTIONS = WalOptions.defaults().withSegmentBytes(WalOptions.MIN_SEGMENT_BYTES);
@@ -101,7 +100,7 @@ class WalToolTest {
                 .containsPattern("missing     group 0: entries \\d+ to \\d+, before the next readable entry")
                 .containsPattern("readable    group 0: entries \\d+ to \\d+ of term 1, in batch \\d+ at position \\d+")
                 .containsPattern("in total \\d+ frames with \\d+ entries after the damage")
-                .contains("keel-kv wal repair " + data + " --cut-at ");
+                .contains("keel-tool wal repair " + data + " --cut-at ");
         JsonObject json = json("verify");
         assertThat(json.get("verdict").getAsString()).isEqualTo("CORRUPT");
         assertThat(json.get("exit_code").getAsInt()).isEqualTo(2);
@@ -125,7 +124,7 @@ class WalToolTest {
     void a_log_that_is_not_there_exits_with_4() {
         for (String command : List.of("verify", "inspect", "dump", "repair", "upgrade")) {
             assertThat(wal(command)).isEqualTo(4);
-            assertThat(err.toString()).startsWith("keel-kv wal " + command + ": there is no log in");
+            assertThat(err.toString()).startsWith("keel-tool wal " + command + ": there is no log in");
         }
     }
 
@@ -170,9 +169,7 @@ class WalToolTest {
         Files.write(data.resolve("raft/snap/other"), new byte[4]);
         assertThat(wal("inspect")).isZero();
         String text = out.toString();
-        assertThat(text)
-                .contains("member      member 7 of cluster 18446744073709551615")
-                .contains("format 1.0");
+        assertThat(text).contains("member      member 7 of cluster -1").contains("format 1.0");
         assertThat(text).contains("which is running").contains("closed");
         assertLinesUp(section(text, "Segments"), 3, "file", "open");
         assertLinesUp(section(text, "Groups"), 2, "group", "last term");
@@ -189,7 +186,7 @@ class WalToolTest {
                         .getAsString())
                 .isEqualTo("18446744073709551614");
         assertThat(json.getAsJsonObject("identity").get("cluster").getAsString())
-                .isEqualTo("18446744073709551615");
+                .isEqualTo("-1");
         assertThat(json.getAsJsonArray("other_files")).hasSize(2);
     }
 
@@ -246,7 +243,7 @@ class WalToolTest {
         flip(segment(1), 4096 + 5000);
         assertThat(wal("dump", "--json")).isEqualTo(2);
         assertThat(lines()).isNotEmpty();
-        assertThat(err.toString()).startsWith("keel-kv wal dump: CORRUPT: ");
+        assertThat(err.toString()).startsWith("keel-tool wal dump: CORRUPT: ");
     }
 
     @Test
@@ -258,11 +255,7 @@ class WalToolTest {
                 throw new IOException("Broken pipe");
             }
         };
-        int exitCode = Main.commandLine()
-                .setColorScheme(Help.defaultColorScheme(Help.Ansi.OFF))
-                .setOut(new PrintWriter(closed, false, StandardCharsets.UTF_8))
-                .setErr(new PrintWriter(err, true))
-                .execute("wal", "dump", data.toString());
+        int exitCode = run(new PrintWriter(closed, false, StandardCharsets.UTF_8), "wal", "dump", data.toString());
         assertThat(exitCode).isZero();
         assertThat(err.toString()).isEmpty();
     }
@@ -278,10 +271,10 @@ class WalToolTest {
         assertThat(wal("repair")).isEqualTo(2);
         assertThat(out.toString()).startsWith("done        nothing.");
         assertThat(wal("repair", "--cut-at", cut)).isEqualTo(2);
-        assertThat(err.toString()).contains("error: --cut-at and --accept-loss");
+        assertThat(err.toString()).contains("keel-tool: --cut-at and --accept-loss");
         assertThat(wal("repair", "--accept-loss")).isEqualTo(2);
         assertThat(wal("repair", "--cut-at", "8", "--accept-loss")).isEqualTo(2);
-        assertThat(err.toString()).contains("error: --cut-at: the log can only be cut at position " + cut);
+        assertThat(err.toString()).contains("keel-tool: --cut-at: the log can only be cut at position " + cut);
         assertThat(content()).isEqualTo(before);
 
         assertThat(wal("repair", "--cut-at", cut, "--accept-loss")).isZero();
@@ -331,11 +324,11 @@ class WalToolTest {
                 List.of("repair", "--cut-at", "-1", "--accept-loss"),
                 List.of("inspect", "--payload"))) {
             assertThat(wal(wrong.toArray(new String[0]))).as("%s", wrong).isEqualTo(2);
-            assertThat(err.toString()).startsWith("error: ").contains("Try 'keel-kv wal ");
+            assertThat(err.toString()).startsWith("keel-tool: ").contains("See keel-tool wal ");
             assertThat(out.toString()).isEmpty();
         }
         assertThat(run("wal")).isZero();
-        assertThat(out.toString()).contains("Usage: keel-kv wal").contains("a newer version wrote the log");
+        assertThat(out.toString()).contains("Usage: keel-tool wal").contains("a newer version wrote the log");
     }
 
     // ---------------------------------------------------------------- beside a writer, and without rights
@@ -457,11 +450,11 @@ class WalToolTest {
     private int run(String... arguments) {
         out = new StringWriter();
         err = new StringWriter();
-        return Main.commandLine()
-                .setColorScheme(Help.defaultColorScheme(Help.Ansi.OFF))
-                .setOut(new PrintWriter(out, true))
-                .setErr(new PrintWriter(err, true))
-                .execute(arguments);
+        return run(new PrintWriter(out, true), arguments);
+    }
+
+    private int run(PrintWriter output, String... arguments) {
+        return KeelTool.run(new BufferedReader(Reader.nullReader()), output, new PrintWriter(err, true), arguments);
     }
 
     /* Returns the output without line breaks. */
