@@ -12,8 +12,12 @@ final class Activity {
     /** The ticks that it must get before it becomes quiescent: enough for one heartbeat. */
     int owedTicks;
 
-    /** A member that will never answer, or 0. */
-    long deleted;
+    /** The members that will never answer. */
+    List<Long> deleted = List.of();
+
+    /* A voter without the first index lags. The second index takes its place after an election timeout. */
+    long expectedIndex;
+    long nextExpectedIndex;
 
     /* Bit i says that it has got the tick lastTick - i. */
     private long tickBits;
@@ -37,6 +41,15 @@ final class Activity {
     List<Long> heldBack = List.of();
 
     // Of other members
+
+    /** When it last got another leader, or other members. */
+    long changedTick;
+
+    /** True if the last leader that it knows is itself. After it has stepped down, its followers may still rely on it. */
+    boolean wasLastLeader;
+
+    /** The number of the last view in which it has told them. */
+    long toldView;
 
     /** True if it gets ticks until it hears from a leader. */
     boolean isInDoubt;

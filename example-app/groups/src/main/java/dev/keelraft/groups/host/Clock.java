@@ -1,14 +1,35 @@
 package dev.keelraft.groups.host;
 
-/** The time of a host, in ticks. */
+import java.util.function.LongSupplier;
+
+/** The time of a host, in ticks and in microseconds. */
 final class Clock {
+    /** No request waits for more election timeouts. */
+    private static final int DEADLINE_TIMEOUTS = 5;
+
+    private static final long USUAL_TICK_MICROS = 100_000;
+
     /** The ticks of the shortest election timeout. All other periods derive from it. */
     final int timeout;
 
     long now;
 
-    Clock(int timeout) {
+    private final LongSupplier micros;
+
+    Clock(int timeout, LongSupplier micros) {
         this.timeout = timeout;
+        this.micros = micros;
+    }
+
+    /** Returns the real time, which also passes while a busy loop leaves ticks out. */
+    long micros() {
+        long real = micros.getAsLong();
+        return real == Environment.NO_CLOCK ? now * USUAL_TICK_MICROS : real;
+    }
+
+    /** Returns the tick at which a request that arrives now gets an answer at the latest. */
+    long deadline() {
+        return now + (long) DEADLINE_TIMEOUTS * timeout;
     }
 
     boolean isEvery(long ticks) {

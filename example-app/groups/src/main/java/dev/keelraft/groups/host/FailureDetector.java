@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
  * this process is of no use to it. The methods take the id of a member, of a store, or of a process, as they say.
  */
 final class FailureDetector {
+    /** After so many election timeouts, the reports of all peers show a failure, and a restart is unlikely to end it. */
+    private static final int LONG_TIMEOUTS = 3;
+
     interface Listener {
         /** {@code hasEnded} is true if its nodes are certainly gone, and false after a mere silence. */
         void failed(int process, boolean hasEnded);
@@ -26,6 +29,8 @@ final class FailureDetector {
         long store;
         long boot;
         Report report = Report.NONE;
+        long reportTick;
+        boolean hadOnlyCopy;
         long receivedTick;
         long answeredTick;
         long upSinceTick;
@@ -92,6 +97,8 @@ final class FailureDetector {
         Peer peer = peerOf(process);
         boolean isNews = !report.running().equals(peer.report.running());
         peer.report = report;
+        peer.reportTick = clock.now;
+        peer.hadOnlyCopy = report.hasOnlyCopy();
         if (isNews) {
             listener.viewChanged();
         }
@@ -132,13 +139,60 @@ final class FailureDetector {
         return down == 0 || 2 * down < voters.size();
     }
 
-    /** Returns whether a member is down only for this process: another voter still reaches it. */
+    /** Returns whether a member is down only for this process: it could lead, because a majority still reaches it. */
     boolean isCutOff(long member, Members members) {
         return isDown(member)
                 && !peerOf(member).hasEnded
-                && members.state().voters().stream()
-                        .anyMatch(voter ->
-                                !isDown(voter) && reportOf(voter).running().contains(Ids.store(member)));
+                && isReached(member, members.state().voters())
+                && isReached(member, members.state().votersOutgoing());
+    }
+
+    private boolean isReached(long member, List<Long> voters) {
+        return voters.isEmpty()
+                || 2
+                                * voters.stream()
+                                        .filter(voter -> voter == member || reaches(voter, member))
+                                        .count()
+                        > voters.size();
+    }
+
+    /** Returns whether another voter reaches a majority, so that a transfer to it can succeed. */
+    boolean wouldHaveQuorum(long other, Members members) {
+        List<Long> voters = members.state().voters();
+        return 2
+                        * voters.stream()
+                                .filter(voter -> voter == other || reaches(other, voter))
+                                .count()
+                > voters.size();
+    }
+
+    /** Returns whether another member runs, and takes a member for running. */
+    boolean reaches(long other, long member) {
+        return !isDown(other) && reportOf(other).running().contains(Ids.store(member));
+    }
+
+    boolean isLongDown(long process) {
+        return !answers(process) && clock.now - peerOf(process).answeredTick >= (long) LONG_TIMEOUTS * clock.timeout;
+    }
+
+    /** Returns whether the process of a member runs with another directory, as this process or one of its peers sees. */
+    boolean isReplaced(long member) {
+        if (answers(member)) {
+            return storeOf(Ids.process(member)) != Ids.store(member);
+        }
+        return peers.stream()
+                .flatMap(peer -> reportOf(peer.process).running().stream())
+                .anyMatch(other -> Ids.process(other) == Ids.process(member) && other != Ids.store(member));
+    }
+
+    /** Returns what a process has said last, however long ago. */
+    boolean hadOnlyCopy(int process) {
+        Peer peer = byProcess[process];
+        return peer != null && peer.hadOnlyCopy;
+    }
+
+    long reportTick(long member) {
+        return peerOf(member).reportTick;
     }
 
     /** Returns the store that a process had last, or 0. */

@@ -8,6 +8,7 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 
 /**
  * Transfers leaderships: to the preferred voter of each group, so that all processes lead as many groups, and away from
@@ -69,9 +70,12 @@ public final class LeaderBalancer {
         }
     }
 
-    String status() {
-        return "transfers=" + transfers + " misplaced="
-                + planned.stream().filter(Group::leads).count();
+    long transfers() {
+        return transfers;
+    }
+
+    long misplaced() {
+        return planned.stream().filter(Group::leads).count();
     }
 
     void tick() {
@@ -82,9 +86,11 @@ public final class LeaderBalancer {
             if (!group.leads() || target == group.member) {
                 planned.remove(group);
             } else if (!isWilling(target)
+                    || !detector.wouldHaveQuorum(target, group.members)
+                    || group.activity.deleted.contains(target)
                     || detector.upTicks(target) < steadyTicks
                     || group.lacks(target, group.appliedIndex)
-                    || group.members.learner() != 0) {
+                    || group.members.isMoving()) {
                 plan(group, group.transferPauseTicks);
             } else {
                 transfer(group, target);
@@ -102,9 +108,13 @@ public final class LeaderBalancer {
     /** Gives away some of the groups that this process leads. Returns whether it leads none that another could take. */
     boolean handOver(Collection<Group> groups) {
         long limit = transfers + MAX_HANDOVERS_PER_TICK;
+        if (planned.removeIf(group -> !group.leads())) {
+            attempts.removeIf(
+                    attempt -> !attempt.group().leads()); // Otherwise they would keep the states of removed members.
+        }
         boolean isDone = true;
         for (Group group : groups) {
-            if (transfers < limit && group.leads() && handOver(group)) {
+            if (transfers < limit && group.leads() && handOver(group, voter -> true)) {
                 isDone = false;
             } else if (group.leader == 0 && clock.now < group.transferEndTick) {
                 isDone = false; // The successor may need this vote.
@@ -113,11 +123,13 @@ public final class LeaderBalancer {
         return isDone;
     }
 
-    /** Transfers a group to the willing voter with the longest log. Returns false if there is none. */
-    boolean handOver(Group leader) {
+    /** Transfers a group to the suitable and willing voter with the longest log. Returns false if there is none. */
+    boolean handOver(Group leader, LongPredicate isSuitable) {
         long target = leader.members.state().voters().stream()
                 .filter(voter ->
                         voter != leader.member && isWilling(voter) && !leader.activity.heldBack.contains(voter))
+                .filter(voter -> !leader.activity.deleted.contains(voter) && isSuitable.test(voter))
+                .filter(voter -> detector.wouldHaveQuorum(voter, leader.members))
                 .max(Comparator.<Long>comparingLong(leader::match)
                         .thenComparingLong(voter -> Ids.mix(leader.id + voter)))
                 .orElse(0L);

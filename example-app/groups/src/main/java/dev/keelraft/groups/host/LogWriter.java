@@ -16,9 +16,6 @@ final class LogWriter {
 
     private static final long WRITE_OVERHEAD_BYTES = 256;
 
-    /** A sync says nothing about the disk after so many election timeouts. */
-    private static final int SAMPLE_TIMEOUTS = 5;
-
     /** A call of the log. */
     interface Write {
         /** Runs on the thread of the log. It is repeated if the disk is full. */
@@ -27,6 +24,9 @@ final class LogWriter {
         /** Runs on the loop, after the sync. */
         void stored();
     }
+
+    /** The time from a write until the loop has its end. */
+    final Delay syncs = new Delay();
 
     private final Wal wal;
     private final Clock clock;
@@ -50,8 +50,7 @@ final class LogWriter {
     private boolean isWriting;
     private boolean isFull;
     private long beginTick;
-    private long syncTicks = Report.UNKNOWN;
-    private long syncedTick;
+    private long beginMicros;
 
     LogWriter(Wal wal, Clock clock, long stallTicks, Executor onLog, Executor onLoop, Events events) {
         this.wal = wal;
@@ -128,11 +127,6 @@ final class LogWriter {
         return isFull || writeTicks() > stallTicks || waitingBytes + batchBytes >= 2 * MAX_BYTES;
     }
 
-    /** Returns how long the last sync has taken, or {@link Report#UNKNOWN}. */
-    long syncTicks() {
-        return clock.now - syncedTick > (long) SAMPLE_TIMEOUTS * clock.timeout ? Report.UNKNOWN : syncTicks;
-    }
-
     private long writeTicks() {
         return isWriting ? clock.now - beginTick : 0;
     }
@@ -161,6 +155,7 @@ final class LogWriter {
         }
         isWriting = true;
         beginTick = clock.now;
+        beginMicros = clock.micros();
         List<Freeing> first = isFull ? List.copyOf(freeing) : List.of();
         onLog.execute(() -> {
             try {
@@ -202,8 +197,11 @@ final class LogWriter {
 
     private void finish() {
         if (mustSync) {
-            syncTicks = writeTicks();
-            syncedTick = clock.now;
+            long now = clock.micros();
+            syncs.add(now - beginMicros, 1, now);
+        }
+        if (isFull) {
+            events.warn("serves again: its disk has space");
         }
         isWriting = false;
         isFull = false;

@@ -16,7 +16,9 @@ public final class PacketCodec {
     /** Above all numbers of a question: one for each group. */
     private static final int MAX_NUMBERS = 1 << 18;
 
-    private static final int ORDER_NUMBERS = 5;
+    private static final int COUNT_NUMBERS = 6;
+    private static final List<Order.Kind> KINDS = List.of(Order.Kind.values());
+    private static final List<Order.Stage> STAGES = List.of(Order.Stage.values());
     private static final List<Report.Stance> STANCES = List.of(Report.Stance.values());
 
     private PacketCodec() {}
@@ -37,11 +39,16 @@ public final class PacketCodec {
         out.writeUInt32NoTag(STANCES.indexOf(report.stance()));
         if (!report.isNone()) {
             writeList(out, report.running().stream().mapToLong(Long::longValue).toArray());
-            write(out, report.syncTicks(), report.roundTripTicks(), report.unsettled());
-            out.writeUInt32NoTag(report.orders().size());
-            for (Report.Order order : report.orders()) {
-                write(out, order.version(), order.from(), order.to(), order.isDone() ? 1 : 0, order.left());
+            writeList(out, report.lagging().stream().mapToLong(Long::longValue).toArray());
+            Report.Delays delays = report.delays();
+            write(out, delays.syncMicros(), delays.commandMicros(), delays.roundTripTicks());
+            out.writeUInt32NoTag(report.counts().size());
+            for (Census.Count count : report.counts()) {
+                Order order = count.order();
+                write(out, order.stamp(), order.from(), order.to(), count.unwritten(), count.left(), count.example());
+                write(out, KINDS.indexOf(order.kind()), STAGES.indexOf(order.stage()), count.hadOnlyCopy() ? 1 : 0);
             }
+            write(out, report.stamp(), report.hasOnlyCopy() ? 1 : 0, report.isDamaged() ? 1 : 0);
         }
     }
 
@@ -90,19 +97,31 @@ public final class PacketCodec {
     }
 
     private static Report decodeReport(CodedInputStream in) throws IOException {
-        Report.Stance stance = STANCES.get(count(in, STANCES.size() - 1));
+        Report.Stance stance = choose(in, STANCES);
         if (stance == Report.Stance.NONE) {
             return Report.NONE;
         }
-        long[] running = read(in, count(in, Ids.MAX_PROCESSES));
-        long[] figures = read(in, 3);
-        List<Report.Order> orders = new ArrayList<>();
+        List<Long> running =
+                Arrays.stream(read(in, count(in, Ids.MAX_PROCESSES))).boxed().toList();
+        List<Long> lagging =
+                Arrays.stream(read(in, count(in, MAX_NUMBERS))).boxed().toList();
+        Report.Delays delays = new Report.Delays(in.readUInt64(), in.readUInt64(), in.readUInt64());
+        List<Census.Count> counts = new ArrayList<>();
         for (int left = count(in, Ids.MAX_PROCESSES); left > 0; left--) {
-            long[] order = read(in, ORDER_NUMBERS);
-            orders.add(
-                    new Report.Order(order[0], Ids.process(order[1]), Ids.process(order[2]), order[3] != 0, order[4]));
+            long[] numbers = read(in, COUNT_NUMBERS);
+            Order order = new Order(
+                    numbers[0],
+                    choose(in, KINDS),
+                    Ids.process(numbers[1]),
+                    Ids.process(numbers[2]),
+                    choose(in, STAGES));
+            counts.add(new Census.Count(order, numbers[3], numbers[4], numbers[5], in.readBool()));
         }
-        return new Report(stance, Arrays.stream(running).boxed().toList(), figures[0], figures[1], figures[2], orders);
+        return new Report(stance, in.readUInt64(), running, lagging, in.readBool(), in.readBool(), delays, counts);
+    }
+
+    private static <T> T choose(CodedInputStream in, List<T> constants) throws IOException {
+        return constants.get(count(in, constants.size() - 1));
     }
 
     private static Packet.Item decodeItem(CodedInputStream in) throws IOException {

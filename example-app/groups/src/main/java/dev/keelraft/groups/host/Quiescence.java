@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Gives ticks only to the members that need them. Heartbeats show that a member runs, and repeat what was lost. The
@@ -27,7 +28,7 @@ final class Quiescence {
     /** A follower that gets ticks asks for a heartbeat after so many. */
     private static final int WAKE_TICKS = 3;
 
-    /** A member stops its campaigns after so many timeouts, if it cannot reach a voter that others reach. */
+    /** A member stops its campaigns after so many timeouts, if it cannot reach a voter that a majority reaches. */
     private static final int CUT_OFF_TIMEOUTS = 4;
 
     private final Clock clock;
@@ -51,6 +52,9 @@ final class Quiescence {
     /** How many of the awake members had no leader at the last tick, or led a member that lags. */
     private int unsettled;
 
+    /** Counts the changes of what this process and its peers take for running. */
+    private long view = 1;
+
     /** Creates the part. {@code unled} is told again and again of a member that hears no leader. */
     Quiescence(Clock clock, int heartbeatTicks, FailureDetector detector, Outbox outbox, Consumer<Group> unled) {
         this.clock = clock;
@@ -66,7 +70,8 @@ final class Quiescence {
 
     /** Returns about how many members lack a leader, or lead a member that lags or was deleted. */
     int unsettledCount() {
-        incomplete.removeIf(group -> !group.leads() || !group.members.contains(group.activity.deleted));
+        incomplete.removeIf(
+                group -> !group.leads() || group.activity.deleted.stream().noneMatch(group.members::contains));
         return unsettled + orphans.size() + parked.size() + incomplete.size();
     }
 
@@ -81,6 +86,7 @@ final class Quiescence {
         int kept = 0;
         for (int i = 0; i < awake.size(); i++) {
             Group group = awake.get(i);
+            group.requests.expire();
             group.activity.isAwake = !group.isRemoved && (group.leads() ? tickLeader(group) : tickFollower(group));
             if (group.activity.isAwake) {
                 awake.set(kept++, group);
@@ -146,7 +152,9 @@ final class Quiescence {
     }
 
     private boolean isAway(Group leader, long peer) {
-        return detector.isDown(peer) || leader.activity.heldBack.contains(peer) || leader.activity.deleted == peer;
+        return detector.isDown(peer)
+                || leader.activity.heldBack.contains(peer)
+                || leader.activity.deleted.contains(peer);
     }
 
     /** Returns whether the member stays awake. */
@@ -156,7 +164,7 @@ final class Quiescence {
             return false;
         }
         if (!group.requests.isWaiting() && cannotElect(group)) {
-            parked.add(group);
+            park(group);
             return false;
         }
         unsettled += group.leader == 0 && activity.unledTicks > 0 ? 1 : 0;
@@ -181,9 +189,36 @@ final class Quiescence {
     }
 
     private boolean cannotElect(Group group) {
+        if (group.leader != 0 && !detector.isDown(group.leader) && group.activity.unledTicks < 2 * clock.timeout) {
+            return false; // Until its timeout, it refuses its vote to a candidate that reaches more voters.
+        }
         return !detector.hasQuorum(group.members)
                 || (group.activity.unledTicks >= CUT_OFF_TIMEOUTS * clock.timeout
-                        && Arrays.stream(group.peers).anyMatch(peer -> detector.isCutOff(peer, group.members)));
+                        && cutOffVoters(group).findAny().isPresent());
+    }
+
+    /** Returns the voters that may lead, although this member cannot hear them. */
+    private Stream<Long> cutOffVoters(Group group) {
+        return group.members.state().voters().stream().filter(voter -> detector.isCutOff(voter, group.members));
+    }
+
+    /** A former leader that does not campaign must tell its followers, which trust it as long as its process runs. */
+    private void park(Group group) {
+        parked.add(group);
+        if (group.activity.wasLastLeader && group.activity.toldView != view) {
+            group.activity.toldView = view;
+            Arrays.stream(group.peers)
+                    .filter(peer -> !detector.isDown(peer))
+                    .forEach(peer -> outbox.add(peer, new Packet.Wake(group.id)));
+        }
+    }
+
+    /** Repeats what {@link #park} has sent. */
+    void wakeLost(Group group) {
+        if (group.activity.wasLastLeader && !group.leads()) {
+            group.activity.toldView = 0;
+            alert(group);
+        }
     }
 
     /** Wakes an orphan, unless its leader is back, or an election is of no use. */
@@ -251,7 +286,13 @@ final class Quiescence {
     /** Notes that another member was deleted without a change of the members. Its followers, or its leader, must act. */
     void peerDeleted(Group group, long peer) {
         if (group.leads() && group.members.contains(peer)) {
-            group.activity.deleted = peer;
+            List<Long> earlier = group.activity.deleted;
+            group.activity.deleted = group.members
+                    .all()
+                    .filter(each -> each == peer || earlier.contains(each))
+                    .boxed()
+                    .toList();
+            group.touch();
             if (incomplete.add(group)) {
                 watch(group);
             }
@@ -294,6 +335,10 @@ final class Quiescence {
             if (message.from() == group.leader && message.term() > group.node.term()) {
                 group.node.forgetLeader(); // It has stepped down.
             }
+            if (group.activity.unledTicks >= CUT_OFF_TIMEOUTS * clock.timeout
+                    && cutOffVoters(group).anyMatch(voter -> detector.reaches(message.from(), voter))) {
+                group.activity.unledTicks = 0; // That voter does not lead, or the sender would follow it.
+            }
             alert(group);
         }
         group.node.step(message);
@@ -308,6 +353,10 @@ final class Quiescence {
     /** Notes that a member follows a leader that runs, or leads. */
     void heardLeader(Group group) {
         Activity activity = group.activity;
+        if (!parked.isEmpty()) {
+            parked.remove(group);
+        }
+        activity.wasLastLeader = group.leads();
         activity.isInDoubt = false;
         activity.isOrphan = false;
         activity.unledTicks = 0;
@@ -341,6 +390,7 @@ final class Quiescence {
     }
 
     void viewChanged() {
+        view++;
         for (Group group : parked) {
             if (group.activity.isOrphan) {
                 orphans.add(group);

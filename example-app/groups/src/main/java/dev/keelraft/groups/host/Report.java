@@ -5,15 +5,24 @@ import java.util.List;
 /**
  * What a process tells all others in each ping.
  *
+ * @param stamp its time: see {@link Stamps}
  * @param running the other stores that it takes for running
- * @param syncTicks how long a sync takes, or {@link #UNKNOWN}
- * @param roundTripTicks how long a round trip to half of its peers takes, or {@link #UNKNOWN}
- * @param unsettled how many of its groups have no leader, or a member that lags, moves or was deleted
+ * @param lagging the stores with a voter that lags or was deleted, in a group that it leads
+ * @param hasOnlyCopy whether it has, or is to get, the only voter of a group
+ * @param isDamaged whether it has a damaged file
  */
 public record Report(
-        Stance stance, List<Long> running, long syncTicks, long roundTripTicks, long unsettled, List<Order> orders) {
+        Stance stance,
+        long stamp,
+        List<Long> running,
+        List<Long> lagging,
+        boolean hasOnlyCopy,
+        boolean isDamaged,
+        Delays delays,
+        List<Census.Count> counts) {
     static final long UNKNOWN = -1;
-    static final Report NONE = new Report(Stance.NONE, List.of(), UNKNOWN, UNKNOWN, 0, List.of());
+    static final Report NONE = new Report(
+            Stance.NONE, 0, List.of(), List.of(), false, false, new Delays(UNKNOWN, UNKNOWN, UNKNOWN), List.of());
 
     /** Whether a process wants to lead groups. */
     public enum Stance {
@@ -24,14 +33,8 @@ public record Report(
         STOPPING
     }
 
-    /**
-     * An operator's request to move all members of a process.
-     *
-     * @param version of two orders for one process, the higher version counts
-     * @param to a process, or 0 for any
-     * @param left how many groups of the reporting process still have work, or {@link #UNKNOWN}
-     */
-    public record Order(long version, long from, long to, boolean isDone, long left) {}
+    /** How long a sync, a command, and a round trip to half of its peers take. Each may be {@link #UNKNOWN}. */
+    record Delays(long syncMicros, long commandMicros, long roundTripTicks) {}
 
     boolean isNone() {
         return stance == Stance.NONE;

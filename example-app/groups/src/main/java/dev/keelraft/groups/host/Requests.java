@@ -3,13 +3,12 @@ package dev.keelraft.groups.host;
 import dev.keelraft.ProposalResult;
 import dev.keelraft.RawNode;
 import dev.keelraft.ReadResult;
-import dev.keelraft.ReadState;
 import dev.keelraft.Ready;
 import dev.keelraft.model.Entry;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
-import java.util.Map;
-import java.util.Objects;
+import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -17,9 +16,6 @@ import java.util.function.Supplier;
 
 /** The open writes and reads of one member. Each gets exactly one {@link Outcome}. */
 final class Requests {
-    /** A read waits so long for a member that lags. */
-    private static final int READ_TIMEOUT_TICKS = 40;
-
     /** A former leader waits so long for a successor, which tells it what has become of its entries. */
     private static final int SUCCESSOR_TICKS = 5;
 
@@ -27,7 +23,7 @@ final class Requests {
     private static final int WRITE_TIMEOUT_TICKS = 30;
 
     /** A read. Its result is computed when the state is new enough. */
-    record Read(Supplier<byte[]> result, Consumer<Outcome> reply) {
+    record Read(Supplier<byte[]> result, long endTick, Consumer<Outcome> reply) {
         void serve() {
             reply.accept(outcome());
         }
@@ -41,13 +37,14 @@ final class Requests {
         }
     }
 
-    private record Write(long term, long index, Consumer<Outcome> reply) {}
+    private record Write(long term, long index, long endTick, Consumer<Outcome> reply) {}
 
-    private record Confirmed(Read read, long index, long endTick) {}
+    private record Confirmed(Read read, long index) {}
 
     private final RawNode node;
+    private final Clock clock;
     private final Queue<Write> writes = new ArrayDeque<>(0);
-    private final Map<Long, Read> unconfirmed = new TreeMap<>();
+    private final NavigableMap<Long, Read> unconfirmed = new TreeMap<>();
     private final Queue<Confirmed> confirmed = new ArrayDeque<>(0);
     private int reads;
     private long lastRead;
@@ -55,7 +52,8 @@ final class Requests {
     private long ticks;
     private long ledTick;
 
-    Requests(RawNode node) {
+    Requests(RawNode node, Clock clock) {
+        this.clock = clock;
         this.node = node;
     }
 
@@ -66,7 +64,7 @@ final class Requests {
                 abandonWrites(); // Their indexes may be used again.
             }
             ledTick = ticks;
-            writes.add(new Write(result.term(), result.index(), reply));
+            writes.add(new Write(result.term(), result.index(), clock.deadline(), reply));
         } else if (result.outcome() == ProposalResult.Outcome.NOT_LEADER) {
             reply.accept(Outcome.leader(result.leader()));
         } else {
@@ -90,7 +88,7 @@ final class Requests {
         if (index <= appliedIndex) {
             read.serve();
         } else {
-            confirmed.add(new Confirmed(read, index, ticks + READ_TIMEOUT_TICKS));
+            confirmed.add(new Confirmed(read, index));
             reads++;
         }
     }
@@ -115,11 +113,10 @@ final class Requests {
     void handle(Ready ready) {
         if (reads > 0) {
             ready.failedReads()
-                    .forEach(read ->
-                            take(read.context()).reply().accept(Outcome.refused("cannot read now: " + read.reason())));
-            for (ReadState state : ready.readStates()) {
-                serveAt(state.index(), take(state.context()));
-            }
+                    .forEach(failed -> take(failed.context())
+                            .ifPresent(read ->
+                                    read.reply().accept(Outcome.refused("cannot read now: " + failed.reason()))));
+            ready.readStates().forEach(state -> take(state.context()).ifPresent(read -> serveAt(state.index(), read)));
         }
     }
 
@@ -130,7 +127,22 @@ final class Requests {
         } else if (ticks - ledTick >= (node.leader() == 0 ? SUCCESSOR_TICKS : WRITE_TIMEOUT_TICKS)) {
             abandonWrites();
         }
-        while (!confirmed.isEmpty() && confirmed.element().endTick() <= ticks) {
+    }
+
+    /** Ends the requests whose deadline has passed. A leader may keep leading although it cannot commit. */
+    void expire() {
+        while (!writes.isEmpty() && writes.element().endTick() <= clock.now) {
+            writes.remove().reply().accept(Outcome.of(Outcome.Kind.UNKNOWN, "the write has timed out"));
+        }
+        while (!unconfirmed.isEmpty() && unconfirmed.firstEntry().getValue().endTick() <= clock.now) {
+            reads--;
+            unconfirmed
+                    .pollFirstEntry()
+                    .getValue()
+                    .reply()
+                    .accept(Outcome.refused("cannot read now: no majority has confirmed the leader"));
+        }
+        while (!confirmed.isEmpty() && confirmed.element().read().endTick() <= clock.now) {
             reads--;
             confirmed.remove().read().reply().accept(Outcome.refused("this member lags: ask another one"));
         }
@@ -144,6 +156,9 @@ final class Requests {
         abandonWrites();
         unconfirmed.values().forEach(read -> read.reply().accept(refusal));
         confirmed.forEach(each -> each.read().reply().accept(refusal));
+        unconfirmed.clear();
+        confirmed.clear();
+        reads = 0;
     }
 
     private void abandonWrites() {
@@ -156,9 +171,10 @@ final class Requests {
         return Outcome.of(Outcome.Kind.UNKNOWN, "this member no longer leads");
     }
 
-    private Read take(byte[] context) {
-        reads--;
-        return Objects.requireNonNull(
-                unconfirmed.remove(ByteBuffer.wrap(context).getLong()));
+    /** Returns nothing if the read has timed out. */
+    private Optional<Read> take(byte[] context) {
+        Read read = unconfirmed.remove(ByteBuffer.wrap(context).getLong());
+        reads -= read == null ? 0 : 1;
+        return Optional.ofNullable(read);
     }
 }

@@ -10,8 +10,8 @@
  *   <li>{@code SharedReads}: one question confirms the reads of all groups.
  *   <li>{@code Compactor}, {@code SnapshotFiles}, {@code SnapshotSender} and {@code SnapshotReceiver}: states as streams.
  *   <li>{@code Ids}, {@code Founders}, {@code Groups} and {@code MemberFile}: which members a directory may run.
- *   <li>{@code Members}, {@code Mover}, {@code Orders} and {@code Inventory}: moves.
- *   <li>{@code LeaderBalancer}, {@code Reporter} and {@code Health}: which process leads.
+ *   <li>{@code Goal}, {@code Members}, {@code Mover} and {@code Inventory}: moves. {@code Placement} has the requests for them.
+ *   <li>{@code LeaderBalancer}, {@code Reporter} and {@code Health}: which process leads. {@code Redundancy}: which may stop.
  * </ol>
  */
 @NullMarked

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A detector of store 1, without a host. */
 class FailureDetectorTest {
-    private final Clock clock = new Clock(10);
+    private final Clock clock = new Clock(10, () -> 0);
     private final List<String> events = new ArrayList<>();
     private final FailureDetector detector = new FailureDetector(1, clock, new FailureDetector.Listener() {
         @Override
@@ -81,6 +81,6 @@ class FailureDetectorTest {
     }
 
     private static Members members(List<Long> voters, List<Long> outgoing) {
-        return new Members(new ConfState(voters, outgoing, List.of(), List.of(), false), 0, 0);
+        return new Members(new ConfState(voters, outgoing, List.of(), List.of(), false), 0, Goal.NONE);
     }
 }

@@ -7,24 +7,26 @@ import org.junit.jupiter.api.Test;
 
 /** Compares delays, without a host. */
 class HealthTest {
-    private final Health health = new Health(10);
+    private final Health health = new Health(2);
+    private long micros;
 
     private boolean after(int ticks, long own, Long... ofPeers) {
         for (int i = 0; i < ticks; i++) {
-            health.tick(own, List.of(ofPeers));
+            micros += 100_000;
+            health.tick(micros, own, List.of(ofPeers));
         }
         return health.isSlow();
     }
 
     @Test
     void a_verdict_needs_a_steady_difference_and_its_end_needs_longer() {
-        assertThat(after(29, 5, 0L, 0L)).isFalse();
+        assertThat(after(30, 5, 0L, 0L)).isFalse();
         assertThat(after(1, 0, 0L, 0L)).isFalse();
-        assertThat(after(29, 5, 0L, 0L)).isFalse();
+        assertThat(after(30, 5, 0L, 0L)).isFalse();
         assertThat(after(1, 5, 0L, 0L)).isTrue();
         assertThat(after(1000, 4, 1L, 1L)).as("between the two thresholds").isTrue();
         assertThat(after(1000, Report.UNKNOWN, 0L, 0L)).isTrue();
-        assertThat(after(99, 0, 0L, 0L)).isTrue();
+        assertThat(after(100, 0, 0L, 0L)).isTrue();
         assertThat(after(1, 0, 0L, 0L)).isFalse();
     }
 

@@ -82,7 +82,7 @@ class MoverTest {
                         () -> !cluster.host(4).groups.all().isEmpty()
                                 && !cluster.group(4, 0).storage.isNew()))
                 .isTrue();
-        assertThat(cluster.group(1, 0).members.learner()).isPositive();
+        assertThat(cluster.group(1, 0).members.learnerAt(4)).isPositive();
         return cluster;
     }
 
@@ -113,7 +113,9 @@ class MoverTest {
         for (int i = 0; i < 20; i++) {
             cluster.host(1).write(0, COMMAND, outcome -> {});
         }
-        new Mover(cluster.host(1).clock, cluster.host(1).detector, group -> false).begin(cluster.group(1, 0), 2, 4);
+        Host host = cluster.host(1);
+        new Mover(host.clock, host.detector, new Planner(host.detector, new Orders()), (group, voters) -> false)
+                .write(cluster.group(1, 0), cluster.group(1, 0).members.goal());
         cluster.pass(5 * TIMEOUT);
         cluster.isCut = (from, to) -> false;
         assertThat(cluster.until(30 * TIMEOUT, () -> cluster.host(1).leads(0))).isTrue();

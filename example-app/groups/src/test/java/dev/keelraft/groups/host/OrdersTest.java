@@ -63,8 +63,8 @@ class OrdersTest {
         cluster.add().diskMillis = 1500;
         assertThat(cluster.ask(reply -> cluster.host(1).replace(1, 4, reply))).startsWith("unknown still moving");
         assertThat(cluster.host(2).groups.all())
-                .filteredOn(group -> group.members.learner() != 0)
-                .hasSizeBetween(1, 3 * Orders.MAX_MOVES);
+                .filteredOn(group -> group.members.learnerAt(4) != 0)
+                .hasSizeBetween(1, 3 * Mover.MAX_MOVES);
         cluster.kill(4);
 
         assertThat(cluster.insist(reply -> cluster.host(2).replace(1, 1, reply)))

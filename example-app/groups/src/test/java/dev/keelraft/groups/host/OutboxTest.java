@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** Two outboxes, and the packets between them. The last test counts in a whole cluster. */
 class OutboxTest {
-    private final Clock clock = new Clock(10);
+    private final Clock clock = new Clock(10, () -> 0);
     private final List<Packet> packets = new ArrayList<>();
     private final List<Packet.Item> lost = new ArrayList<>();
     private final Outbox one = outbox(1, 1);

@@ -20,11 +20,13 @@ class PacketCodecTest {
             new Message(MessageType.HEARTBEAT, 2, 1, 9, new Body.Heartbeat(0, new byte[0]));
     private static final Report REPORT = new Report(
             Report.Stance.SLOW,
+            1026,
             List.of(3L, 2052L),
-            Report.UNKNOWN,
-            2,
-            7,
-            List.of(new Report.Order(1025, 1, 4, true, 0)));
+            List.of(3L),
+            true,
+            false,
+            new Report.Delays(Report.UNKNOWN, 2, 7),
+            List.of(new Census.Count(new Order(1025, Order.Kind.REPLACE, 1, 4, Order.Stage.WRITTEN), 3, 5, 8, true)));
     private static final Packet PACKET = new Packet(
             2,
             1,

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.RawNode;
 import dev.keelraft.groups.Numbers;
+import dev.keelraft.model.MessageType;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -68,6 +69,34 @@ class RequestsTest {
         assertThat(outcomes).map(Outcome::kind).containsExactly(Outcome.Kind.REFUSED, Outcome.Kind.OK);
         assertThat(outcomes.get(0))
                 .hasToString("refused the query has failed: java.lang.IllegalArgumentException: unknown question 7");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void a_leader_that_cannot_commit_answers_each_request(boolean isNewLeader) {
+        VirtualCluster cluster = new VirtualCluster(1);
+        cluster.kill(isNewLeader ? 1 : 3);
+        cluster.member(2).loses = packet -> packet.items().stream()
+                .anyMatch(item ->
+                        item instanceof Packet.Raft raft && raft.message().type() == MessageType.APPEND_RESPONSE);
+        Host leader = cluster.leaderOf(0).host;
+
+        assertThat(cluster.ask(reply -> leader.write(0, COMMAND, reply))).isEqualTo("unknown the write has timed out");
+        assertThat(cluster.ask(reply -> leader.read(0, COMMAND, reply))).startsWith(isNewLeader ? "refused" : "ok");
+        assertThat(cluster.ask(reply -> leader.voters(0, List.of(2L), reply))).doesNotStartWith("ok");
+        assertThat(leader.leads(0)).isTrue();
+    }
+
+    @Test
+    void a_creation_and_a_removal_are_answered_although_the_disk_hangs() {
+        VirtualCluster cluster = new VirtualCluster(1);
+        cluster.member(1).diskMillis = 100 * TIMEOUT;
+        List<Outcome> outcomes = new ArrayList<>();
+        cluster.host(1).create(1, List.of(), outcomes::add);
+        cluster.host(1).remove(0, outcomes::add);
+        cluster.pass(6 * TIMEOUT);
+
+        assertThat(outcomes).map(Outcome::kind).containsExactly(Outcome.Kind.UNKNOWN, Outcome.Kind.UNKNOWN);
     }
 
     /** A set of numbers that throws for each question with a byte. */

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.keelraft.RaftConfig;
 import dev.keelraft.groups.Numbers;
 import dev.keelraft.model.Body;
+import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.testkit.Dice;
@@ -53,6 +54,13 @@ final class VirtualCluster {
 
     /** Each packet takes up to so much longer, and may overtake others. */
     int jitterMillis;
+
+    /** Gets the changes of the members from all processes. */
+    Events observer = new Events() {};
+
+    /** The process whose job runs. */
+    @SuppressWarnings("NullAway.Init")
+    Member current;
 
     boolean keepsPackets = true;
     long now;
@@ -111,6 +119,19 @@ final class VirtualCluster {
         members.add(new Member(members.size() + 1, newDisk(members.size() + 1)));
         pass(5 * TICK);
         return member(members.size());
+    }
+
+    Member any() {
+        List<Member> running = running().toList();
+        return running.get(dice.nextInt(running.size()));
+    }
+
+    /** Creates a further group on these processes. */
+    void create(long group, List<Long> processes) {
+        List<Host> hosts =
+                processes.stream().map(process -> host(process.intValue())).toList();
+        List<Long> stores = hosts.stream().map(host -> host.store).toList();
+        hosts.forEach(host -> host.create(group, stores, outcome -> {}));
     }
 
     /** The other processes notice this only by the silence. */
@@ -180,6 +201,18 @@ final class VirtualCluster {
 
     String move(long group, int from, int to) {
         return insist(reply -> leaderOf(group).host.move(group, from, to, reply));
+    }
+
+    String setVoters(long group, List<Long> processes) {
+        return insist(reply -> leaderOf(group).host.voters(group, processes, reply));
+    }
+
+    /** Returns the processes with a voter, as the leader knows them. */
+    List<Integer> voters(long group) {
+        return group((int) leaderOf(group).id, group).members.state().voters().stream()
+                .map(Ids::process)
+                .sorted()
+                .toList();
     }
 
     String read(int id, long group) {
@@ -272,15 +305,19 @@ final class VirtualCluster {
 
         long sendMillis;
         long pausedUntil;
+        boolean isFull;
         Predicate<Packet> loses = packet -> false;
         Consumer<Runnable> aroundStates = Runnable::run;
         private final Dice random = new Dice(dice.nextLong());
         private final Map<Long, Long> payloadInFlight = new HashMap<>();
+        private final long skewMicros;
+        private long busyUntil;
         private boolean isUp = true;
 
         private Member(long id, WalDisk disk) {
             this.id = id;
             this.disk = disk;
+            skewMicros = id % 3 * 60_000_000;
             wal = WalDisk.walOf(disk.open());
             try {
                 founders = new Founders(wal, id, FOUNDERS);
@@ -293,6 +330,15 @@ final class VirtualCluster {
 
         boolean runs() {
             return isUp && host != null;
+        }
+
+        void fill(boolean full) {
+            isFull = full;
+            disk.fill(full);
+        }
+
+        boolean isSafeToStop() {
+            return host.status().endsWith("safeToStop=true");
         }
 
         long leads() {
@@ -338,6 +384,7 @@ final class VirtualCluster {
                 if (now < pausedUntil) {
                     after(pausedUntil - now, job);
                 } else if (isUp) {
+                    current = this;
                     job.run();
                 }
             });
@@ -349,6 +396,17 @@ final class VirtualCluster {
                     .asyncStorageWrites(true)
                     .announceCommits(false)
                     .build();
+        }
+
+        @Override
+        public long micros() {
+            return 1000 * Math.max(now, busyUntil) + skewMicros;
+        }
+
+        /** Lets the present job take time, in which the process does nothing else. */
+        void spend(long millis) {
+            busyUntil = Math.max(now, busyUntil) + millis;
+            pausedUntil = Math.max(pausedUntil, busyUntil);
         }
 
         @Override
@@ -462,6 +520,11 @@ final class VirtualCluster {
         @Override
         public void saves(long group, Snapshot snapshot, long compactTo) {
             saveTimes.add(now);
+        }
+
+        @Override
+        public void configured(long group, long index, ConfState state) {
+            observer.configured(group, index, state);
         }
 
         @Override

@@ -347,10 +347,10 @@ class TransportTest {
         Member one = start(1, PATIENT);
         byte[] version = bytes(greeting(9, address(fake), 1, Greeting.PACKETS));
         byte[] magic = version.clone();
-        version[11] = 2;
+        version[11] = 1;
         magic[1] = 'P';
 
-        assertRefused(one, version, "the sender has protocol version 2, and the receiver has 1");
+        assertRefused(one, version, "the sender has protocol version 1, and the receiver has 2");
         assertRefused(one, magic, "the sender is not a member");
         assertRefused(one, bytes(greeting(1, address(fake), 1, Greeting.PACKETS)), "has the receiver's id");
         assertRefused(one, bytes(greeting(1000, address(fake), 1, Greeting.PACKETS)), "invalid process id 1000");

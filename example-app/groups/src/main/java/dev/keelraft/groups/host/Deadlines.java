@@ -1,0 +1,44 @@
+package dev.keelraft.groups.host;
+
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/** Ends the requests of operators that wait too long, for instance for a disk that has just become full. */
+final class Deadlines {
+    private final Clock clock;
+    private final Set<Reply> open = new LinkedHashSet<>();
+
+    Deadlines(Clock clock) {
+        this.clock = clock;
+    }
+
+    /** Returns a reply that passes on only the first outcome. */
+    Consumer<Outcome> limit(Consumer<Outcome> reply) {
+        Reply limited = new Reply(reply);
+        open.add(limited);
+        return limited;
+    }
+
+    void tick() {
+        while (!open.isEmpty() && open.iterator().next().endTick <= clock.now) {
+            open.iterator().next().accept(Outcome.of(Outcome.Kind.UNKNOWN, "the request has timed out: ask again"));
+        }
+    }
+
+    private final class Reply implements Consumer<Outcome> {
+        private final Consumer<Outcome> reply;
+        private final long endTick = clock.deadline();
+
+        Reply(Consumer<Outcome> reply) {
+            this.reply = reply;
+        }
+
+        @Override
+        public void accept(Outcome outcome) {
+            if (open.remove(this)) {
+                reply.accept(outcome);
+            }
+        }
+    }
+}

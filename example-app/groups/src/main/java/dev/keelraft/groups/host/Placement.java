@@ -1,0 +1,106 @@
+package dev.keelraft.groups.host;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Checks the requests that move members, and connects the parts that serve them. */
+final class Placement {
+    private final int self;
+    private final FailureDetector detector;
+    private final Supplier<List<Long>> peers;
+    private final Stamps stamps;
+    private final Orders orders = new Orders();
+    private final Mover mover;
+    private final MoveRequests requests;
+    private final Census census;
+
+    /** Creates the parts. {@code peers} returns the processes whose addresses are known. */
+    Placement(int self, Clock clock, FailureDetector detector, LeaderBalancer balancer, Supplier<List<Long>> peers) {
+        this.self = self;
+        this.detector = detector;
+        this.peers = peers;
+        Planner planner = new Planner(detector, orders);
+        stamps = new Stamps(clock, self);
+        mover = new Mover(clock, detector, planner, balancer::handOver);
+        requests = new MoveRequests(clock, detector, planner, mover);
+        census = new Census(self, clock, detector, orders, planner, mover::remind);
+    }
+
+    /** Returns whether all these processes are known. Otherwise refuses the request. */
+    boolean knows(List<Long> processes, Consumer<Outcome> reply) {
+        Optional<Long> unknown =
+                processes.stream().filter(process -> !isKnown(process)).findFirst();
+        unknown.ifPresent(process -> reply.accept(Outcome.refused("unknown process " + process)));
+        return unknown.isEmpty();
+    }
+
+    boolean isKnown(long process) {
+        return process == self || detector.processes(peers.get()).anyMatch(each -> each == process);
+    }
+
+    /** Stamps a request now. The result begins it. */
+    BiConsumer<Group, Consumer<Outcome>> move(int from, int to) {
+        MoveRequests.Wish wish = requests.move(from, to, stamps.next());
+        return (group, reply) -> requests.add(group, wish, from == to ? unlessSilent(from, reply) : reply);
+    }
+
+    /** Stamps a request now. The result begins it. */
+    BiConsumer<Group, Consumer<Outcome>> voters(List<Long> processes) {
+        MoveRequests.Wish wish =
+                requests.voters(processes.stream().map(Ids::process).sorted().toList(), stamps.next());
+        return (group, reply) -> requests.add(group, wish, reply);
+    }
+
+    void order(Order.Kind kind, int from, int to, Collection<Group> groups, Consumer<Outcome> reply) {
+        Order order = new Order(stamps.next(), kind, from, to, Order.Stage.OPEN);
+        census.add(order, groups, kind == Order.Kind.KEEP ? unlessSilent(from, reply) : reply);
+    }
+
+    /** Corrects the reply to a request that keeps members on a process: only one that answers can show a lost disk. */
+    private Consumer<Outcome> unlessSilent(int process, Consumer<Outcome> reply) {
+        Outcome kept =
+                Outcome.of(Outcome.Kind.OK, "kept: process " + process + " does not answer, so nothing was replaced");
+        return outcome ->
+                reply.accept(outcome.kind() == Outcome.Kind.OK && !detector.answers(process) ? kept : outcome);
+    }
+
+    /** Looks at a member that was elected, or whose members have changed. */
+    void check(Group group) {
+        group.members.goal().seats().forEach(seat -> stamps.see(seat.stamp()));
+        if (group.leads()) {
+            mover.check(group);
+        }
+    }
+
+    void learn(Report report) {
+        stamps.see(report.stamp());
+        report.counts().forEach(count -> orders.learn(count.order()));
+    }
+
+    void tick() {
+        requests.tick();
+        mover.tick();
+    }
+
+    /** Counts for the next ping. Returns whether an operator may wait for a member of this process. */
+    boolean count(Collection<Group> groups) {
+        return !orders.all().isEmpty()
+                && census.tick(groups, detector.processes(peers.get()).toList());
+    }
+
+    long stamp() {
+        return stamps.now();
+    }
+
+    List<Census.Count> counts() {
+        return census.counts();
+    }
+
+    int movingCount() {
+        return mover.movingCount();
+    }
+}

@@ -1,0 +1,134 @@
+package dev.keelraft.groups.host;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.LongPredicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Decides whether each group of this process would still serve without it. The leaders say in their pings which stores lag. */
+final class Redundancy {
+    private final long store;
+    private final Clock clock;
+    private final FailureDetector detector;
+    private List<Long> lagging = List.of();
+    private boolean hasOnlyCopy;
+    private long workTick;
+    private long advanceTick;
+
+    Redundancy(long store, Clock clock, FailureDetector detector) {
+        this.store = store;
+        this.clock = clock;
+        this.detector = detector;
+    }
+
+    /** Notes that a group has had work. Without any, {@link #survey} costs nothing. */
+    void noteWork() {
+        workTick = clock.now;
+    }
+
+    /** Takes a member for lagging until it has all present entries: after an election, or an outage. */
+    void expectAll(Group leader) {
+        leader.activity.expectedIndex = leader.storage.lastIndex();
+        leader.activity.nextExpectedIndex = leader.activity.expectedIndex;
+        noteWork();
+    }
+
+    /** Finds the stores with a voter that lacks what was committed an election timeout ago, or that needs a snapshot. */
+    void survey(Collection<Group> groups) {
+        if (clock.now - workTick > 3L * clock.timeout) {
+            return;
+        }
+        boolean advances = clock.now >= advanceTick;
+        advanceTick = advances ? clock.now + clock.timeout : advanceTick;
+        Set<Long> found = new TreeSet<>();
+        hasOnlyCopy = false;
+        for (Group group : groups) {
+            hasOnlyCopy |= group.mayBeOnlyCopy;
+            if (group.leads()) {
+                Activity activity = group.activity;
+                if (advances) {
+                    activity.expectedIndex = activity.nextExpectedIndex;
+                    activity.nextExpectedIndex = Math.max(activity.expectedIndex, group.appliedIndex);
+                }
+                long index = Math.max(activity.expectedIndex, group.storage.firstIndex() - 1);
+                for (long peer : group.peers) {
+                    if ((group.lacks(peer, index) || activity.deleted.contains(peer))
+                            && !group.members.state().learners().contains(peer)) {
+                        found.add(Ids.store(peer));
+                    }
+                }
+            }
+        }
+        lagging = List.copyOf(found);
+    }
+
+    List<Long> lagging() {
+        return lagging;
+    }
+
+    boolean hasOnlyCopy() {
+        return hasOnlyCopy;
+    }
+
+    /** Returns whether a group has a majority without this store, now and at its goal. {@code own} must be fresh. */
+    boolean canSpare(Group group, Report own) {
+        Members members = group.members;
+        // An earlier report of the leader says nothing about this group.
+        if (group.leader == 0
+                || !group.isMember
+                || (!group.leads() && detector.reportTick(group.leader) <= group.activity.changedTick)) {
+            return false;
+        }
+        Report ofLeader = group.leads() ? own : detector.reportOf(group.leader);
+        LongPredicate counts = each -> isDependable(each)
+                && (each == Ids.store(group.leader)
+                        || (ofLeader.running().contains(each)
+                                && !ofLeader.lagging().contains(each)));
+        List<Long> wanted = members.goal().seats().stream()
+                .filter(seat -> seat.plan() != Seat.Plan.LEAVES)
+                .map(seat -> seat.hasTarget() && detector.answers(seat.target())
+                        ? detector.storeOf(seat.target())
+                        : seat.voter())
+                .filter(each -> each != 0)
+                .toList();
+        return Stream.of(members.state().voters(), members.state().votersOutgoing(), wanted)
+                .allMatch(voters -> voters.isEmpty()
+                        || canTalk(
+                                voters.stream()
+                                        .map(Ids::store)
+                                        .filter(counts::test)
+                                        .toList(),
+                                voters.size() / 2 + 1));
+    }
+
+    private boolean isDependable(long other) {
+        Report report = detector.reportOf(other);
+        return other != store
+                && !detector.isDown(other)
+                && !report.isNone()
+                && report.stance() != Report.Stance.STOPPING
+                && !report.isDamaged();
+    }
+
+    /** Returns whether so many of these stores all reach each other. */
+    private boolean canTalk(List<Long> stores, int count) {
+        return count == 0
+                || IntStream.rangeClosed(0, stores.size() - count)
+                        .anyMatch(first -> canTalk(
+                                stores.stream()
+                                        .skip(first + 1L)
+                                        .filter(detector.reportOf(stores.get(first))
+                                                .running()::contains)
+                                        .toList(),
+                                count - 1));
+    }
+
+    /** Returns whether a group has a voter that is down, lost or deleted. */
+    boolean lacksVoter(Group group) {
+        return group.members.state().voters().stream()
+                .anyMatch(voter -> detector.isDown(voter) || group.activity.deleted.contains(voter));
+    }
+}

@@ -1,0 +1,60 @@
+package dev.keelraft.groups.host;
+
+import static dev.keelraft.groups.host.VirtualCluster.COMMAND;
+import static dev.keelraft.groups.host.VirtualCluster.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.stream.LongStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A majority whose members reach each other elects a leader, without the help of a client. */
+class CutLinksTest {
+    private static VirtualCluster withVoters(int count) {
+        VirtualCluster cluster = new VirtualCluster(0);
+        while (cluster.members.size() < count) {
+            cluster.add();
+        }
+        cluster.keepsPackets = false;
+        return cluster;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5, 1", "4, 1", "7, 2"})
+    void a_leader_that_keeps_too_few_links_is_replaced(int voters, int links) {
+        VirtualCluster cluster = withVoters(voters);
+        cluster.create(0, LongStream.rangeClosed(1, voters).boxed().toList());
+        cluster.pass(5 * TIMEOUT);
+        assertThat(cluster.host(1).leads(0)).isTrue();
+
+        cluster.isCut = (from, to) -> from == 1 && to > 1 + links;
+        cluster.pass(6 * TIMEOUT);
+
+        assertThat(cluster.leaders()).isOne();
+        assertThat(cluster.ask(reply -> cluster.leaderOf(0).host.write(0, COMMAND, reply)))
+                .isEqualTo("ok added");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 4, 5, 7})
+    void any_links_may_be_cut(int voters) {
+        VirtualCluster cluster = withVoters(voters);
+        Truth truth = new Truth(cluster);
+        cluster.create(0, LongStream.rangeClosed(1, voters).boxed().toList());
+        cluster.pass(3 * TIMEOUT);
+        int checked = 0;
+        for (int round = 0; round < 25; round++) {
+            long cuts = cluster.dice.nextLong() & cluster.dice.nextLong();
+            cluster.isCut = (from, to) -> (cuts >> (8 * from + to) & 1) != 0;
+            cluster.pass(10 * TIMEOUT);
+            if (truth.hasMajority(0, member -> true)) {
+                checked++;
+                truth.check(cluster.leaders() == 1, "no leader with the cuts " + Long.toHexString(cuts));
+                assertThat(cluster.ask(reply -> cluster.leaderOf(0).host.write(0, COMMAND, reply)))
+                        .isEqualTo("ok added");
+            }
+        }
+        assertThat(checked).isGreaterThan(5);
+    }
+}

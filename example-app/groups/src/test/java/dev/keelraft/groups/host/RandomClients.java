@@ -1,0 +1,93 @@
+package dev.keelraft.groups.host;
+
+import static dev.keelraft.groups.host.RandomMoves.GROUPS;
+import static dev.keelraft.groups.host.VirtualCluster.TICK;
+import static dev.keelraft.groups.host.VirtualCluster.TIMEOUT;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.keelraft.groups.Numbers;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** The clients of {@link RandomMoves}. Each adds the next number to its group, and reads at any process. */
+final class RandomClients {
+    private static final int MAX_OUTAGE = 20 * TIMEOUT;
+
+    private final VirtualCluster cluster;
+    private final Truth truth;
+    private final long[] acknowledged = new long[GROUPS];
+
+    RandomClients(VirtualCluster cluster, Truth truth) {
+        this.cluster = cluster;
+        this.truth = truth;
+    }
+
+    void load() {
+        for (int group = 0; group < GROUPS; group++) {
+            // Some groups are idle for seconds, so that faults also meet quiescent ones.
+            if ((cluster.now / (4 * TIMEOUT) + group) % 3 != 0) {
+                write(cluster.any(), group);
+                read(cluster.any(), group);
+            }
+        }
+    }
+
+    private void write(VirtualCluster.Member process, int group) {
+        long number = acknowledged[group];
+        process.host.write(
+                group, Numbers.add(number, "x".repeat(200 * group)), truth.expect(process, "a write", outcome -> {
+                    if (outcome.kind() == Outcome.Kind.OK) {
+                        acknowledged[group] = Math.max(acknowledged[group], number + 1);
+                    }
+                }));
+    }
+
+    private void read(VirtualCluster.Member process, int group) {
+        long number = acknowledged[group];
+        process.host.read(
+                group,
+                new byte[0],
+                truth.expect(
+                        process,
+                        "a read",
+                        outcome -> truth.check(
+                                outcome.kind() != Outcome.Kind.OK || count(outcome.content()) >= number,
+                                "a stale read")));
+    }
+
+    /** Writes only where a leader is, so that no request helps a group to elect. */
+    void checkProgress() {
+        long[] before = acknowledged.clone();
+        List<Integer> waiting = IntStream.range(0, GROUPS).boxed().collect(Collectors.toCollection(ArrayList::new));
+        for (long end = cluster.now + MAX_OUTAGE; !waiting.isEmpty(); cluster.pass(3 * TICK)) {
+            waiting.removeIf(group -> acknowledged[group] > before[group]
+                    || !truth.hasMajority(group, member -> !cluster.member(Ids.process(member.member)).isFull));
+            truth.check(waiting.isEmpty() || cluster.now < end, "a majority takes no write, in the groups " + waiting);
+            for (int group : waiting) {
+                cluster.running()
+                        .filter(process -> process.host.leads(group))
+                        .forEach(process -> write(process, group));
+            }
+        }
+    }
+
+    void checkStates() {
+        for (int group = 0; group < GROUPS; group++) {
+            for (Group member : truth.running(group).toList()) {
+                String answer = cluster.insist(
+                        reply -> cluster.host(Ids.process(member.member)).read(member.id, new byte[0], reply));
+                truth.check(
+                        answer.matches(
+                                "ok all below (" + acknowledged[group] + "|" + (acknowledged[group] + 1) + "),.*"),
+                        "group " + group + " has " + acknowledged[group] + " writes, but answers " + answer);
+            }
+        }
+    }
+
+    private static long count(byte[] answer) {
+        String text = new String(answer, UTF_8);
+        return Long.parseLong(text.substring("all below ".length(), text.indexOf(',')));
+    }
+}

@@ -1,0 +1,149 @@
+package dev.keelraft.groups.host;
+
+import static dev.keelraft.groups.host.RandomMoves.GROUPS;
+import static dev.keelraft.groups.host.VirtualCluster.TIMEOUT;
+
+import dev.keelraft.testkit.Dice;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BiPredicate;
+import java.util.stream.IntStream;
+
+/** The faults of {@link RandomMoves}. They may stop any group, but destroy no majority. */
+final class RandomFaults {
+    /** The processes that have lost their disks, and those that never return. An operator must replace them. */
+    final Set<Long> wiped = new TreeSet<>();
+
+    final Set<Long> dead = new TreeSet<>();
+
+    /** The groups that were ever to have fewer than three voters. */
+    final Set<Long> fragile = new HashSet<>();
+
+    private final VirtualCluster cluster;
+    private final Truth truth;
+    private final Dice dice;
+    private final Set<Integer> stopped = new TreeSet<>();
+
+    RandomFaults(VirtualCluster cluster, Truth truth) {
+        this.cluster = cluster;
+        this.truth = truth;
+        dice = cluster.dice;
+    }
+
+    void draw() {
+        VirtualCluster.Member process = cluster.any();
+        long id = process.id;
+        long other = cluster.any().id;
+        switch (dice.nextInt(15)) {
+            case 0, 1 -> {
+                if (mayStop(process)) {
+                    truth.note("process " + id + " loses power");
+                    stopped.add((int) id);
+                    cluster.losePower((int) id);
+                }
+            }
+            case 2 -> isolate(id);
+            case 3 -> cut("the way from " + id + " to " + other, (from, to) -> from == id && to == other);
+            case 4 ->
+                cut(
+                        "all links of " + id + " but that to " + other,
+                        (from, to) -> (from == id || to == id) && from != other && to != other);
+            case 5 -> cluster.jitterMillis = dice.nextInt(300);
+            case 6 -> {
+                process.pausedUntil = cluster.now + dice.nextInt(3 * TIMEOUT);
+                truth.note("process " + id + " pauses until " + process.pausedUntil);
+            }
+            case 7 -> lose(process);
+            case 8 ->
+                cluster.running()
+                        .filter(target -> IntStream.range(0, GROUPS)
+                                .anyMatch(
+                                        group -> Truth.has(truth.members(group).learners(), target.id)))
+                        .findFirst()
+                        .ifPresent(this::lose);
+            case 9 -> {
+                truth.note("the disk of " + id + " is full");
+                process.fill(true);
+            }
+            case 10 -> cluster.members.forEach(each -> each.streamMillis = dice.between(1, 3 * TIMEOUT));
+            default -> end();
+        }
+    }
+
+    void isolate(long id) {
+        cut("all links of " + id, (from, to) -> from == id || to == id);
+    }
+
+    private void cut(String what, BiPredicate<Long, Long> links) {
+        truth.note("cut " + what);
+        cluster.isCut = cluster.isCut.or(links);
+    }
+
+    boolean mayStop(VirtualCluster.Member process) {
+        return process.runs() && cluster.running().count() > 3;
+    }
+
+    void stop(long id) {
+        stopped.add((int) id);
+        cluster.kill((int) id);
+    }
+
+    /** Spares the first founder, which tells a wiped founder that its directory is not the first. */
+    private void lose(VirtualCluster.Member process) {
+        if (process.id == 1
+                || !mayStop(process)
+                || !IntStream.range(0, GROUPS).allMatch(group -> canLose(group, process))) {
+            return;
+        }
+        if (dice.nextBoolean()) {
+            truth.note("process " + process.id + " loses its disk");
+            wiped.add(process.id);
+            cluster.wipe((int) process.id);
+        } else {
+            dead.add(process.id);
+            destroy(process.id);
+        }
+    }
+
+    private boolean canLose(long group, VirtualCluster.Member process) {
+        // A member that lags may still need a voter that has left.
+        List<Long> named = cluster.members.stream()
+                .filter(each -> each.runs() || stopped.contains((int) each.id))
+                .map(each -> each.host.groups.get(group))
+                .filter(Objects::nonNull)
+                .flatMap(member -> member.members.all().boxed())
+                .toList();
+        return !Truth.has(named, process.id)
+                || (!fragile.contains(group) && named.stream().allMatch(this::exists));
+    }
+
+    private boolean exists(long member) {
+        VirtualCluster.Member process = cluster.member(Ids.process(member));
+        return (process.runs() || stopped.contains((int) process.id)) && process.host.store == Ids.store(member);
+    }
+
+    /** Ends a process permanently, and starts another one. */
+    void destroy(long id) {
+        truth.note("process " + id + " is destroyed");
+        if (!stopped.remove((int) id)) {
+            cluster.losePower((int) id);
+        }
+        if (wiped.remove(id)) {
+            dead.add(id);
+        }
+        cluster.add();
+    }
+
+    /** Ends the faults that can end. */
+    void end() {
+        truth.note("the faults end");
+        cluster.isCut = (from, to) -> false;
+        cluster.jitterMillis = 0;
+        cluster.members.forEach(process -> process.fill(false));
+        stopped.forEach(cluster::start);
+        stopped.clear();
+    }
+}

@@ -1,0 +1,259 @@
+package dev.keelraft.groups.host;
+
+import static dev.keelraft.groups.host.RandomMoves.GROUPS;
+import static dev.keelraft.groups.host.VirtualCluster.TICK;
+import static dev.keelraft.groups.host.VirtualCluster.TIMEOUT;
+
+import dev.keelraft.model.ConfState;
+import dev.keelraft.testkit.Dice;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Queue;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+
+/** The operators of {@link RandomMoves}. They contradict each other, repeat some requests, and believe each answer. */
+final class RandomOperators {
+    /** A request of this time lets one voter of a group leave a process. */
+    private record Permit(long group, long process, long time) {}
+
+    private final VirtualCluster cluster;
+    private final Truth truth;
+    private final RandomFaults faults;
+    private final Dice dice;
+    private final int minVoters;
+    private final List<Permit> permits = new ArrayList<>();
+
+    /** When each process was last named as a target. */
+    private final Map<Long, Long> wanted = new HashMap<>();
+
+    private final Set<Long> emptied = new HashSet<>();
+    private final Set<Long> destroyed = new HashSet<>();
+    private final Queue<Runnable> reactions = new ArrayDeque<>();
+    private Runnable turnBack = () -> {};
+
+    RandomOperators(VirtualCluster cluster, Truth truth, RandomFaults faults) {
+        this.cluster = cluster;
+        this.truth = truth;
+        this.faults = faults;
+        dice = cluster.dice;
+        minVoters = dice.nextBoolean() ? 1 : 3;
+        truth.listener = this::checkChange;
+    }
+
+    void createGroups() {
+        for (int group = 0; group < GROUPS; group++) {
+            cluster.create(group, drawVoters(group));
+        }
+        cluster.pass(3 * TIMEOUT);
+    }
+
+    private List<Long> drawVoters(long group) {
+        List<Long> processes =
+                cluster.running().map(process -> process.id).collect(Collectors.toCollection(ArrayList::new));
+        for (int count = dice.between(minVoters, 5); processes.size() > count; ) {
+            processes.remove(dice.nextInt(processes.size()));
+        }
+        if (processes.size() < 3) {
+            faults.fragile.add(group);
+        }
+        return processes;
+    }
+
+    void draw() {
+        int group = dice.nextInt(GROUPS);
+        long from = dice.between(1, cluster.members.size());
+        long to = dice.nextInt(5) == 0 ? from : cluster.any().id;
+        switch (dice.nextInt(12)) {
+            case 0 -> order(from, OptionalLong.of(to));
+            case 1 -> order(from, OptionalLong.empty());
+            case 2, 3 -> turnBack.run();
+            case 4 -> faults.wiped.forEach(process -> order(process, OptionalLong.of(process)));
+            case 5 -> faults.dead.forEach(process -> order(process, OptionalLong.empty()));
+            case 6, 7 -> setVoters(group, drawVoters(group));
+            default -> move(group, from, to);
+        }
+    }
+
+    void act() {
+        for (int count = reactions.size(); count > 0; count--) {
+            reactions.remove().run();
+        }
+    }
+
+    private void move(long group, long from, long to) {
+        for (VirtualCluster.Member leader : leadersOf(group)) {
+            permits.add(new Permit(group, from, cluster.now));
+            want(to);
+            leader.host.move(group, from, to, noted(leader, "move " + group + " " + from + " " + to, outcome -> {}));
+            turnBack = () -> order(to, OptionalLong.empty());
+        }
+    }
+
+    private void setVoters(long group, List<Long> processes) {
+        for (VirtualCluster.Member leader : leadersOf(group)) {
+            cluster.members.forEach(process -> permits.add(new Permit(group, process.id, cluster.now)));
+            processes.forEach(this::want);
+            leader.host.voters(group, processes, noted(leader, "voters " + group + " " + processes, outcome -> {}));
+        }
+    }
+
+    private List<VirtualCluster.Member> leadersOf(long group) {
+        return cluster.running().filter(process -> process.host.leads(group)).toList();
+    }
+
+    private void want(long process) {
+        wanted.put(process, cluster.now);
+        emptied.remove(process);
+    }
+
+    private void order(long from, OptionalLong to) {
+        order(cluster.any(), from, to, outcome -> {
+            if (outcome.kind() == Outcome.Kind.UNKNOWN && dice.nextBoolean()) {
+                reactions.add(() -> order(from, to));
+            } else if (outcome.kind() == Outcome.Kind.OK && from != 1 && dice.nextBoolean()) {
+                reactions.add(() -> destroyIfEmptied(from));
+            }
+        });
+        to.ifPresent(target -> turnBack = () -> order(target, OptionalLong.of(from)));
+    }
+
+    private void order(VirtualCluster.Member asked, long from, OptionalLong to, Consumer<Outcome> then) {
+        long posted = cluster.now;
+        LongStream.range(0, GROUPS).forEach(group -> permits.add(new Permit(group, from, posted)));
+        to.ifPresent(this::want);
+        String request = to.isPresent() ? "replace " + from + " " + to.getAsLong() : "empty " + from;
+        asked.host.replace(from, to.orElse(0), noted(asked, request, outcome -> {
+            if (outcome.kind() == Outcome.Kind.OK && wanted.getOrDefault(from, 0L) < posted) {
+                permits.removeIf(permit -> permit.process() == from
+                        && permit.time() <= posted
+                        && !Truth.has(truth.members(permit.group()).voters(), from));
+                if (outcome.toString().equals("ok moved")) {
+                    checkEmptied(asked, from);
+                }
+            }
+            then.accept(outcome);
+        }));
+    }
+
+    private Consumer<Outcome> noted(VirtualCluster.Member asked, String request, Consumer<Outcome> reply) {
+        truth.note(request + " at " + asked.id);
+        return truth.expect(asked, request, outcome -> {
+            truth.note(request + ": " + outcome);
+            reply.accept(outcome);
+        });
+    }
+
+    private void checkEmptied(VirtualCluster.Member asked, long process) {
+        for (int group = 0; group < GROUPS; group++) {
+            ConfState members = truth.members(group);
+            truth.check(
+                    !Truth.has(members.voters(), process) && !Truth.has(members.votersOutgoing(), process),
+                    "an emptied process has a voter: " + process + ", in group " + group);
+            // A leader that nobody reaches removes its learner when it returns.
+            boolean isHeard = members.voters().stream().allMatch(asked.host.detector::answers);
+            truth.check(
+                    !isHeard || !Truth.has(members.learners(), process),
+                    "an emptied process has a learner: " + process + ", in group " + group);
+        }
+        emptied.add(process);
+    }
+
+    private void destroyIfEmptied(long process) {
+        if (emptied.contains(process) && !faults.dead.contains(process) && destroyed.add(process)) {
+            faults.destroy(process);
+        }
+    }
+
+    private void checkChange(long group, ConfState before, ConfState after) {
+        for (long voter : after.voters()) {
+            truth.check(
+                    !emptied.contains((long) Ids.process(voter)), "an emptied process gets a voter, in group " + group);
+        }
+        for (long voter : before.voters()) {
+            if (!after.voters().contains(voter)) {
+                Optional<Permit> used = permits.stream()
+                        .filter(permit -> permit.group() == group && permit.process() == Ids.process(voter))
+                        .findFirst();
+                truth.check(
+                        used.filter(permits::remove).isPresent(),
+                        "a voter moves without an open request, in group " + group);
+            }
+        }
+    }
+
+    /** Cuts a process off after it has heard a request. That request ends, and is undone, before the process returns. */
+    void emptyAndFillAgain() {
+        VirtualCluster.Member asked = cluster.any();
+        long from = cluster.any().id;
+        long to = cluster.any().id;
+        order(asked, from, OptionalLong.of(to), outcome -> {});
+        cluster.pass(dice.nextInt(3 * TICK));
+        faults.isolate(cluster.any().id);
+        insist(() -> asked, from, OptionalLong.of(to), 3);
+        insist(() -> asked, to, OptionalLong.of(from), 3);
+        faults.end();
+    }
+
+    /** Stops one process after the other, and does not wait for an exit before it asks the next. */
+    void stopWhatIsSafe() {
+        List<Long> stopping = new ArrayList<>();
+        for (int count = dice.nextInt(3); count > 0; count--) {
+            VirtualCluster.Member process = cluster.any();
+            if (faults.mayStop(process) && !stopping.contains(process.id) && process.isSafeToStop()) {
+                List<Integer> before = servingWithout(stopping);
+                stopping.add(process.id);
+                truth.note("process " + process.id + " is safe to stop");
+                truth.check(servingWithout(stopping).containsAll(before), "a safe stop costs a majority");
+                process.host.handOver(() -> {});
+                cluster.pass(5 + cluster.jitterMillis);
+            }
+        }
+        stopping.forEach(faults::stop);
+    }
+
+    private List<Integer> servingWithout(List<Long> processes) {
+        return IntStream.range(0, GROUPS)
+                .filter(group ->
+                        truth.hasMajority(group, member -> !processes.contains((long) Ids.process(member.member))))
+                .boxed()
+                .toList();
+    }
+
+    /** Does what the manual says for each dead process and each lost disk. */
+    void replaceWhatIsLost() {
+        cluster.pass(3 * TIMEOUT);
+        // A request may have named a process that was destroyed just before.
+        destroyed.stream().filter(process -> !emptied.contains(process)).forEach(faults.dead::add);
+        faults.wiped.forEach(process -> repair(process, process));
+        faults.dead.forEach(process -> repair(process, cluster.add().id));
+    }
+
+    private void repair(long from, long to) {
+        String answer = insist(cluster::any, from, OptionalLong.of(to), 10);
+        for (int i = 0; i < 2 && !answer.startsWith("ok"); i++) {
+            cluster.add(); // The target has a group already, and all other processes may be retired.
+            answer = insist(cluster::any, from, OptionalLong.of(to), 10);
+        }
+        truth.check(answer.startsWith("ok moved"), "a repair does not end: " + answer);
+    }
+
+    private String insist(Supplier<VirtualCluster.Member> asked, long from, OptionalLong to, int attempts) {
+        String answer = "";
+        for (int i = 0; i < attempts && !answer.startsWith("ok"); i++) {
+            cluster.pass(TICK);
+            answer = cluster.ask(reply -> order(asked.get(), from, to, reply));
+        }
+        return answer;
+    }
+}

@@ -1,0 +1,116 @@
+package dev.keelraft.groups.host;
+
+import static dev.keelraft.groups.host.VirtualCluster.BUDGET;
+import static dev.keelraft.groups.host.VirtualCluster.COMMAND;
+import static dev.keelraft.groups.host.VirtualCluster.TICK;
+import static dev.keelraft.groups.host.VirtualCluster.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A process is safe to stop exactly when its groups can spare it. */
+class RedundancyTest {
+    private static List<Long> safeToStop(VirtualCluster cluster) {
+        return cluster.running()
+                .filter(VirtualCluster.Member::isSafeToStop)
+                .map(member -> member.id)
+                .toList();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void a_process_that_is_stopping_does_not_count(int stopping) {
+        VirtualCluster cluster = new VirtualCluster(1);
+        cluster.host(stopping).handOver(() -> {});
+        cluster.pass(2);
+
+        assertThat(cluster.until(5 * TIMEOUT, cluster.member(2)::isSafeToStop)).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void a_new_leader_takes_no_member_for_caught_up(int restarted) {
+        VirtualCluster cluster = new VirtualCluster(8, new Limits(BUDGET, 100, 5));
+        cluster.kill(3);
+        for (int i = 0; i < 12; i++) {
+            cluster.writeAll(0);
+            cluster.pass(TICK);
+        }
+        for (int id = 1; id <= restarted; id++) {
+            cluster.kill(id);
+            cluster.start(id);
+        }
+        cluster.start(3);
+        cluster.member(3).streamMillis = 5000;
+
+        assertThat(cluster.until(60 * TIMEOUT, cluster.member(1)::isSafeToStop)).isTrue();
+        assertThat(cluster.host(3).groups.all()).allMatch(group -> group.storage.lastIndex() > 15);
+    }
+
+    @Test
+    void five_voters_can_spare_two_and_the_status_names_their_group() {
+        VirtualCluster cluster = new VirtualCluster(1);
+        cluster.add();
+        cluster.add();
+        cluster.setVoters(0, List.of(1L, 2L, 3L, 4L, 5L));
+        assertThat(cluster.host(1).status()).contains(" lackVoter=[] ");
+        cluster.kill(5);
+        cluster.pass(3 * TIMEOUT);
+        assertThat(safeToStop(cluster)).containsExactly(1L, 2L, 3L, 4L);
+        assertThat(cluster.host(1).status()).contains(" lackVoter=[0] ");
+
+        cluster.kill(4);
+        cluster.pass(3);
+
+        assertThat(safeToStop(cluster)).isEmpty();
+    }
+
+    @Test
+    void the_process_between_two_that_cannot_talk_is_needed() {
+        VirtualCluster cluster = new VirtualCluster(1);
+        cluster.isCut = (from, to) -> from == 2 && to == 3;
+        cluster.pass(2 * TIMEOUT);
+
+        assertThat(cluster.member(1).isSafeToStop()).isFalse();
+    }
+
+    @Test
+    void a_process_that_is_to_get_the_only_voter_is_needed() {
+        VirtualCluster cluster = GoalTest.withSlowSnapshots(1, 4, 1);
+        cluster.member(4).diskMillis = 400;
+        cluster.host(1).voters(0, List.of(4L), outcome -> {});
+        assertThat(cluster.until(TIMEOUT, () -> cluster.host(4).groups.get(0) != null))
+                .isTrue();
+
+        assertThat(cluster.until(15 * TIMEOUT, cluster.member(4)::isSafeToStop)).isFalse();
+        assertThat(cluster.voters(0)).containsExactly(4);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void a_new_member_that_clients_ask_while_it_replays_lost_voters_settles(boolean writes) {
+        VirtualCluster cluster = new VirtualCluster(10);
+        IntStream.range(0, 3).forEach(i -> cluster.add());
+        for (int old : List.of(1, 2)) {
+            cluster.insist(reply -> cluster.host(3).replace(old, old + 3, reply));
+            cluster.kill(old);
+        }
+        cluster.member(6).diskMillis = 100;
+        cluster.host(4).replace(3, 6, outcome -> {});
+        for (int i = 0; i < 1500; i++, cluster.pass(2)) {
+            if (writes) {
+                cluster.host(6).write(i % 10, COMMAND, outcome -> {});
+            } else {
+                cluster.host(6).read(i % 10, COMMAND, outcome -> {});
+            }
+        }
+        cluster.pass(20 * TIMEOUT);
+
+        assertThat(safeToStop(cluster)).containsExactly(3L, 4L, 5L, 6L);
+        assertThat(cluster.host(6).status()).contains(" unsettled=0 ");
+    }
+}
