@@ -1,0 +1,71 @@
+package dev.keelraft.multiraft;
+
+import java.io.Closeable;
+import java.io.InputStream;
+import java.util.Collection;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * The states of all groups of one process, on disk. They survive a restart, and get each command once.
+ *
+ * <p>The host gives each state a <i>name</i> that never returns. Use it as the prefix of that state's keys, and not the
+ * group: a group has two states while it receives a snapshot. The host deletes each state that it no longer needs, also
+ * after a crash. It refuses a database of another directory, and one that has lost flushed commands.
+ *
+ * <p>All methods may block, and must be thread-safe. The calls of one {@link State} never overlap, but may come from
+ * different threads. Open the database before the host, and close it after the host.
+ *
+ * @since 0.10.0
+ */
+public interface Database extends Closeable {
+    /** Returns the name of each state that has any data, also if a crash has interrupted its loading or its deletion. */
+    Collection<UUID> names() throws Exception;
+
+    /** Returns the stored state with this name, or an empty one. The host calls this once for a name in each start. */
+    State open(long group, UUID name) throws Exception;
+
+    /** Deletes all data of a name, if it has any. No call or capture of its state is open. This need not be atomic or durable. */
+    void delete(UUID name) throws Exception;
+
+    /**
+     * Makes all calls of {@link State#apply} and {@link State#load} durable that have returned, or throws. The log then
+     * drops their commands. Many groups share one flush, and no other method needs to sync.
+     */
+    void flush() throws Exception;
+
+    /**
+     * A committed command.
+     *
+     * @param index its position in the group's log, which is equal on all members. Indexes grow, with gaps
+     * @param bytes what was written; do not change them
+     */
+    record Command(long index, byte[] bytes) {}
+
+    /** The state of one member. */
+    interface State {
+        /** Returns the stored index of the last {@link #apply} or {@link #load}, or 0 for an empty state. */
+        long lastIndex() throws Exception;
+
+        /**
+         * Executes at least one command, and returns a result for each. <b>Store the changes and the index of the last
+         * command in one atomic write.</b> A crash may undo the newest calls since the last flush, each as a whole.
+         *
+         * <p>Members get the same commands in different batches, so a command must see the changes of those before it.
+         * Return an error for an invalid command: an exception stops the member, and so on each process.
+         */
+        List<byte[]> apply(List<Command> commands) throws Exception;
+
+        /** Answers a query, and changes nothing. An exception refuses only that read. */
+        byte[] query(byte[] query) throws Exception;
+
+        /** Pins the present data, for another member that needs a copy. */
+        StateMachine.Capture capture() throws Exception;
+
+        /** Fills this empty state from a capture, and stores the index. This need not be atomic. */
+        void load(InputStream capture, long index) throws Exception;
+
+        /** Estimates the bytes of a capture. The log keeps about as many for an absent member, which then needs no copy. */
+        long bytes() throws Exception;
+    }
+}
