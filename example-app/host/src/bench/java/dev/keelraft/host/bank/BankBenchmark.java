@@ -1,13 +1,10 @@
 package dev.keelraft.host.bank;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.bank.BankMember.Store;
 import dev.keelraft.host.internal.disk.StoreDirectories;
-import dev.keelraft.host.tcp.RaftClient;
-import dev.keelraft.host.tcp.TcpOptions;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,13 +14,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.SplittableRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Measures the bank in three processes: {@code large STORE MEGABYTES OWNER_BYTES}, {@code clients TURNS}, or
- * {@code speed ACCOUNTS TURNS [JARS]}. The jars are those of an earlier release, for one more bank on SQLite.
+/**
+ * Measures the bank in three processes: {@code large STORE MEGABYTES OWNER_BYTES}, or {@code speed ACCOUNTS TURNS [JARS]}.
+ * The jars are those of an earlier release, for one more bank on SQLite.
  */
 public final class BankBenchmark {
     private static final List<String> OPTIONS = List.of(
@@ -43,8 +39,6 @@ public final class BankBenchmark {
                     Store.valueOf(arguments[1]),
                     Long.parseLong(arguments[2]) * 1_000_000,
                     Integer.parseInt(arguments[3]));
-        } else if (arguments[0].equals("clients")) {
-            clients(directory, Integer.parseInt(arguments[1]));
         } else {
             speed(
                     directory,
@@ -146,46 +140,6 @@ public final class BankBenchmark {
                 + quartiles("%.2f", IntStream.range(0, turns).mapToObj(turn -> own.get(turn) / onHeap.get(turn)))));
     }
 
-    /** Compares clients in this process with a caller in the leader's, in turns. */
-    private static void clients(Path directory, int turns) throws IOException {
-        int accounts = 10_000;
-        try (BankProcesses bank =
-                new BankProcesses(directory, BankLoad.class, OPTIONS, Store.HEAP, LOG_BYTES).startThree()) {
-            bank.ask(bank.leader(), "fill " + accounts + " 4");
-            for (int[] row : new int[][] {{1, 1024}, {1, 1}, {100, 1024}, {1000, 1024}}) {
-                List<String> address = List.of(bank.clientAddressOf(bank.leader()));
-                List<RaftClient> clients = IntStream.range(0, row[0])
-                        .mapToObj(any -> RaftClient.connect(bank.cluster(), address, TcpOptions.defaults()))
-                        .toList();
-                List<Double> local = new ArrayList<>();
-                List<Double> remote = new ArrayList<>();
-                SplittableRandom random = new SplittableRandom(1);
-                // The first turns warm the JVMs up.
-                for (int turn = -4; turn < turns; turn++) {
-                    double there = rateIn(bank.ask(bank.leader(), "transfers " + accounts + " " + row[1] + " 1"));
-                    double here = rateIn(BankLoad.run(
-                            row[1],
-                            TimeUnit.SECONDS.toNanos(1),
-                            sent -> true,
-                            sent -> clients.get((int) (sent % row[0]))
-                                    .group(BankMember.GROUP)
-                                    .propose(BankLoad.transfer(random, accounts).getBytes(UTF_8))));
-                    if (turn >= 0) {
-                        local.add(there);
-                        remote.add(here);
-                    }
-                }
-                System.out.println(row[0] + " connections, " + row[1] + " in flight: "
-                        + quartiles("%.0f", remote.stream())
-                        + " transfers/s; in the leader's process " + quartiles("%.0f", local.stream()) + "; ratio "
-                        + quartiles(
-                                "%.2f",
-                                IntStream.range(0, turns).mapToObj(turn -> remote.get(turn) / local.get(turn))));
-                clients.parallelStream().forEach(RaftClient::close);
-            }
-        }
-    }
-
     private static double rateIn(String load) {
         String[] words = load.split(" ", -1);
         if (!words[2].equals("0")) {
@@ -194,7 +148,7 @@ public final class BankBenchmark {
         return Double.parseDouble(words[0]);
     }
 
-    static String quartiles(String format, Stream<Double> values) {
+    private static String quartiles(String format, Stream<Double> values) {
         List<Double> sorted = values.sorted().toList();
         int count = sorted.size();
         return String.format(

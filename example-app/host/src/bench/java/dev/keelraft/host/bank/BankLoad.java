@@ -102,12 +102,13 @@ public final class BankLoad {
     }
 
     /** Returns a transfer between two of so many accounts. */
-    static String transfer(SplittableRandom random, int accounts) {
+    private static String transfer(SplittableRandom random, int accounts) {
         return "transfer " + account(random.nextInt(accounts)) + " " + account(random.nextInt(accounts)) + " 1";
     }
 
     /** Returns the commands a second, the longest time between two answers in milliseconds, and how many commands have failed. */
-    static String run(int inFlight, long nanos, LongPredicate goesOn, LongFunction<CompletableFuture<?>> proposal) {
+    private static String run(
+            int inFlight, long nanos, LongPredicate goesOn, LongFunction<CompletableFuture<?>> proposal) {
         Semaphore room = new Semaphore(inFlight);
         long begin = System.nanoTime();
         AtomicLong lastAnswer = new AtomicLong(begin);
