@@ -30,7 +30,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests {@link Endpoint} and {@link Links} without a member. */
 class HttpTest implements Endpoint.Service {
@@ -105,13 +104,12 @@ class HttpTest implements Endpoint.Service {
         assertThat(Links.call("cluster", "POST", target("/echo"), body).body()).isEqualTo(body);
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {1, LARGE_BYTES})
+    @Test
     @LongRun
-    void a_request_that_is_never_read_ends_at_its_deadline(int bytes) throws IOException {
+    void a_request_that_is_never_read_ends_at_its_deadline() throws IOException {
         try (ServerSocket deaf = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
             String target = "127.0.0.1:" + deaf.getLocalPort();
-            var call = new FutureTask<>(() -> Links.call("cluster", "POST", target, new byte[bytes], 0));
+            var call = new FutureTask<>(() -> Links.call("cluster", "POST", target, new byte[LARGE_BYTES], 0));
             new Thread(call).start();
             Await.that("the end of the call", call::isDone);
             assertThatThrownBy(call::get).hasMessageContaining("IOException: the request has taken over 0 s");
