@@ -15,6 +15,7 @@ import dev.keelraft.wal.Driver;
 import dev.keelraft.wal.Forger;
 import dev.keelraft.wal.MemoryFiles;
 import dev.keelraft.wal.SnapshotFile;
+import dev.keelraft.wal.UnreadableEntries;
 import dev.keelraft.wal.WalCorrupt;
 import dev.keelraft.wal.WalOptions;
 import dev.keelraft.wal.WalStorage;
@@ -309,5 +310,37 @@ class CopiedEntriesTest {
             new Forger(forged.files()).append(payload.array(), 1, Frame.COPIES, 1, 0);
             assertThatThrownBy(forged::open).isInstanceOf(WalCorrupt.class).hasMessageContaining("invalid frame");
         }
+    }
+
+    @Example
+    void a_damaged_last_segment_is_deleted_when_only_the_unreadable_entry_is_released() {
+        healAfterFailedRead(0);
+    }
+
+    @Example
+    void a_damaged_segment_is_deleted_although_its_copies_do_not_pay() {
+        healAfterFailedRead(3);
+    }
+
+    private void healAfterFailedRead(int fullSegments) {
+        createWithTail(1, 500);
+        host.hardState(1, 0, 1);
+        host.group(IDLE + 1);
+        host.commit(10);
+        fill(fullSegments);
+        host.sync();
+        restart();
+        Path damaged = Layout.in(Driver.DATA).segment(1);
+        files.flip(damaged, 8L * (SegmentHeader.BYTES + 500));
+        assertThatThrownBy(() -> host.wal().storage(IDLE).entries(1, 2, 0)).isInstanceOf(WalCorrupt.class);
+        host.sync();
+        assertThat(host.wal().unreadableEntries()).containsExactly(new UnreadableEntries(damaged, IDLE, 1, 1));
+
+        host.group(IDLE);
+        host.compact();
+        assertThat(host.wal().unreadableEntries()).isEmpty();
+        assertThat(host.segments()).doesNotContain(1L);
+        restart();
+        assertThat(host.wal().storage(IDLE + 1).entries(1, 2, 0)).hasSize(1);
     }
 }

@@ -1,0 +1,14 @@
+package dev.keelraft.wal;
+
+import java.nio.file.Path;
+
+/**
+ * Consecutive entries that a running log could not read: see {@link Wal#unreadableEntries}.
+ *
+ * @param file the damaged segment
+ * @param group the group of the entries
+ * @param firstIndex the first entry
+ * @param lastIndex the last entry
+ * @since 0.10.0
+ */
+public record UnreadableEntries(Path file, long group, long firstIndex, long lastIndex) {}
