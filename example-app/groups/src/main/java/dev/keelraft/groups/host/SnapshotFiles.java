@@ -70,6 +70,23 @@ final class SnapshotFiles {
         waiting.add(new Job(use, content, then));
     }
 
+    /** Reads a stored file, and tells {@code then} what is wrong with it. The caller bounds the jobs. */
+    void verify(SnapshotInUse use, Consumer<Optional<String>> then) {
+        onStates.execute(() -> {
+            Optional<String> problem = problemOf(use);
+            onLoop.execute(() -> then.accept(problem));
+        });
+    }
+
+    private static Optional<String> problemOf(SnapshotInUse use) {
+        try {
+            SnapshotFile found = SnapshotFile.of(use.path());
+            return found.equals(use.file()) ? Optional.empty() : Optional.of("is " + found + ", not " + use.file());
+        } catch (IOException e) {
+            return Optional.of("cannot be read: " + e);
+        }
+    }
+
     /** Ends the use of a file, when the log has it or does not need it. */
     void close(SnapshotInUse use) {
         use.close();

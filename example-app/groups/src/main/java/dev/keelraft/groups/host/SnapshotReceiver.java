@@ -65,7 +65,8 @@ final class SnapshotReceiver {
         private SnapshotFile stage(Path path) throws IOException {
             SnapshotFile file = SnapshotFile.of(path);
             if (file.bytes() != offer.bytes() || file.crc32c() != offer.checksum()) {
-                throw new IOException("the snapshot of group " + group.id + " was damaged on its way");
+                throw new IOException(
+                        "the snapshot of group " + group.id + " was damaged on its way, or at its sender");
             }
             try {
                 state = SnapshotFiles.stage(group.machine, path);
