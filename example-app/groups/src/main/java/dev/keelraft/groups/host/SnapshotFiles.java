@@ -39,8 +39,9 @@ final class SnapshotFiles {
     private boolean isWriting;
     private boolean hasGarbage = true;
 
-    /** Only the thread of the files uses this. */
+    /* Only the thread of the files uses these. */
     private boolean hasWarned;
+    private boolean hasWarnedOfGarbage;
 
     SnapshotFiles(Wal wal, Executor onStates, Executor onLoop, Events events) {
         this.wal = wal;
@@ -120,14 +121,27 @@ final class SnapshotFiles {
                 warn(e);
             }
         }
+        deleteGarbage();
         try {
-            wal.deleteUnusedSnapshots();
             List<PreparedSnapshot> prepared = files.isEmpty() ? List.of() : wal.prepareAll(files);
             hasWarned &= prepared.isEmpty();
             return prepared;
         } catch (IOException | WalAppendRefused e) {
             warn(e);
             return List.of();
+        }
+    }
+
+    private void deleteGarbage() {
+        try {
+            wal.deleteUnusedSnapshots();
+            hasWarnedOfGarbage = false;
+        } catch (IOException e) {
+            if (!hasWarnedOfGarbage) {
+                hasWarnedOfGarbage = true;
+                events.warn("cannot delete an unused file in the snapshot directory: " + e
+                        + ". It only takes space: move it away");
+            }
         }
     }
 

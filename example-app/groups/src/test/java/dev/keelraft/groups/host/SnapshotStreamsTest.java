@@ -23,6 +23,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests {@link SnapshotSender} and {@link SnapshotReceiver}. */
 class SnapshotStreamsTest {
@@ -34,14 +35,14 @@ class SnapshotStreamsTest {
                 new VirtualCluster(groups, new Limits(BUDGET, 100, 10), () -> new Ballast(bytes, counts), 1);
         cluster.kill(3);
         for (int i = 0; i < 8; i++) {
-            cluster.writeAll(0);
+            cluster.writeAll(bytes / 4); // The entries cost more than the state.
         }
         cluster.pass(5 * TIMEOUT);
         return cluster;
     }
 
     @ParameterizedTest
-    @CsvSource({"3, 16777216", "60, 1000"})
+    @CsvSource({"3, 262144", "60, 1000"})
     void each_state_is_sent_once_and_only_a_few_at_a_time(int groups, int bytes) {
         VirtualCluster cluster = behind(groups, bytes);
         cluster.start(3);
@@ -111,6 +112,41 @@ class SnapshotStreamsTest {
         assertThat(counts.discards).isEqualTo(expected == Offer.Result.ARRIVED ? 1 : 0);
         assertThat(cluster.hasAll(3)).isTrue();
         assertThat(intake.path()).doesNotExist();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {10, 20})
+    void a_second_move_gets_its_snapshot_while_the_stream_of_the_first_still_runs(int timeouts) {
+        VirtualCluster cluster = behind(1, 1000);
+        cluster.start(3);
+        cluster.add().streamMillis = (long) timeouts * TIMEOUT;
+        assertThat(cluster.ask(reply -> cluster.leaderOf(0).host.move(0, 3, 4, reply)))
+                .contains("still moving");
+        assertThat(cluster.move(0, 3, 3)).startsWith("ok");
+        assertThat(cluster.member(4).streamsIn).isOne();
+        long start = cluster.now;
+
+        assertThat(cluster.move(0, 3, 4)).isEqualTo("ok moved");
+        assertThat(cluster.now - start).isLessThan((timeouts + 3L) * TIMEOUT);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void a_folder_among_the_files_stops_neither_own_snapshots_nor_received_ones(int id) throws IOException {
+        VirtualCluster cluster = behind(2, 1000);
+        cluster.start(3);
+        Path folder =
+                Files.createDirectory(cluster.member(id).wal.snapshotDirectory().resolve("old"));
+        Path copy = Files.write(folder.resolve("copy"), new byte[1]);
+        long before = cluster.group(id, 0).snapshotIndex;
+        for (int i = 0; i < 30; i++) {
+            cluster.writeAll(100);
+            cluster.pass(TICK);
+        }
+
+        assertThat(cluster.group(id, 0).storage.firstIndex()).isGreaterThan(before + 15);
+        assertThat(cluster.member(id).warnings).singleElement().asString().contains("cannot delete", folder.toString());
+        assertThat(copy).exists();
     }
 
     private static Offer offer(long group, long index, long term) {
