@@ -5,7 +5,7 @@ package dev.keelraft.groups.host;
  *
  * @param catchUpBytes the payload that may be in flight to a process that catches up
  * @param keptSegments a group with entries in older segments takes a snapshot
- * @param entriesPerSnapshot a group also takes one after so many entries
+ * @param entriesPerSnapshot a group also takes one after so many entries, if they are at least as large as its last one
  */
 public record Limits(long catchUpBytes, int keptSegments, int entriesPerSnapshot) {
     public static final Limits DEFAULT = new Limits(4 << 20, 8, 100_000);

@@ -146,4 +146,65 @@ class CompactorTest {
             assertThat(cluster.until(10 * TIMEOUT, () -> cluster.hasAll(3))).isTrue();
         }
     }
+
+    @ParameterizedTest
+    @CsvSource({"100000, 1000", "10000, 32"})
+    void a_large_state_is_written_again_only_when_the_log_has_grown_by_its_size(int stateBytes, int noteBytes) {
+        VirtualCluster cluster = withState(stateBytes, 10);
+        write(cluster, 250, noteBytes);
+
+        assertThat(cluster.members)
+                .allSatisfy(member -> assertThat(member.saveTimes).hasSize(3));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"100000, false, 0", "100000, true, 0", "5000, true, 0", "1000, false, 1", "1000, true, 1"})
+    void an_absence_costs_the_entries_or_the_state_whichever_is_smaller(
+            int stateBytes, boolean leaderChanges, int snapshots) {
+        VirtualCluster cluster = withState(stateBytes, 100);
+        write(cluster, 80, 100);
+        int leader = (int) cluster.leaderOf(0).id;
+        int away = leader % 3 + 1;
+        cluster.kill(away);
+        write(cluster, 20, 100);
+        assertThat(cluster.running())
+                .allSatisfy(member -> assertThat(member.saveTimes).hasSize(1));
+        if (leaderChanges) {
+            cluster.kill(leader);
+        }
+        cluster.start(away);
+
+        assertThat(cluster.until(10 * TIMEOUT, () -> cluster.hasAll(away))).isTrue();
+        assertThat(cluster.member(away).restores).isEqualTo(snapshots);
+    }
+
+    @Test
+    void a_full_log_releases_the_entries_that_it_has_kept_for_an_absent_member() {
+        VirtualCluster cluster = withState(1 << 20, 100);
+        cluster.kill(3);
+        write(cluster, 100, 2000);
+        Group group = cluster.group(2, 0);
+        assertThat(group.storage.firstIndex()).isLessThan(group.snapshotIndex);
+        cluster.start(3);
+        cluster.pass(3 * TIMEOUT);
+        cluster.member(2).disk.fill(true);
+        while (!cluster.host(2).log.isFull()) {
+            cluster.writeAll(2000);
+        }
+
+        assertThat(cluster.until(2 * TIMEOUT, () -> group.storage.firstIndex() > group.snapshotIndex))
+                .isTrue();
+    }
+
+    private static VirtualCluster withState(int bytes, int entriesPerSnapshot) {
+        return new VirtualCluster(
+                1, new Limits(BUDGET, 100, entriesPerSnapshot), () -> new Ballast(bytes, new Ballast.Counts()), 1);
+    }
+
+    private static void write(VirtualCluster cluster, int count, int noteBytes) {
+        for (int i = 0; i < count; i++) {
+            cluster.writeAll(noteBytes);
+            cluster.pass(TICK);
+        }
+    }
 }
