@@ -240,4 +240,52 @@ class WrongStartTest {
                 .extracting(Message::body)
                 .containsExactly(Body.AppendResponse.accepted(3));
     }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 3, 5})
+    void an_applied_index_without_voters_is_refused_also_without_a_snapshot(long index) {
+        TestNode founder = TestNode.fresh(TestNode.plain(1), 1L, 2L, 3L).win();
+        founder.acknowledge(founder.propose("x").index(), 2);
+        Applied wrong = new Applied(index, ConfState.EMPTY);
+
+        assertThatThrownBy(() -> RawNode.restart(CONFIG, founder.storage, wrong))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContainingAll("index " + index + " have no voter", "Pass the members", "rebuild the state");
+        assertThatThrownBy(() -> RawNode.forceConfiguration(1, founder.storage, wrong, List.of(2L, 3L)))
+                .hasMessageContaining("have no voter");
+
+        assertThat(TestNode.restarted(CONFIG, founder.storage, ConfState.EMPTY)
+                        .run()
+                        .members())
+                .isEqualTo(THREE);
+    }
+
+    @Test
+    void a_joiner_can_restart_or_be_rescued_at_each_applied_index() {
+        TestNode joiner = TestNode.fresh(defaults(3));
+        TestCluster group = new TestCluster(
+                List.of(TestNode.fresh(defaults(1), 1L, 2L), TestNode.fresh(defaults(2), 1L, 2L), joiner));
+        long added = group.elect(1)
+                .propose(ConfChange.of(new Change(ChangeType.ADD_LEARNER, 3)))
+                .index();
+        group.tick(3);
+
+        for (long index = 0; index <= added; index++) {
+            Applied state = new Applied(index, RawNode.membersAt(index, joiner.storage, Applied.NOTHING));
+            joiner.raw = RawNode.restart(joiner.config, joiner.storage, state);
+            assertThat(joiner.run().members()).isEqualTo(group.node(1).members());
+            assertThat(RawNode.forceConfiguration(3, joiner.storage, state, List.of(1L, 2L))
+                            .confState()
+                            .voters())
+                    .containsExactly(3L);
+        }
+    }
+
+    /** Early releases of the log have stored such snapshots. The rescue of a sole member asks this question. */
+    @Test
+    void the_members_after_a_snapshot_without_voters_can_be_asked_for() {
+        Snapshot old = new Snapshot(4, 2, ConfState.EMPTY, bytes("s"));
+        assertThat(RawNode.membersAt(4, new MemoryStorage(old), Applied.of(old)))
+                .isEqualTo(ConfState.EMPTY);
+    }
 }

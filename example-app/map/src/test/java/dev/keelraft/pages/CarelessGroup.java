@@ -1,6 +1,5 @@
 package dev.keelraft.pages;
 
-import dev.keelraft.Applied;
 import dev.keelraft.MemoryStorage;
 import dev.keelraft.RaftConfig;
 import dev.keelraft.RawNode;
@@ -81,11 +80,6 @@ final class CarelessGroup {
                 id,
                 founders.isEmpty() ? RawNode.join(config(id), log) : RawNode.bootstrap(config(id), log, founders),
                 log);
-    }
-
-    void restart(long id, Applied applied) {
-        MemoryStorage log = member(id).log();
-        run(id, RawNode.restart(config(id), log, applied), log);
     }
 
     private RaftConfig config(long id) {

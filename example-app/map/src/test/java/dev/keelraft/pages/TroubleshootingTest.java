@@ -3,7 +3,6 @@ package dev.keelraft.pages;
 import static dev.keelraft.pages.CarelessGroup.THREE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.keelraft.Applied;
 import dev.keelraft.CampaignResult;
 import dev.keelraft.ProposalResult.Outcome;
 import dev.keelraft.RaftConfig;
@@ -94,21 +93,6 @@ class TroubleshootingTest {
             assertThat(member.node().readysOut()).isPositive();
             assertThat(member.status().diskStallTicks()).isGreaterThan(LONG_WAIT / 2);
         });
-    }
-
-    @Test
-    void the_restart_got_no_members() {
-        long applied = group.startAndElect().status().applied();
-        THREE.forEach(id -> group.restart(id, new Applied(applied, ConfState.EMPTY)));
-        group.tick(LONG_WAIT);
-        assertThat(group.leaders()).isEmpty();
-        assertThat(group.members()).allSatisfy(member -> {
-            assertThat(member.status().confState().voters()).isEmpty();
-            assertThat(member.status().applied()).isPositive();
-        });
-        THREE.forEach(id -> group.restart(id, Applied.of(group.member(id).log().snapshot())));
-        group.tick(LONG_WAIT);
-        assertThat(group.leaders()).hasSize(1);
     }
 
     @Test
