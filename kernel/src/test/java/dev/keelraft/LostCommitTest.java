@@ -154,6 +154,35 @@ class LostCommitTest {
         assertThat(node.members().voters()).isEqualTo(founders);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void a_founder_whose_state_has_a_part_of_the_bootstrap_applies_the_rest(int applied) {
+        ConfState founders = TestNode.confState(4);
+        MemoryStorage disk = new MemoryStorage();
+        disk.append(Snapshot.NONE, new HardState(1, 0, 0), FirstVoters.entries(founders.voters()));
+
+        RawNode node =
+                RawNode.restart(TestNode.defaults(1).build(), disk, new Applied(applied, TestNode.confState(applied)));
+        node.ready().committedEntries().forEach(node::applyConfChange);
+
+        assertThat(node.status().confState()).isEqualTo(founders);
+    }
+
+    /** A group without a bootstrap can have a leader in term 1, whose change looks like the entry of a founder. */
+    @ParameterizedTest
+    @ValueSource(longs = {0, 1, 3})
+    void a_change_of_term_1_after_other_entries_is_not_committed(long compacted) {
+        ConfState three = TestNode.confState(3);
+        MemoryStorage disk =
+                new MemoryStorage(compacted == 0 ? Snapshot.NONE : new Snapshot(compacted, 1, three, new byte[0]));
+        disk.append(Snapshot.NONE, new HardState(1, 1, 3), TestNode.entries(1, 1, 1, 1));
+        disk.append(FirstVoters.entries(List.of(1L, 2L, 3L, 4L)).subList(3, 4));
+
+        RawNode node = RawNode.restart(TestNode.defaults(1).build(), disk, new Applied(3, three));
+
+        assertThat(node.status().hardState().commit()).isEqualTo(3);
+    }
+
     /** Such a log breaks the rule that a batch is atomic. The founder restarts after each entry that it gets. */
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 4})
