@@ -195,6 +195,24 @@ class SnapshotDeliveryTest {
             assertThat(leader.peer(2).state()).isEqualTo(ProgressState.REPLICATE);
         }
 
+        /** The peer's host has dropped the snapshot, because that of an earlier leader was waiting for the disk. */
+        @Test
+        void follows_an_election_time_out_after_the_peer_has_installed_an_older_one() {
+            leader.raw.reportSnapshot(2, true);
+            assertThat(snapshots(leader, 2 * ELECTION, 2)).isZero();
+            leader.acknowledge(2, 2);
+            assertThat(snapshots(leader, ELECTION - 1, 2)).isZero();
+            assertThat(snapshots(leader, 2, 2)).isEqualTo(1);
+        }
+
+        @Test
+        void is_not_needed_where_a_slow_peer_that_has_followed_this_leader_acknowledges_more() {
+            leader.acknowledge(1, 2);
+            leader.raw.reportSnapshot(2, true);
+            leader.acknowledge(2, 2);
+            assertThat(snapshots(leader, TIMEOUT / 2 - 1, 2)).isZero();
+        }
+
         @Test
         void follows_an_election_time_out_after_a_reported_failure() {
             leader.raw.reportSnapshot(2, false);
