@@ -3,6 +3,7 @@ package dev.keelraft.testkit;
 import dev.keelraft.MemoryStorage;
 import dev.keelraft.Ready;
 import dev.keelraft.Storage;
+import dev.keelraft.model.Entry;
 import dev.keelraft.model.Snapshot;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,6 +17,9 @@ final class ExpectedLog {
     private MemoryStorage written = new MemoryStorage();
     private final List<Change> unsynced = new ArrayList<>();
 
+    /** What was durable on the member's earlier disks. */
+    private final List<Storage> replaced = new ArrayList<>();
+
     private interface Change {
         void applyTo(MemoryStorage log);
     }
@@ -23,6 +27,11 @@ final class ExpectedLog {
     /** Returns what survives any crash. */
     Storage durable() {
         return durable;
+    }
+
+    /** Returns whether this disk or a replaced one has an entry. A leader may still count the old disk's acknowledgement. */
+    boolean isDurableOnAnyDisk(Entry entry) {
+        return MemoryLogs.holds(durable, entry) || replaced.stream().anyMatch(log -> MemoryLogs.holds(log, entry));
     }
 
     /** Returns what was appended, synced or not. */
@@ -95,6 +104,7 @@ final class ExpectedLog {
 
     /** Replaces the content, as a replaced disk does. */
     void becomes(Storage content) {
+        replaced.add(durable);
         durable = MemoryLogs.copy(content);
         written = MemoryLogs.copy(content);
         unsynced.clear();

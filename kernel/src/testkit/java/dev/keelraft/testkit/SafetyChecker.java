@@ -443,7 +443,6 @@ final class SafetyChecker {
 
     private boolean mayCount(SimulatedMember member, Entry entry) {
         return entry.index() <= founders
-                || cluster.disksWereExchanged()
                 || progress(member).known().stream().anyMatch(members -> isOnQuorum(members, entry))
                 || configurations.holdsOfRecent(members -> isOnQuorum(members, entry));
     }
@@ -451,7 +450,7 @@ final class SafetyChecker {
     private boolean isOnQuorum(ConfState members, Entry entry) {
         Set<Long> holders = new HashSet<>();
         for (SimulatedMember member : cluster.members().values()) {
-            if (MemoryLogs.holds(member.expectedLog().durable(), entry)) {
+            if (member.expectedLog().isDurableOnAnyDisk(entry)) {
                 holders.add(member.id());
             }
         }
