@@ -41,6 +41,8 @@ import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Example;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A correct service passes whatever its formats are, and a wrong one gets a short report. */
 class ServiceReportTest {
@@ -239,6 +241,40 @@ class ServiceReportTest {
         }));
 
         assertThat(report.get(0)).contains("another result later", "a clock").doesNotContain("whole state");
+    }
+
+    /** The clock moves only while a host handles a query, so no calls without a cluster fail. */
+    @ParameterizedTest
+    @ValueSource(longs = {1, Long.MAX_VALUE})
+    void a_clock_that_moves_during_a_read_is_not_blamed_on_the_host(long lastTime) {
+        AtomicLong clock = new AtomicLong();
+        SimulationOptions options = SHORT.withHosts(site -> new Wrapper(site) {
+            @Override
+            public void query(byte[] question, boolean lease, Reply reply) {
+                super.query(question, lease, new Reply() {
+                    @Override
+                    public void done(byte[] answer) {
+                        clock.set(Math.min(clock.get() + 1, lastTime));
+                        reply.done(bytes(clock));
+                    }
+
+                    @Override
+                    public void refused(long leader) {
+                        reply.refused(leader);
+                    }
+                });
+            }
+        });
+        List<String> report = report(with(options, () -> new Locks() {
+            @Override
+            public byte[] query(byte[] question) {
+                return bytes(clock);
+            }
+        }));
+
+        assertThat(report.get(0))
+                .contains("answers the query", "another result later", "a clock")
+                .doesNotContain("readIndex");
     }
 
     @Test

@@ -76,17 +76,15 @@ final class Explanation {
             lines.add("shrinking has stopped at its budget; Simulation.shrink has none, and may remove more faults");
         }
         Report shown = Simulation.run(shrinker.options().withTrace(), failed.seed(), smallest.schedule());
-        if (shown.violation().isEmpty() || shown.millis() != smallest.millis()) {
-            lines.set(
-                    0,
-                    String.valueOf(
-                            smallest.violation().orElseThrow().unrepeatable().getMessage()));
+        Violation violation = smallest.violation().orElseThrow();
+        if (shown.violation().filter(violation::isRepeatedBy).isEmpty() || shown.millis() != smallest.millis()) {
+            lines.set(0, String.valueOf(violation.unrepeatable().getMessage()));
             lines.add(
                     "a second run was different: a host must use no thread, clock or random numbers of its own, and keep no state between runs. The same holds for a state machine");
         } else {
             lines.add(write(shown, ".html", "to see the run", shown.picture()));
         }
-        return smallest.violation().orElseThrow();
+        return violation;
     }
 
     private void describe(Report report) {

@@ -1,10 +1,16 @@
 package dev.keelraft.testkit;
 
+import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Thrown when a run violates a rule of Raft, of the kernel's contract, or of what clients may see. */
 public final class Violation extends RuntimeException {
     private static final long serialVersionUID = 1L;
+
+    /** The duties that are named because an answer differs from that of a replay. A clock has the same effect. */
+    private static final List<Duty> JUDGED_BY_ANSWERS =
+            List.of(Duty.WHOLE_SNAPSHOT, Duty.READ_AT_INDEX, Duty.ANSWER_WHEN_APPLIED);
 
     private final Rule rule;
     private @Nullable Duty duty;
@@ -86,11 +92,21 @@ public final class Violation extends RuntimeException {
         return explained;
     }
 
-    /** Returns this violation for calls that have given another result later. A snapshot is then not to blame. */
+    /** Returns whether the same run has ended alike. Only answers must have equal texts: others can name an object's hash. */
+    boolean isRepeatedBy(Violation other) {
+        return duty == null || !JUDGED_BY_ANSWERS.contains(duty) || Objects.equals(getMessage(), other.getMessage());
+    }
+
+    /** Returns this violation for calls that have given another result later. A wrong answer then proves no other fault. */
     Violation unrepeatable() {
         String text = String.valueOf(getMessage()).substring((rule + ": ").length());
         String cause = "The same calls gave another result later. " + Duty.DETERMINISM.text();
-        return new Violation(rule, text.replace(Duty.WHOLE_SNAPSHOT.text(), cause), getCause());
+        for (Duty blamed : JUDGED_BY_ANSWERS) {
+            if (duty == null || duty == blamed) {
+                text = text.replace(blamed.text(), cause);
+            }
+        }
+        return new Violation(rule, text, getCause());
     }
 
     /** Returns the violated rule. */
