@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -288,5 +289,71 @@ class IncarnationTest {
         assertThat(result.outcome()).isEqualTo(ProposalResult.Outcome.CONF_CHANGE_INVALID);
         assertThat(result.refusal()).contains(ConfChangeRefusal.REPLACES_VOTER);
         assertThat(leader.raw.status().hardState()).isEqualTo(before);
+    }
+
+    // The steps of the manual
+
+    /** Step 4 of {@code rescue.md}. The new disk has only a snapshot from before its own addition. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_rescued_member_leads_only_with_the_incarnation_that_the_rescue_names(boolean takesNamed) {
+        MemoryStorage disk = TestNode.behindSnapshot(NAMED, 2, incarnation(21)).storage;
+        ForcedConfiguration forced = RawNode.forceConfiguration(2, disk, Applied.of(disk.snapshot()), List.of(1L, 3L));
+        disk.append(Snapshot.NONE, forced.hardState(), forced.entries());
+
+        long incarnation = takesNamed ? forced.confState().incarnation(2) : 21;
+        TestNode node = TestNode.restarted(
+                        TestNode.defaults(2).incarnation(incarnation).build(), disk, NAMED)
+                .run();
+        node.tick(100);
+
+        assertThat(node.role()).isEqualTo(takesNamed ? RaftRole.LEADER : RaftRole.FOLLOWER);
+    }
+
+    /** Step 4 of {@code members.md}. The leader crashes as soon as the old disk of 2 is gone. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void the_old_disk_is_needed_until_an_entry_after_its_replacement_is_applied(boolean waits) {
+        ConfState members =
+                new ConfState(List.of(1L, 2L), List.of(), List.of(3L), List.of(), false, NAMED.incarnations());
+        MemoryStorage disk = TestNode.behindSnapshot(members, 1, incarnation(10)).storage;
+        RaftConfig.Builder config = TestNode.defaults(1).incarnation(10);
+        RawNode leader = RawNode.restart(config.asyncStorageWrites(true).build(), disk, Applied.of(disk.snapshot()));
+        TestNode old = TestNode.behindSnapshot(members, 2, incarnation(20));
+        List<Ready> unwritten = new ArrayList<>();
+        LongConsumer runUntilApplied = index -> {
+            for (int round = 0; leader.status().applied() < index; round++) {
+                assertThat(round).isLessThan(100);
+                for (Ready ready : unwritten) {
+                    disk.append(ready.snapshot(), ready.hardState(), ready.entries());
+                    leader.persisted(ready);
+                    ready.messagesAfterPersist().forEach(old.raw::step);
+                }
+                unwritten.clear();
+                leader.tick();
+                old.sent().forEach(leader::step);
+                Ready ready = leader.ready();
+                unwritten.add(ready);
+                ready.messages().forEach(old.raw::step);
+                ready.committedEntries().stream()
+                        .filter(entry -> entry.type().isConfChange())
+                        .forEach(leader::applyConfChange);
+                leader.applied(ready);
+            }
+        };
+        runUntilApplied.accept(disk.lastIndex() + 1);
+
+        runUntilApplied.accept(leader.proposeConfChange(ConfChange.of(new Change(ChangeType.ADD_LEARNER, 2, 21)))
+                .index());
+        if (waits) {
+            runUntilApplied.accept(leader.propose(TestNode.bytes("later")).index());
+        }
+
+        TestCluster group = new TestCluster(List.of(
+                TestNode.restarted(config.asyncStorageWrites(false).build(), disk, members),
+                TestNode.fresh(TestNode.defaults(2).incarnation(21)),
+                TestNode.behindSnapshot(members, 3, incarnation(30))));
+        group.tick(200);
+        assertThat(group.leaders()).hasSize(waits ? 1 : 0);
     }
 }

@@ -4,6 +4,9 @@ import static dev.keelraft.TimedCluster.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.model.Body;
+import dev.keelraft.model.ConfChange;
+import dev.keelraft.model.ConfChange.Change;
+import dev.keelraft.model.ConfChange.ChangeType;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import java.util.List;
@@ -150,5 +153,36 @@ class SlowVotesTest {
         assertThat(node.raw.status().dropped()).isEmpty();
         node.step(MessageType.VOTE_RESPONSE, 3, node.term() - 1, Body.VoteResponse.GRANTED);
         assertThat(node.raw.status().dropped()).containsOnlyKeys(StepResult.OLD_TERM);
+    }
+
+    /** The limit that {@code settings.md} states for {@code preVote}. */
+    @Test
+    void only_pre_vote_holds_back_a_candidate_that_no_voter_answers() {
+        assertThat(failoverToSlowNewVoter(true)).isLessThan(30 * SECOND);
+        assertThat(failoverToSlowNewVoter(false)).isGreaterThan(120 * SECOND);
+    }
+
+    /** Member 2 misses the commit that promotes 3, so it asks only the lost leader. Returns the longest of 20 failovers. */
+    private static long failoverToSlowNewVoter(boolean preVote) {
+        long longest = 0;
+        for (long seed = 1; seed <= 20; seed++) {
+            TimedCluster group = group(seed, true, preVote, "1 1 1");
+            RawNode leader = group.member(1).node;
+            leader.campaign();
+            group.run(SECOND / 2);
+            leader.proposeConfChange(ConfChange.of(new Change(ChangeType.ADD_LEARNER, 3)));
+            group.run(SECOND / 2);
+            long promotion = leader.proposeConfChange(ConfChange.of(new Change(ChangeType.ADD_VOTER, 3)))
+                    .index();
+            group.runUntil(SECOND, () -> group.member(2).storage.lastIndex() == promotion);
+            group.member(2).isCutOff = true;
+            long last = leader.propose(new byte[] {1}).index();
+            group.run(SECOND / 2);
+            group.member(1).isCutOff = true;
+            group.member(2).isCutOff = false;
+            group.member(3).syncMicros = 1_800_000;
+            longest = Math.max(longest, timeToCommit(group, last + 1));
+        }
+        return longest;
     }
 }

@@ -93,6 +93,9 @@ final class TimedCluster {
             while (node.hasReady()) {
                 Ready ready = node.ready();
                 ready.messages().forEach(this::send);
+                ready.committedEntries().stream()
+                        .filter(entry -> entry.type().isConfChange())
+                        .forEach(node::applyConfChange);
                 node.applied(ready);
                 waiting.add(ready);
             }
