@@ -18,8 +18,16 @@ public final class Parts {
     public static byte[] join(Collection<byte[]> parts) {
         int size = parts.stream().mapToInt(Parts::size).sum();
         ByteBuffer out = ByteBuffer.allocate(size);
-        parts.forEach(part -> out.putInt(part.length).putInt(checksum(part)).put(part));
+        parts.forEach(part -> out.put(header(part)).put(part));
         return out.array();
+    }
+
+    /** Returns the bytes that precede a part. */
+    static byte[] header(byte[] part) {
+        return ByteBuffer.allocate(HEADER_BYTES)
+                .putInt(part.length)
+                .putInt(checksum(part))
+                .array();
     }
 
     static int size(byte[] part) {

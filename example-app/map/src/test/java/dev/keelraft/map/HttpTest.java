@@ -109,7 +109,7 @@ class HttpTest implements Endpoint.Service {
     void a_request_that_is_never_read_ends_at_its_deadline() throws IOException {
         try (ServerSocket deaf = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
             String target = "127.0.0.1:" + deaf.getLocalPort();
-            var call = new FutureTask<>(() -> Links.call("cluster", "POST", target, new byte[LARGE_BYTES], 0));
+            var call = new FutureTask<>(() -> Links.call("cluster", "POST", target, List.of(new byte[LARGE_BYTES]), 0));
             new Thread(call).start();
             Await.that("the end of the call", call::isDone);
             assertThatThrownBy(call::get).hasMessageContaining("IOException: the request has taken over 0 s");
