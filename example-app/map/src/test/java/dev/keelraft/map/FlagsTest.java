@@ -51,6 +51,13 @@ class FlagsTest {
                 .hasMessageContainingAll("--data", directory.resolve(part) + " " + problem);
     }
 
+    @ParameterizedTest
+    @CsvSource({"keel_1:7001", "shop_keel_2.shop_default:80"})
+    void a_host_name_may_have_an_underscore(String address) {
+        assertThat(Flags.parse("--id=1", "--data=d", "--founders=1=" + address).address())
+                .isEqualTo(address);
+    }
+
     @Test
     void the_order_and_the_spelling_of_the_founders_do_not_change_the_cluster() {
         Flags flags = Flags.parse("--id=1", "--data", "d", "--founders=3=[::1]:3, 2=http://host:2/,1=:1\r\n");
