@@ -2,6 +2,7 @@ package dev.keelraft.groups.host;
 
 import static dev.keelraft.groups.host.VirtualCluster.FOUNDERS;
 import static dev.keelraft.groups.host.VirtualCluster.TIMEOUT;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,6 +16,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -112,6 +115,63 @@ class FoundersTest {
             assertThat(two.store().orElseThrow()).isGreaterThan(999);
             Files.delete(directory.resolve("1/STORE"));
             assertThatThrownBy(() -> new Founders(released, 1, FOUNDERS)).hasMessageContaining("STORE is missing");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2})
+    void each_wrong_bit_in_the_file_is_refused(long process, @TempDir Path directory) throws IOException {
+        try (Wal wal = create(directory, process)) {
+            new Founders(wal, process, List.of(1L));
+            Path file = directory.resolve(process + "/STORE");
+            byte[] intact = Files.readAllBytes(file);
+            for (int bit = 0; bit < 8 * intact.length; bit++) {
+                byte[] damaged = intact.clone();
+                damaged[bit / 8] ^= (byte) (1 << bit % 8);
+                Files.write(file, damaged);
+
+                assertThatThrownBy(() -> new Founders(wal, process, List.of(1L)))
+                        .hasMessageContaining("STORE is missing or damaged");
+            }
+        }
+    }
+
+    @Test
+    void a_file_of_0_9_0_gets_a_checksum_unless_it_names_an_impossible_store(@TempDir Path directory)
+            throws IOException {
+        try (Wal wal = create(directory, 1)) {
+            new Founders(wal, 1, FOUNDERS);
+            Path file = directory.resolve("1/STORE");
+            Files.writeString(file, "keel-groups store 1\n" + wal.incarnation() + "\n3\n1=-6\n2=7\n");
+            assertThatThrownBy(() -> new Founders(wal, 1, FOUNDERS)).hasMessageContaining("damaged");
+            String content = wal.incarnation() + "\n1\n1=-6\n2=7\n";
+            Files.writeString(file, "keel-groups store 1\n" + content);
+
+            assertThat(new Founders(wal, 1, FOUNDERS).store()).hasValue(1);
+
+            CRC32C checksum = new CRC32C();
+            checksum.update(("keel-groups store 2\n" + content).getBytes(UTF_8));
+            assertThat(file).hasContent("keel-groups store 2\n" + content + "crc32c " + checksum.getValue());
+            assertThat(new Founders(wal, 1, FOUNDERS).tokens()).isEqualTo(Map.of(1L, -6L, 2L, 7L));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_founder_of_0_8_0_stays_one_only_if_it_has_a_group(boolean hasGroup, @TempDir Path directory)
+            throws IOException {
+        try (Wal first = create(directory, 1);
+                Wal third = create(directory, 3)) {
+            for (Wal wal : hasGroup ? List.of(first, third) : List.of(first)) {
+                RaftConfig config = RaftConfig.builder(wal.identity().memberId(), new Dice(1))
+                        .build();
+                wal.append(
+                        7, RawNode.bootstrap(config, wal.storage(7), FOUNDERS).ready());
+            }
+            Founders three = new Founders(third, 3, FOUNDERS);
+            three.witness(1, new Founders(first, 1, FOUNDERS).learn(three.tokens()));
+
+            assertThat(three.store().orElseThrow() == 3).isEqualTo(hasGroup);
         }
     }
 
