@@ -1,5 +1,6 @@
 package dev.keelraft.groups.transport;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.SYNC;
@@ -44,7 +45,9 @@ public final class Addresses {
         this.file = file;
         this.self = self;
         Map<Long, String> entries = new TreeMap<>(founders);
-        for (String line : Files.exists(file) ? Files.readAllLines(file) : List.<String>of()) {
+        // Invalid UTF-8 becomes an invalid line.
+        String text = Files.exists(file) ? new String(Files.readAllBytes(file), UTF_8) : "";
+        for (String line : text.lines().toList()) {
             String[] parts = line.strip().split("=", 2);
             try {
                 if (!line.isBlank()) {
@@ -52,7 +55,8 @@ public final class Addresses {
                     entries.put(process, check(process, parts[parts.length - 1]));
                 }
             } catch (IllegalArgumentException e) {
-                throw new IOException("invalid line '" + line + "' in " + file + ": write ID=HOST:PORT", e);
+                throw new IOException(
+                        "invalid line '" + line + "' in " + file + ": write ID=HOST:PORT, or delete the line", e);
             }
         }
         entries.put(self, ownAddress);

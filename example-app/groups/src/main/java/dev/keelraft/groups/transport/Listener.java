@@ -44,7 +44,8 @@ final class Listener {
     void run(ServerSocket port, Handler handler) throws InterruptedException {
         while (!port.isClosed()) {
             try {
-                Connection connection = sockets.adopt(port.accept(), limits.silenceMillis());
+                Connection connection =
+                        sockets.adopt(port.accept(), Math.max(limits.silenceMillis(), limits.clientMillis()));
                 // A member greets at once. So the oldest silent connection is closed, and never the new one.
                 while (!silent.offer(connection)) {
                     Connection oldest = silent.poll();
@@ -54,8 +55,10 @@ final class Listener {
                 }
                 sockets.spawn("accepted", () -> serve(connection, handler));
             } catch (IOException e) {
-                warnings.warn("cannot accept a connection: " + e);
-                Thread.sleep(RETRY_MILLIS);
+                if (!port.isClosed()) {
+                    warnings.warn("cannot accept a connection: " + e);
+                    Thread.sleep(RETRY_MILLIS);
+                }
             }
         }
     }
@@ -64,6 +67,7 @@ final class Listener {
         try (connection) {
             int first = peek(connection);
             if (first == Greeting.MAGIC >>> 56) {
+                connection.setTimeout(limits.silenceMillis());
                 if (!serveWithin(members, handler, connection)) {
                     warnings.warn("refused a member: " + limits.maxMembers() + " connections of members are open");
                     Greeting.refuse("it has too many connections", connection.out);
@@ -101,8 +105,8 @@ final class Listener {
     }
 
     private void relay(Connection client) throws IOException, InterruptedException {
-        client.setTimeout(2 * limits.callMillis());
-        try (Connection server = sockets.connect(http, 2 * limits.callMillis())) {
+        client.setTimeout(limits.clientMillis());
+        try (Connection server = sockets.connect(http, limits.clientMillis())) {
             // The HTTP server decides how long an answer may take.
             server.socket.setSoTimeout(0);
             CountDownLatch answered = new CountDownLatch(1);

@@ -253,6 +253,7 @@ class TransportTest {
         Member one = start(1, SHORT_SILENCE);
         fake.close();
         Connection stranger = connect(one);
+        write(stranger, new byte[] {(byte) (Greeting.MAGIC >>> 56)});
 
         awaitEnd(greet(one));
         awaitEnd(stranger);
@@ -462,6 +463,23 @@ class TransportTest {
     }
 
     // The port
+
+    @Test
+    void a_client_may_be_silent_for_longer_than_a_member_before_its_first_request() throws Exception {
+        Member one = start(1, SHORT_SILENCE);
+        Connection client = connect(one);
+        awaitEnd(greet(one));
+        awaitEnd(greet(one));
+
+        write(client, "GET /".getBytes(US_ASCII));
+
+        assertThat(accept(http).in.readNBytes(5)).asString(US_ASCII).isEqualTo("GET /");
+    }
+
+    @Test
+    void a_connection_that_never_sends_a_byte_is_closed() throws Exception {
+        assertThat(connect(start(1, new Limits(50, 50, 64, 64, 64))).in.read()).isEqualTo(-1);
+    }
 
     @Test
     void a_client_is_relayed_and_each_direction_ends_alone() throws Exception {
