@@ -12,6 +12,7 @@
  *   <li>{@code Ids}, {@code Founders}, {@code Groups} and {@code MemberFile}: which members a directory may run.
  *   <li>{@code Goal}, {@code Members}, {@code Mover} and {@code Inventory}: moves. {@code Placement} has the requests for them.
  *   <li>{@code LeaderBalancer}, {@code Reporter} and {@code Health}: which process leads. {@code Redundancy}: which may stop.
+ *   <li>{@code Rescue}, {@code Survey}, {@code Survivors} and {@code StoppedMember}: after the loss of a majority.
  * </ol>
  */
 @NullMarked

@@ -10,6 +10,7 @@ import java.net.ServerSocket;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -109,6 +110,25 @@ public final class Transport<P> implements AutoCloseable {
                 Connection.closeQuietly(port);
             }
             throw new IllegalArgumentException("cannot listen at " + address + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** Returns whether another process of this cluster runs at its address. Does not change the addresses. */
+    public static boolean answers(String cluster, Addresses addresses, long process) {
+        String address = addresses.book().get(process);
+        if (address == null || process == addresses.self) {
+            return false;
+        }
+        String own = Objects.requireNonNull(addresses.book().get(addresses.self));
+        Sockets sockets = new Sockets(Limits.DEFAULT.silenceMillis());
+        try (Connection connection = sockets.connect(Addresses.resolve(address), Limits.DEFAULT.silenceMillis())) {
+            new Greeting(cluster, addresses.self, own, process, Greeting.CALL, Map.of()).write(connection.out);
+            Greeting.readAnswer(connection.in);
+            return true;
+        } catch (IOException absent) {
+            return false;
+        } finally {
+            sockets.close();
         }
     }
 
