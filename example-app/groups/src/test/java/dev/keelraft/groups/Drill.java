@@ -5,19 +5,26 @@ import dev.keelraft.groups.transport.Transport;
 import dev.keelraft.map.Endpoint;
 import dev.keelraft.map.Flags;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Measures what operations cost the clients of real processes with 256 MiB of heap, and checks each acknowledged write.
- * Arguments: a directory on the disk to measure, and any of {@code groups} and {@code states}; by default both.
+ * Arguments: a directory on the disk to measure, and any of {@code groups}, {@code states}, {@code damage} and {@code
+ * rescue}; by default all.
  */
 final class Drill {
+    private static final List<String> PARTS = List.of("groups", "states", "damage", "rescue");
+    private static final int FEW_GROUPS = 400;
     private static final int GROUPS = 10_000;
     private static final int STATES = 40;
     private static final int STATE_MEBIBYTES = 32;
@@ -38,20 +45,25 @@ final class Drill {
     }
 
     public static void main(String[] args) throws Exception {
-        List<String> parts = args.length > 1 ? List.of(args) : List.of("groups", "states");
+        Thread.setDefaultUncaughtExceptionHandler((thread, cause) -> {
+            cause.printStackTrace();
+            System.exit(1);
+        });
+        List<String> parts = args.length > 1 ? List.of(args) : PARTS;
         System.out.println(
                 "| operation | seconds | writes/s | p99 of a call, ms | longest, ms | unknown outcomes | elections besides transfers |");
         System.out.println("| --- | --- | --- | --- | --- | --- | --- |");
-        for (String part : List.of("groups", "states")) {
+        for (String part : PARTS) {
             if (parts.contains(part)) {
                 Path directory = Files.createTempDirectory(Path.of(args[0]), "drill");
                 List<String> program = List.of(
                         "-XX:+UseParallelGC", "-XX:TieredStopAtLevel=1", "-Dpart=" + part, Member.class.getName());
                 try (Processes processes = new Processes(directory, 4, program)) {
-                    if (part.equals("groups")) {
-                        new Drill(processes, GROUPS).manyGroups(directory);
-                    } else {
-                        new Drill(processes, STATES).largeStates();
+                    switch (part) {
+                        case "groups" -> new Drill(processes, GROUPS).manyGroups(directory);
+                        case "states" -> new Drill(processes, STATES).largeStates();
+                        case "damage" -> new Drill(processes, FEW_GROUPS).damage();
+                        default -> new Drill(processes, FEW_GROUPS).lostMajority();
                     }
                 }
             }
@@ -97,6 +109,101 @@ final class Drill {
         measure("`replace 1 4`", this::replace);
     }
 
+    private void damage() throws Exception {
+        writeUntilSnapshot();
+        IntStream.rangeClosed(1, 3).forEach(id -> await(id, "misplaced=0 "));
+        client.write(IntStream.range(0, groups), "");
+        int leader = client.leader(0);
+        int lost = leader % 3 + 1;
+        // The rest of the first segment gets entries that this leader must read for the new disk.
+        int[] led = IntStream.range(1, groups)
+                .filter(group -> client.leader(group) == leader)
+                .toArray();
+        for (int bytes = 0; bytes < 3 * Server.SEGMENT_BYTES; bytes += 1000 * led.length) {
+            client.write(IntStream.of(led), "x".repeat(1000));
+        }
+        flipBit(firstFile(leader, "wal").orElseThrow(), Server.SEGMENT_BYTES * 7L / 8);
+        flipBit(firstFile(leader, "snap").orElseThrow(), 0);
+        measure("400 groups: a disk is replaced while a leader has a damaged segment and a damaged snapshot", () -> {
+            processes.kill(lost);
+            processes.wipe(lost);
+            processes.start(lost);
+            client.move(lost, "replace " + lost + " " + lost);
+            await(leader, "safeToStop=true");
+        });
+        measure("then `kill -9` and a restart of all", () -> {
+            IntStream.rangeClosed(1, 3).forEach(processes::kill);
+            startFounders();
+        });
+        IntStream.rangeClosed(1, 2).forEach(client::check);
+    }
+
+    private void lostMajority() throws Exception {
+        writeUntilSnapshot();
+        measure("400 groups, no fault", () -> TimeUnit.SECONDS.sleep(5));
+        // Process 3 has each acknowledged write now, so the rescue must keep all.
+        processes.kill(1);
+        measure("two of three directories are lost, until all groups have three voters again", () -> {
+            TimeUnit.SECONDS.sleep(5); // Each of these writes needs process 3.
+            for (int id = 1; id <= 2; id++) {
+                processes.kill(id);
+                processes.wipe(id);
+            }
+            processes.kill(3);
+            rescue();
+            startFounders();
+            client.changeVoters("1,2,3");
+        });
+        IntStream.rangeClosed(1, 2).forEach(client::check);
+    }
+
+    private void rescue() throws IOException {
+        Path data = processes.data(3);
+        List<String> flags = new ArrayList<>(List.of(
+                "--id=3", "--data=" + data, "--founders=" + Client.founders(processes.addresses), "--lost=1,2"));
+        Map<Path, Integer> before = RescueCommandTest.hashes(data);
+        new RescueCommand(flags).run(line -> {});
+        if (!before.equals(RescueCommandTest.hashes(data))) {
+            throw new IllegalStateException("the plan has changed " + data);
+        }
+        flags.add("--force");
+        new RescueCommand(flags).run(line -> {});
+    }
+
+    /** Begins with process 3, which tells empty directories that they are new stores. */
+    private void startFounders() throws IOException {
+        for (int id = 3; id >= 1; id--) {
+            processes.start(id);
+            await(id, "ok groups=");
+        }
+    }
+
+    /** Gives group 0 a snapshot on each founder. */
+    private void writeUntilSnapshot() throws IOException {
+        for (int id = 1; id <= 3; id++) {
+            while (firstFile(id, "snap").isEmpty()) {
+                client.write(IntStream.generate(() -> 0).limit(5000), "");
+            }
+        }
+    }
+
+    private Optional<Path> firstFile(int id, String kind) throws IOException {
+        try (Stream<Path> files = Files.list(processes.data(id).resolve("raft").resolve(kind))) {
+            return files.filter(file -> file.toString().endsWith("." + kind))
+                    .sorted()
+                    .findFirst();
+        }
+    }
+
+    private static void flipBit(Path path, long offset) throws IOException {
+        try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
+            file.seek(offset);
+            int intact = file.read();
+            file.seek(offset);
+            file.write(intact ^ 1);
+        }
+    }
+
     /** Moves all members of process 1 to a new process, which is killed and restarted in the middle. */
     private void replace() throws IOException {
         processes.start(4);
@@ -110,6 +217,9 @@ final class Drill {
 
     private void await(int id, String text) {
         while (!client.post(id, List.of("status")).get(0).contains(text)) {
+            if (!processes.process(id).isAlive()) {
+                throw new IllegalStateException("process " + id + " has ended: see " + processes.data(id) + ".txt");
+            }
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(200));
         }
     }
