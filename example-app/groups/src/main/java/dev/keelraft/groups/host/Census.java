@@ -124,6 +124,9 @@ final class Census {
         long left = 0;
         long example = 0;
         for (Group group : groups) {
+            if (group.isRemoved && order.from() != self) {
+                continue; // A member that has stopped learns of no change.
+            }
             if (!planner.after(order, group, group.members.goal()).equals(Optional.of(group.members.goal()))) {
                 unwritten++;
                 if (group.leads()) {
@@ -141,8 +144,8 @@ final class Census {
     private boolean isLeft(Order order, Group group) {
         Members members = group.members;
         int from = order.from();
-        if (group.storedCommit < group.membersIndex) {
-            return true; // After a crash it would need the earlier voters again.
+        if (group.isRemoved || group.storedCommit < group.membersIndex) {
+            return true; // It has stopped, or would need the earlier voters again after a crash.
         } else if (order.kind() == Order.Kind.KEEP) {
             return members.voterAt(from) != 0
                     && (!planner.staysAt(group, from) || members.state().isJoint() || members.needlessLearner() != 0);

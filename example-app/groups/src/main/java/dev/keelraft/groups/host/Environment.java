@@ -1,8 +1,11 @@
 package dev.keelraft.groups.host;
 
 import dev.keelraft.RaftConfig;
+import dev.keelraft.multiraft.Database;
+import dev.keelraft.multiraft.StateMachine;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** All that a host needs from outside. A server has threads and sockets; a test has the simulator. */
@@ -19,7 +22,17 @@ public interface Environment extends Events {
     RaftConfig config(long member);
 
     /** Returns a new and empty state. It shares nothing with an earlier state of this group, which may still exist. */
-    Machine newMachine(long group);
+    StateMachine newMachine(long group);
+
+    /** Returns the database that has all states. {@link #newMachine} is then never called. */
+    default Optional<Database> database() {
+        return Optional.empty();
+    }
+
+    /** Runs a job that calls a state of the database. Any number of them may run at once. */
+    default void onDatabase(Runnable job) {
+        onStates(job);
+    }
 
     /** Returns the other processes whose addresses are known. */
     List<Long> peers();

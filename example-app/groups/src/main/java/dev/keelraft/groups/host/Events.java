@@ -30,4 +30,9 @@ public interface Events {
 
     /** Tells the operator of a problem, on any thread. */
     default void warn(String problem) {}
+
+    /** Tells the operator of an exception in the user's code. */
+    default void warn(String problem, Throwable cause) {
+        warn(problem + ": " + cause);
+    }
 }

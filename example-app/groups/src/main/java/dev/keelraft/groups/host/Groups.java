@@ -6,16 +6,15 @@ import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.wal.Recovered;
 import dev.keelraft.wal.Wal;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +35,7 @@ final class Groups {
     private final Wal wal;
     private final MemberFile names;
     private final LongFunction<RaftConfig> configs;
-    private final LongFunction<Machine> machines;
+    private final Function<Group, State> states;
     private final Group.Shared shared;
     private final Listener listener;
     private final Map<Long, Group> running = new LinkedHashMap<>();
@@ -48,25 +47,31 @@ final class Groups {
             long store,
             MemberFile names,
             LongFunction<RaftConfig> configs,
-            LongFunction<Machine> machines,
+            Function<Group, State> states,
             Group.Shared shared,
             Listener listener) {
         this.store = store;
         this.names = names;
         this.configs = configs;
-        this.machines = machines;
+        this.states = states;
         this.shared = shared;
         this.listener = listener;
         wal = shared.wal();
     }
 
+    /** Returns the members, also those that have stopped. */
     Collection<Group> all() {
         return running.values();
     }
 
     @Nullable
     Group get(long id) {
-        return running.get(id);
+        Group group = running.get(id);
+        return group == null || group.isRemoved ? null : group;
+    }
+
+    Optional<Group> stopped(long id) {
+        return Optional.ofNullable(running.get(id)).filter(group -> group.isRemoved);
     }
 
     void restart() {
@@ -84,18 +89,15 @@ final class Groups {
     }
 
     private Group start(long id, long member, List<Long> firstVoters) {
-        Group group = new Group(id, configs.apply(member), firstVoters, machines.apply(id), shared);
+        Group group = new Group(id, configs.apply(member), firstVoters, states, shared);
         Recovered found = wal.recovered(group.key);
+        if (!group.storage.isNew()) {
+            group.state.restart(
+                    found.snapshot(),
+                    wal.snapshotDirectory().resolve(found.snapshotFile().name()));
+        }
         if (!found.snapshot().isNone()) {
-            Path file = wal.snapshotDirectory().resolve(found.snapshotFile().name());
-            try {
-                group.restore(
-                        found.snapshot(),
-                        SnapshotFiles.stage(group.machine, file),
-                        found.snapshotFile().bytes());
-            } catch (IOException e) {
-                throw new UncheckedIOException("cannot read the snapshot " + file, e);
-            }
+            group.restored(found.snapshot(), found.snapshotFile().bytes());
         }
         running.put(id, group);
         group.handleReadys();
@@ -155,7 +157,15 @@ final class Groups {
             reply.accept(Outcome.refused("group " + id + " exists, and was created with other stores"));
         } else if (group != null) {
             shared.log()
-                    .add(LogWriter.of(() -> {}, () -> reply.accept(Outcome.of(Outcome.Kind.OK, "created"))), true, 0);
+                    .add(
+                            LogWriter.of(
+                                    () -> {},
+                                    () -> reply.accept(
+                                            group.isRemoved
+                                                    ? group.refusal()
+                                                    : Outcome.of(Outcome.Kind.OK, "created"))),
+                            true,
+                            0);
         } else if (isRemoved(id) || isRemoved(Ids.key(id, member))) {
             reply.accept(Outcome.refused("group " + id + " was removed: use a new id"));
         } else if (running.size() >= MAX_GROUPS) {
@@ -194,10 +204,17 @@ final class Groups {
 
     void delete(Group group) {
         running.remove(group.id);
+        group.failure = null;
+        stop(group);
+        bury(group.key, () -> shared.events().deletes(group.id), group.state::delete);
+    }
+
+    /** Calls a member no more, and tells the others. */
+    void stop(Group group) {
         group.isRemoved = true;
-        group.requests.end(Outcome.refused("group " + group.id + " was removed"));
+        group.requests.end(group.refusal());
+        group.state.resume();
         listener.removed(group);
-        bury(group.key, () -> shared.events().deletes(group.id), group.machine::delete);
     }
 
     private void bury(long key, Runnable before, Runnable after) {
@@ -213,12 +230,17 @@ final class Groups {
         }));
     }
 
-    /** Returns whether this store has deleted a member. The removal need not be durable yet. */
+    /** Returns whether this store has deleted or stopped a member. The removal need not be durable yet. */
     boolean isDeleted(long id, long member) {
-        return Ids.store(member) == store && isRemoved(Ids.key(id, member));
+        return Ids.store(member) == store
+                && (isRemoved(Ids.key(id, member))
+                        || stopped(id).filter(group -> group.member == member).isPresent());
     }
 
     Outcome missing(long id) {
+        if (stopped(id).isPresent()) {
+            return stopped(id).orElseThrow().refusal();
+        }
         return Outcome.refused(
                 isRemoved(id)
                         ? "group " + id + " was removed, or has moved away"

@@ -121,7 +121,7 @@ final class Healer {
     /** Returns whether one of the entries is applied, and still in the log. */
     private static boolean canRelease(Group group, UnreadableEntries entries) {
         return Math.max(entries.firstIndex(), group.storage.firstIndex())
-                <= Math.min(entries.lastIndex(), group.appliedIndex);
+                <= Math.min(entries.lastIndex(), group.state.index());
     }
 
     private void renew(Group group) {
@@ -132,7 +132,7 @@ final class Healer {
         List<Group> readers = List.copyOf(failedReaders);
         failedReaders.clear();
         for (Group group : readers) {
-            if (group.guarded.takeFailedIndex() > group.appliedIndex && !group.isRemoved) {
+            if (group.guarded.takeFailedIndex() > group.state.index() && !group.isRemoved) {
                 stalled(group, delete);
             }
             group.call(RawNode::entriesFetched);
@@ -145,8 +145,8 @@ final class Healer {
      */
     private void stalled(Group group, Consumer<Group> delete) {
         Stall before = stalls.get(group);
-        int ticks = before != null && before.appliedIndex() == group.appliedIndex ? before.ticks() + 1 : 1;
-        stalls.put(group, new Stall(group.appliedIndex, ticks));
+        int ticks = before != null && before.appliedIndex() == group.state.index() ? before.ticks() + 1 : 1;
+        stalls.put(group, new Stall(group.state.index(), ticks));
         String problem = "the member of group " + group.id + " cannot read an entry that it has not applied";
         if (ticks >= clock.timeout && isDispensable(group)) {
             events.warn(problem + ", and is deleted. To replace it, post 'move " + group.id + " "

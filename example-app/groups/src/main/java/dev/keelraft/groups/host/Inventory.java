@@ -40,7 +40,7 @@ final class Inventory {
         }
         for (int i = 0; i < MAX_GROUPS_PER_TICK && !waiting.isEmpty(); i++) {
             Group group = waiting.remove();
-            if (group.leader == 0 || group.leads() || detector.isDown(group.leader)) {
+            if (group.leader == 0 || group.failure != null || group.leads() || detector.isDown(group.leader)) {
                 askAll(group);
             } else if (!group.isRemoved) {
                 outbox.add(group.leader, new Packet.Doubt(group.id, group.member, true));
@@ -50,7 +50,7 @@ final class Inventory {
 
     /** Asks each process, because all members that this one knows may have moved. */
     void askAll(Group group) {
-        if (!group.isRemoved) {
+        if (!group.isRemoved || group.failure != null) {
             detector.running().forEach(peer -> outbox.add(peer, new Packet.Doubt(group.id, group.member, false)));
         }
     }

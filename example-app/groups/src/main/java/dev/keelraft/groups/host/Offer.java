@@ -1,6 +1,8 @@
 package dev.keelraft.groups.host;
 
+import dev.keelraft.model.Body;
 import dev.keelraft.model.Message;
+import dev.keelraft.model.Snapshot;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 
@@ -12,6 +14,15 @@ import java.util.function.Consumer;
  * @param checksum its CRC-32C
  */
 public record Offer(long group, Message message, long bytes, int checksum) {
+    Snapshot snapshot() {
+        return ((Body.InstallSnapshot) message.body()).snapshot();
+    }
+
+    static Message withSnapshot(Message message, Snapshot snapshot) {
+        Body body = new Body.InstallSnapshot(snapshot);
+        return new Message(message.type(), message.from(), message.to(), message.term(), body, message.incarnation());
+    }
+
     /** The end of a stream, for its sender. */
     public enum Result {
         /** The file is durable at the receiver, whose node has the message. */

@@ -3,6 +3,7 @@ package dev.keelraft.groups.host;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /** The end of a request. The content is the result, the process of the leader, or the reason. */
 public record Outcome(Kind kind, byte[] content) {
@@ -24,6 +25,15 @@ public record Outcome(Kind kind, byte[] content) {
 
     static Outcome ok(byte[] result) {
         return new Outcome(Kind.OK, result);
+    }
+
+    static Outcome ofQuery(byte @Nullable [] result) {
+        return result == null ? refused("the query has returned null") : ok(result);
+    }
+
+    /** A query changes nothing, so its member can continue. */
+    static Outcome ofFailedQuery(Exception cause) {
+        return refused("the query has failed: " + cause);
     }
 
     static Outcome refused(String reason) {

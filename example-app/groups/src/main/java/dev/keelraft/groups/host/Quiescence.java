@@ -143,12 +143,17 @@ final class Quiescence {
         }
         leader.node.announceCommit(Long.MAX_VALUE); // No later append has told it.
         leader.handleReadys();
-        if (!leader.node.rest()) {
+        if (!mayRest(leader)) {
             leader.touch();
             return false;
         }
         leader.storage.trim();
         return true;
+    }
+
+    /** Requests can wait for a state on disk although the node has nothing to do, and need their deadlines. */
+    private static boolean mayRest(Group leader) {
+        return !leader.requests.isWaiting() && leader.node.rest();
     }
 
     private boolean isAway(Group leader, long peer) {
@@ -242,7 +247,7 @@ final class Quiescence {
     /** Looks at a member after its Readys: any call may have given it work. */
     void check(Group group) {
         Activity activity = group.activity;
-        if (!activity.isAwake && !activity.isOrphan && (group.leads() ? !group.node.rest() : needsTicks(group))) {
+        if (!activity.isAwake && !activity.isOrphan && (group.leads() ? !mayRest(group) : needsTicks(group))) {
             activity.idleTicks = 0;
             wake(group);
         }
@@ -285,7 +290,7 @@ final class Quiescence {
 
     /** Notes that another member was deleted without a change of the members. Its followers, or its leader, must act. */
     void peerDeleted(Group group, long peer) {
-        if (group.leads() && group.members.contains(peer)) {
+        if (group.members.contains(peer)) {
             List<Long> earlier = group.activity.deleted;
             group.activity.deleted = group.members
                     .all()
@@ -293,10 +298,11 @@ final class Quiescence {
                     .boxed()
                     .toList();
             group.touch();
-            if (incomplete.add(group)) {
+            if (group.leads() && incomplete.add(group)) {
                 watch(group);
             }
-        } else if (group.leader == peer) {
+        }
+        if (group.leader == peer) {
             alert(group);
         }
     }

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The open writes and reads of one member. Each gets exactly one {@link Outcome}. */
 final class Requests {
@@ -22,18 +22,12 @@ final class Requests {
     /** With a successor, it waits so long: its own disk may be slow. */
     private static final int WRITE_TIMEOUT_TICKS = 30;
 
-    /** A read. Its result is computed when the state is new enough. */
-    record Read(Supplier<byte[]> result, long endTick, Consumer<Outcome> reply) {
-        void serve() {
-            reply.accept(outcome());
-        }
+    private static final byte[] NO_RESULT = {};
 
-        private Outcome outcome() {
-            try {
-                return Outcome.ok(result.get());
-            } catch (RuntimeException e) { // A query changes nothing, so the member can continue.
-                return Outcome.refused("the query has failed: " + e);
-            }
+    /** A read. {@code server} gets it when the state is new enough. */
+    record Read(byte[] query, Consumer<Read> server, long endTick, Consumer<Outcome> reply) {
+        void serve() {
+            server.accept(this);
         }
     }
 
@@ -93,11 +87,11 @@ final class Requests {
         }
     }
 
-    void applied(Entry entry, byte[] result) {
+    void applied(Entry entry, byte @Nullable [] result) {
         while (!writes.isEmpty() && writes.element().index() <= entry.index()) {
             Write write = writes.remove();
             boolean isOwn = write.index() == entry.index() && write.term() == entry.term();
-            write.reply().accept(isOwn ? Outcome.ok(result) : noLongerLeads());
+            write.reply().accept(isOwn ? Outcome.ok(result == null ? NO_RESULT : result) : noLongerLeads());
         }
     }
 

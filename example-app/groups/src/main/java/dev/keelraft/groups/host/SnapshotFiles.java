@@ -1,5 +1,6 @@
 package dev.keelraft.groups.host;
 
+import dev.keelraft.multiraft.StateMachine;
 import dev.keelraft.wal.PreparedSnapshot;
 import dev.keelraft.wal.SnapshotFile;
 import dev.keelraft.wal.SnapshotInUse;
@@ -13,8 +14,11 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
@@ -29,6 +33,10 @@ final class SnapshotFiles {
         SnapshotFile complete(Path file) throws IOException;
     }
 
+    interface Decoder<T> {
+        T decode(InputStream in) throws IOException;
+    }
+
     private record Job(SnapshotInUse use, Content content, Consumer<Optional<PreparedSnapshot>> then) {}
 
     private final Wal wal;
@@ -40,6 +48,7 @@ final class SnapshotFiles {
     private boolean hasGarbage = true;
 
     /* Only the thread of the files uses these. */
+    private final Set<String> failing = new HashSet<>();
     private boolean hasWarned;
     private boolean hasWarnedOfGarbage;
 
@@ -50,7 +59,7 @@ final class SnapshotFiles {
         this.events = events;
     }
 
-    static SnapshotFile write(Machine.Capture state, Path file) throws IOException {
+    static SnapshotFile write(StateMachine.Capture state, Path file) throws IOException {
         CRC32C checksum = new CRC32C();
         try (state;
                 OutputStream out = new BufferedOutputStream(
@@ -60,9 +69,45 @@ final class SnapshotFiles {
         return new SnapshotFile(String.valueOf(file.getFileName()), Files.size(file), (int) checksum.getValue());
     }
 
-    static Machine.Staged stage(Machine machine, Path file) throws IOException {
+    static <T> T read(Path file, Decoder<T> decoder) throws IOException {
         try (InputStream in = new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES)) {
-            return machine.stage(in);
+            return decoder.decode(in);
+        }
+    }
+
+    /** Checks and decodes a file that has arrived. */
+    static SnapshotFile decode(Offer offer, Path path, Decoder<?> decoder) throws IOException {
+        SnapshotFile file = SnapshotFile.of(path);
+        if (file.bytes() != offer.bytes() || file.crc32c() != offer.checksum()) {
+            throw new IOException(
+                    "the snapshot of group " + offer.group() + " was damaged on its way, or at its sender");
+        }
+        try {
+            read(path, decoder);
+        } catch (IOException | RuntimeException e) {
+            throw new IOException("unreadable snapshot of group " + offer.group() + ": " + e, e);
+        }
+        return file;
+    }
+
+    /** Runs another job on the thread of the files. A failure is reported once, and {@code then} gets nothing. */
+    <T> void run(String purpose, Callable<T> job, Consumer<Optional<T>> then) {
+        onStates.execute(() -> {
+            Optional<T> result = attempt(purpose, job);
+            onLoop.execute(() -> then.accept(result));
+        });
+    }
+
+    private <T> Optional<T> attempt(String purpose, Callable<T> job) {
+        try {
+            T result = job.call();
+            failing.remove(purpose);
+            return Optional.of(result);
+        } catch (Exception e) {
+            if (failing.add(purpose)) {
+                events.warn("cannot " + purpose, e);
+            }
+            return Optional.empty();
         }
     }
 
@@ -117,7 +162,7 @@ final class SnapshotFiles {
         for (Job job : round) {
             try {
                 files.add(job.content().complete(job.use().path()));
-            } catch (IOException e) {
+            } catch (IOException | RuntimeException e) {
                 warn(e);
             }
         }

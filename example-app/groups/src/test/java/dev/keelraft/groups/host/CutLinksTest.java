@@ -45,7 +45,7 @@ class CutLinksTest {
         cluster.pass(3 * TIMEOUT);
         int checked = 0;
         for (int round = 0; round < 25; round++) {
-            long cuts = cluster.dice.nextLong() & cluster.dice.nextLong();
+            long cuts = cluster.dice.longs(2).reduce(-1, (bits, more) -> bits & more);
             cluster.isCut = (from, to) -> (cuts >> (8 * from + to) & 1) != 0;
             cluster.pass(10 * TIMEOUT);
             if (truth.hasMajority(0, member -> true)) {

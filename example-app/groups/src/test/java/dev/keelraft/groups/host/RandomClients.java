@@ -8,6 +8,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.keelraft.groups.Numbers;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -75,6 +77,7 @@ final class RandomClients {
 
     void checkStates() {
         for (int group = 0; group < GROUPS; group++) {
+            Set<String> answers = new TreeSet<>();
             for (Group member : truth.running(group).toList()) {
                 String answer = cluster.insist(
                         reply -> cluster.host(Ids.process(member.member)).read(member.id, new byte[0], reply));
@@ -82,7 +85,9 @@ final class RandomClients {
                         answer.matches(
                                 "ok all below (" + acknowledged[group] + "|" + (acknowledged[group] + 1) + "),.*"),
                         "group " + group + " has " + acknowledged[group] + " writes, but answers " + answer);
+                answers.add(answer);
             }
+            truth.check(answers.size() == 1, "the members of group " + group + " differ: " + answers);
         }
     }
 

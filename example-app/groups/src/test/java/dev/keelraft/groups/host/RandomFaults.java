@@ -4,8 +4,12 @@ import static dev.keelraft.groups.host.RandomMoves.GROUPS;
 import static dev.keelraft.groups.host.VirtualCluster.TIMEOUT;
 
 import dev.keelraft.testkit.Dice;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -25,6 +29,7 @@ final class RandomFaults {
     private final VirtualCluster cluster;
     private final Truth truth;
     private final Dice dice;
+    private final Map<VirtualCluster.Member, Path> damaged = new HashMap<>();
     private final Set<Integer> stopped = new TreeSet<>();
 
     RandomFaults(VirtualCluster cluster, Truth truth) {
@@ -37,14 +42,8 @@ final class RandomFaults {
         VirtualCluster.Member process = cluster.any();
         long id = process.id;
         long other = cluster.any().id;
-        switch (dice.nextInt(15)) {
-            case 0, 1 -> {
-                if (mayStop(process)) {
-                    truth.note("process " + id + " loses power");
-                    stopped.add((int) id);
-                    cluster.losePower((int) id);
-                }
-            }
+        switch (dice.nextInt(19)) {
+            case 0, 1 -> losePower(process);
             case 2 -> isolate(id);
             case 3 -> cut("the way from " + id + " to " + other, (from, to) -> from == id && to == other);
             case 4 ->
@@ -69,8 +68,29 @@ final class RandomFaults {
                 process.fill(true);
             }
             case 10 -> cluster.members.forEach(each -> each.streamMillis = dice.between(1, 3 * TIMEOUT));
+            case 11 -> cluster.members.forEach(each -> each.databaseJitterMillis = dice.nextInt(200));
+            case 12 -> crashAtNextStep(process);
+            case 13, 14 -> damage(process);
             default -> end();
         }
+    }
+
+    private void losePower(VirtualCluster.Member process) {
+        if (mayStop(process)) {
+            truth.note("process " + process.id + " loses power");
+            stopped.add((int) process.id);
+            cluster.losePower((int) process.id);
+        }
+    }
+
+    /** Aims at the few milliseconds after a flush, a load or a deletion. */
+    private void crashAtNextStep(VirtualCluster.Member process) {
+        process.database.ifPresent(database -> {
+            int steps = database.steps();
+            cluster.until(TIMEOUT, () -> database.steps() > steps);
+            cluster.pass(dice.nextInt(4));
+        });
+        losePower(process);
     }
 
     void isolate(long id) {
@@ -82,8 +102,32 @@ final class RandomFaults {
         cluster.isCut = cluster.isCut.or(links);
     }
 
+    /** Flips a bit in what a member has applied. In half of the cases an entry is read at once, as for a member that lags. */
+    private void damage(VirtualCluster.Member process) {
+        Group group = process.host.groups.get(dice.nextInt(GROUPS));
+        if (group == null || process.isFull || isDamaged(process) || group.state.index() < group.storage.lastIndex()) {
+            return;
+        }
+        boolean isEntry = dice.nextBoolean();
+        (isEntry ? BitRot.inAppliedEntry(process, group) : BitRot.inSnapshot(process, group)).ifPresent(file -> {
+            truth.note("process " + process.id + " has a bad bit of group " + group.id + " in " + file);
+            damaged.put(process, file);
+            long first = group.storage.firstIndex();
+            for (int reads = isEntry && dice.nextBoolean() ? 2 : 0; reads > 0; reads--, cluster.pass(2)) {
+                if (!group.isRemoved && group.storage.firstIndex() == first) {
+                    group.guarded.entries(first, first + 1, 1);
+                }
+            }
+        });
+    }
+
+    private boolean isDamaged(VirtualCluster.Member process) {
+        return damaged.containsKey(process) && Files.exists(damaged.get(process));
+    }
+
+    /** A process cannot start with damage that it has not found and healed. */
     boolean mayStop(VirtualCluster.Member process) {
-        return process.runs() && cluster.running().count() > 3;
+        return process.runs() && !isDamaged(process) && cluster.running().count() > 3;
     }
 
     void stop(long id) {

@@ -4,7 +4,6 @@ import static dev.keelraft.groups.host.VirtualCluster.BUDGET;
 import static dev.keelraft.groups.host.VirtualCluster.TICK;
 import static dev.keelraft.groups.host.VirtualCluster.TIMEOUT;
 
-import dev.keelraft.groups.Numbers;
 import dev.keelraft.testkit.Dice;
 import java.util.stream.IntStream;
 
@@ -27,7 +26,7 @@ final class RandomMoves {
 
     RandomMoves(long seed) {
         Limits limits = new Limits(seed % 2 == 0 ? 1 : BUDGET, 2, seed % 3 == 0 ? 1000 : 10);
-        cluster = new VirtualCluster(0, limits, Numbers::new, seed);
+        cluster = new VirtualCluster(0, limits, Tally::new, seed, (seed & 2) != 0);
         cluster.keepsPackets = false;
         dice = cluster.dice;
         while (cluster.members.size() < PROCESSES) {
@@ -78,6 +77,9 @@ final class RandomMoves {
         clients.checkStates();
         truth.checkAnswers();
         cluster.running().forEach(process -> {
+            process.database.ifPresent(database -> truth.check(
+                    database.names().size() <= process.host.groups.all().size(),
+                    "process " + process.id + " keeps a state that no member needs"));
             boolean isNeeded = process.host.groups.all().stream()
                     .anyMatch(group -> truth.members(group.id).voters().size() < 3);
             truth.check(

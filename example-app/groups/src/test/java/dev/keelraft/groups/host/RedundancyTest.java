@@ -6,6 +6,7 @@ import static dev.keelraft.groups.host.VirtualCluster.TICK;
 import static dev.keelraft.groups.host.VirtualCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -67,6 +68,24 @@ class RedundancyTest {
         cluster.pass(3);
 
         assertThat(safeToStop(cluster)).isEmpty();
+    }
+
+    @Test
+    void no_process_may_stop_until_a_damaged_one_has_healed() {
+        VirtualCluster cluster = new VirtualCluster(1);
+        Group group = cluster.group(2, 0);
+        Path file = BitRot.inAppliedEntry(cluster.member(2), group).orElseThrow();
+        cluster.member(2).diskMillis = 300;
+        for (int i = 0; i < 2; i++, cluster.pass(3 * TICK)) {
+            group.guarded.entries(1, 2, 1);
+        }
+        assertThat(cluster.host(2).status()).contains(" damaged=[" + file.getFileName() + "] ");
+        assertThat(safeToStop(cluster)).isEmpty();
+
+        assertThat(cluster.until(10 * TIMEOUT, () -> safeToStop(cluster).size() == 3))
+                .isTrue();
+        cluster.kill(2);
+        cluster.start(2);
     }
 
     @Test

@@ -9,6 +9,8 @@ import dev.keelraft.model.Body;
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.Snapshot;
+import dev.keelraft.multiraft.Database;
+import dev.keelraft.multiraft.StateMachine;
 import dev.keelraft.testkit.Dice;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalOptions;
@@ -18,6 +20,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -65,7 +68,8 @@ final class VirtualCluster {
     boolean keepsPackets = true;
     long now;
     private final Limits limits;
-    private final Supplier<Machine> machines;
+    private final Supplier<? extends StateMachine> machines;
+    private final boolean isOnDisk;
     private final TreeMap<Long, List<Runnable>> events = new TreeMap<>();
     private final long[] written;
 
@@ -77,14 +81,19 @@ final class VirtualCluster {
         this(groups, limits, Numbers::new, 1);
     }
 
-    /** Creates the groups, and waits until they are quiescent. */
-    VirtualCluster(int groups, Limits limits, Supplier<Machine> machines, long seed) {
+    VirtualCluster(int groups, Limits limits, Supplier<? extends StateMachine> machines, long seed) {
+        this(groups, limits, machines, seed, false);
+    }
+
+    /** Creates the groups, and waits until they are quiescent. A {@link VirtualDatabase} can keep the states on disk. */
+    VirtualCluster(int groups, Limits limits, Supplier<? extends StateMachine> machines, long seed, boolean isOnDisk) {
+        this.isOnDisk = isOnDisk;
         this.groups = groups;
         this.limits = limits;
         this.machines = machines;
         dice = new Dice(seed);
         written = new long[groups];
-        FOUNDERS.forEach(id -> members.add(new Member(id, newDisk(id))));
+        FOUNDERS.forEach(id -> members.add(new Member(id)));
         pass(2 * TICK);
         members.forEach(member ->
                 LongStream.range(0, groups).forEach(group -> member.host.create(group, List.of(), outcome -> {})));
@@ -93,6 +102,18 @@ final class VirtualCluster {
 
     WalDisk newDisk(long id) {
         return new WalDisk(id, new Dice(dice.nextLong()), WalOptions.defaults().onItsOwnThread());
+    }
+
+    VirtualDatabase newDatabase() {
+        return new VirtualDatabase(machines);
+    }
+
+    /** Returns what a member's state answers now. This wakes no group. */
+    String stateOf(Group group) {
+        StateMachine machine = group.state instanceof HeapState heap
+                ? heap.machine()
+                : member(Ids.process(group.member)).database.orElseThrow().newestOf(group.id);
+        return new String(machine.query(new byte[0]), UTF_8);
     }
 
     Member member(int id) {
@@ -116,7 +137,7 @@ final class VirtualCluster {
 
     /** Starts a further process, and waits until the others know it. */
     Member add() {
-        members.add(new Member(members.size() + 1, newDisk(members.size() + 1)));
+        members.add(new Member(members.size() + 1));
         pass(5 * TICK);
         return member(members.size());
     }
@@ -138,6 +159,7 @@ final class VirtualCluster {
     void losePower(int id) {
         member(id).isUp = false;
         member(id).disk.losePower(dice);
+        member(id).database.ifPresent(database -> database.losePower(dice));
     }
 
     /** The other processes notice this at once. */
@@ -150,13 +172,13 @@ final class VirtualCluster {
     }
 
     void start(int id) {
-        members.set(id - 1, new Member(id, member(id).disk));
+        members.set(id - 1, new Member(id, member(id).disk, member(id).database));
     }
 
     /** Restarts a process on an empty directory. */
     void wipe(int id) {
         member(id).isUp = false;
-        members.set(id - 1, new Member(id, newDisk(id)));
+        members.set(id - 1, new Member(id));
     }
 
     void pass(long millis) {
@@ -245,8 +267,7 @@ final class VirtualCluster {
     /** Returns whether a process has applied each acknowledged write. This wakes no group. */
     boolean hasAll(int id) {
         return host(id).groups.all().stream()
-                        .filter(group -> new String(group.machine.query(new byte[0]), UTF_8)
-                                .startsWith("all below " + written[(int) group.id] + ","))
+                        .filter(group -> stateOf(group).startsWith("all below " + written[(int) group.id] + ","))
                         .count()
                 == groups;
     }
@@ -290,6 +311,11 @@ final class VirtualCluster {
         final List<String> warnings = new ArrayList<>();
         final List<Long> saveTimes = new ArrayList<>();
         final Map<Long, Long> maxPayloadInFlight = new HashMap<>();
+        Optional<VirtualDatabase> database;
+
+        /** Each job of the database begins up to so much later, so that the jobs of all threads interleave. */
+        int databaseJitterMillis;
+
         long syncs;
         long restores;
         long streamsOut;
@@ -311,10 +337,18 @@ final class VirtualCluster {
         private final Dice random = new Dice(dice.nextLong());
         private final Map<Long, Long> payloadInFlight = new HashMap<>();
         private final long skewMicros;
+        private final long[] threadsBusyUntil = new long[4];
+        private boolean isOffLoop;
         private long busyUntil;
         private boolean isUp = true;
 
-        private Member(long id, WalDisk disk) {
+        private Member(long id) {
+            this(id, newDisk(id), isOnDisk ? Optional.of(newDatabase()) : Optional.empty());
+        }
+
+        private Member(long id, WalDisk disk, Optional<VirtualDatabase> database) {
+            this.database = database;
+            database.ifPresent(VirtualDatabase::reopen);
             this.id = id;
             this.disk = disk;
             skewMicros = id % 3 * 60_000_000;
@@ -335,6 +369,7 @@ final class VirtualCluster {
         void fill(boolean full) {
             isFull = full;
             disk.fill(full);
+            database.ifPresent(each -> each.refusesFlush = full);
         }
 
         boolean isSafeToStop() {
@@ -403,14 +438,14 @@ final class VirtualCluster {
             return 1000 * Math.max(now, busyUntil) + skewMicros;
         }
 
-        /** Lets the present job take time, in which the process does nothing else. */
+        /** Lets the present job take time, in which its thread does nothing else. */
         void spend(long millis) {
             busyUntil = Math.max(now, busyUntil) + millis;
-            pausedUntil = Math.max(pausedUntil, busyUntil);
+            pausedUntil = isOffLoop ? pausedUntil : Math.max(pausedUntil, busyUntil);
         }
 
         @Override
-        public Machine newMachine(long group) {
+        public StateMachine newMachine(long group) {
             return machines.get();
         }
 
@@ -424,7 +459,29 @@ final class VirtualCluster {
 
         @Override
         public void onLoop(Runnable job) {
-            after(0, job);
+            after(isOffLoop ? Math.max(0, busyUntil - now) : 0, job);
+        }
+
+        @Override
+        public Optional<Database> database() {
+            return database.map(Database.class::cast);
+        }
+
+        @Override
+        public void onDatabase(Runnable job) {
+            after(databaseJitterMillis == 0 ? 0 : dice.nextInt(databaseJitterMillis), () -> {
+                Arrays.sort(threadsBusyUntil);
+                if (threadsBusyUntil[0] > now) {
+                    after(threadsBusyUntil[0] - now, () -> onDatabase(job));
+                    return;
+                }
+                isOffLoop = true;
+                spend(databaseJitterMillis == 0 ? 0 : dice.nextInt(databaseJitterMillis));
+                job.run();
+                isOffLoop = false;
+                threadsBusyUntil[0] = busyUntil;
+                busyUntil = 0;
+            });
         }
 
         @Override

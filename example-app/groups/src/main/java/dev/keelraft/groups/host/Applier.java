@@ -1,0 +1,255 @@
+package dev.keelraft.groups.host;
+
+import dev.keelraft.model.Entry;
+import dev.keelraft.multiraft.Database;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Orders the calls of one state on disk. The node takes an entry for applied as soon as it hands it out, so a slow state
+ * delays neither elections nor changes of the members. The state follows at its own pace, with batches from the log.
+ */
+final class Applier implements StateJobs.Source {
+    /** While entries of so many bytes wait, the member takes no further ones. */
+    static final long MAX_WAITING_BYTES = 16 << 20;
+
+    private static final long MAX_BATCH_BYTES = 256 << 10;
+    private static final int MAX_BATCH_CALLS = 1024;
+
+    private final Group group;
+    private final StateJobs jobs;
+    private final Clock clock;
+    private final Delay delay;
+
+    /** The reads without an answer. The present job has the first of them. */
+    private final Queue<Requests.Read> reads = new ArrayDeque<>(0);
+
+    private final Queue<Call<?>> calls = new ArrayDeque<>(0);
+    private NamedState state;
+
+    /** The state has all commands up to here. After a restart, this can be after the node's applied index. */
+    private long index;
+
+    private long waitingBytes;
+
+    Applier(Group group, NamedState state, StateJobs jobs, Clock clock, Delay delay) {
+        this.group = group;
+        this.state = state;
+        this.jobs = jobs;
+        this.clock = clock;
+        this.delay = delay;
+    }
+
+    NamedState state() {
+        return state;
+    }
+
+    /** Replaces the state by one that has all entries that wait. */
+    void continueWith(NamedState next, long itsIndex) {
+        cancelCalls();
+        state = next;
+        index = itsIndex;
+        waitingBytes = 0;
+    }
+
+    private void cancelCalls() {
+        while (!calls.isEmpty()) {
+            calls.remove().then.accept(Optional.empty());
+        }
+    }
+
+    void add(Entry entry) {
+        if (entry.index() == index + 1 && !State.isCommand(entry)) {
+            index++;
+        }
+        if (entry.index() > index) {
+            waitingBytes += Group.bytesOf(entry);
+        } else {
+            group.requests.applied(entry, null);
+        }
+    }
+
+    void resume() {
+        group.requests.reached(index());
+        if (index < group.appliedIndex || group.isRemoved) {
+            jobs.wake(this);
+        }
+    }
+
+    long index() {
+        return Math.min(index, group.appliedIndex);
+    }
+
+    boolean isOverloaded() {
+        return waitingBytes >= MAX_WAITING_BYTES;
+    }
+
+    void query(Requests.Read read) {
+        reads.add(read);
+        jobs.wake(this);
+    }
+
+    /** Makes a call after the entries that the node has handed out, up to this index, and before any later command. */
+    <T> void callAt(long appliedIndex, Callable<T> call, Consumer<Optional<T>> then) {
+        calls.add(new Call<>(appliedIndex, call, then));
+        jobs.wake(this);
+    }
+
+    @Override
+    public void expire() {
+        while (!reads.isEmpty() && reads.element().endTick() <= clock.now) {
+            reads.remove().reply().accept(Outcome.refused("the query has timed out"));
+        }
+    }
+
+    @Override
+    public StateJobs.@Nullable Job next() {
+        if (group.isRemoved || group.failure != null) {
+            cancelCalls();
+            while (!reads.isEmpty()) {
+                reads.remove().reply().accept(group.refusal());
+            }
+            return null;
+        }
+        StateJobs.Job job = !calls.isEmpty() && calls.element().at <= index ? calls.remove() : nextBatch();
+        if (job != null) {
+            state.retain();
+        }
+        return job;
+    }
+
+    private @Nullable Batch nextBatch() {
+        long end = Math.min(calls.isEmpty() ? group.appliedIndex : calls.element().at, index + MAX_BATCH_CALLS);
+        // A leader's snapshot replaces the entries just before it replaces the state.
+        long left = index + 1 >= group.storage.firstIndex() ? MAX_BATCH_BYTES : 0;
+        List<Entry> entries = new ArrayList<>();
+        while (index + entries.size() < end && left > 0) {
+            List<Entry> found = group.guarded.entries(index + entries.size() + 1, end + 1, left);
+            entries.addAll(found);
+            left = found.isEmpty() ? 0 : left - Entry.payloadBytes(found);
+        }
+        return entries.isEmpty() && reads.isEmpty() ? null : new Batch(entries);
+    }
+
+    /** The reads that wait, and the next entries. */
+    private final class Batch implements StateJobs.Job {
+        private final NamedState target = state;
+        private final List<Requests.Read> queries = reads.isEmpty()
+                ? List.of()
+                : reads.stream().limit(MAX_BATCH_CALLS).toList();
+        private final List<Outcome> answers = new ArrayList<>(queries.size());
+        private final List<Entry> entries;
+        private List<byte[]> results = List.of();
+        private long bytes;
+        private long beginMicros;
+        private long endMicros;
+
+        Batch(List<Entry> entries) {
+            this.entries = entries;
+            for (int i = 0; i < entries.size(); i++) {
+                bytes += Group.bytesOf(entries.get(i));
+            }
+        }
+
+        @Override
+        public long bytes() {
+            return bytes;
+        }
+
+        @Override
+        public void run() throws Exception {
+            Database.State open = target.get();
+            for (Requests.Read read : queries) {
+                try {
+                    answers.add(Outcome.ofQuery(open.query(read.query())));
+                } catch (Exception e) {
+                    answers.add(Outcome.ofFailedQuery(e));
+                }
+            }
+            List<Database.Command> commands = new ArrayList<>(entries.size());
+            for (Entry entry : entries) {
+                if (State.isCommand(entry)) {
+                    commands.add(new Database.Command(entry.index(), entry.data()));
+                }
+            }
+            int count = commands.size();
+            if (count > 0) {
+                beginMicros = clock.micros();
+                results = new ArrayList<>(open.apply(commands));
+                endMicros = clock.micros();
+            }
+            if (results.size() != count) {
+                throw new IllegalStateException(
+                        "apply has returned " + results.size() + " results for " + count + " commands");
+            }
+        }
+
+        @Override
+        @SuppressWarnings("ReferenceEquality") // Two reads can be equal.
+        public void finish(Optional<Exception> failure) {
+            for (int i = 0; i < answers.size(); i++) {
+                if (reads.peek() == queries.get(i)) { // Otherwise it has timed out.
+                    reads.remove().reply().accept(answers.get(i));
+                }
+            }
+            if (target == state) {
+                failure.ifPresentOrElse(group::fail, this::advance);
+            }
+            target.release();
+        }
+
+        private void advance() {
+            Iterator<byte[]> each = results.iterator();
+            for (Entry entry : entries) {
+                index = entry.index();
+                if (State.isCommand(entry)) {
+                    state.lastIndex = index;
+                }
+                group.requests.applied(entry, State.isCommand(entry) ? each.next() : null);
+            }
+            waitingBytes -= bytes;
+            if (!results.isEmpty()) {
+                delay.add(endMicros - beginMicros, results.size(), endMicros);
+            }
+            group.requests.reached(index());
+        }
+    }
+
+    private final class Call<T> implements StateJobs.Job {
+        private final NamedState target = state;
+        private final long at;
+        private final Callable<T> call;
+        private final Consumer<Optional<T>> then;
+        private Optional<T> result = Optional.empty();
+
+        Call(long at, Callable<T> call, Consumer<Optional<T>> then) {
+            this.at = at;
+            this.call = call;
+            this.then = then;
+        }
+
+        @Override
+        public long bytes() {
+            return 0;
+        }
+
+        @Override
+        public void run() throws Exception {
+            result = Optional.of(call.call());
+        }
+
+        @Override
+        public void finish(Optional<Exception> failure) {
+            failure.ifPresent(group::fail);
+            then.accept(result);
+            target.release();
+        }
+    }
+}

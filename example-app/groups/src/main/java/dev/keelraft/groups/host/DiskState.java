@@ -1,0 +1,213 @@
+package dev.keelraft.groups.host;
+
+import dev.keelraft.model.Entry;
+import dev.keelraft.model.Snapshot;
+import dev.keelraft.multiraft.StateMachine;
+import dev.keelraft.wal.SnapshotInUse;
+import dev.keelraft.wal.Wal;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/**
+ * The snapshots of a state in the user's database. The log stores a {@link Checkpoint}, and only a member that needs a
+ * copy gets one. These two rules make a power loss safe at each step:
+ *
+ * <ul>
+ *   <li>A state is flushed before the log names it, or releases its entries.
+ *   <li>A state is deleted only when the log durably names another one, or has removed the member.
+ * </ul>
+ */
+final class DiskState implements State {
+    /** What all such states of a process share. */
+    record Shared(SharedDatabase database, StateJobs jobs, Wal wal, SnapshotFiles files, Clock clock, Delay commands) {}
+
+    private final Group group;
+    private final Shared shared;
+    private final Applier applier;
+
+    /** The states that were loaded for a member whose removal is not durable yet. The log may name one of them. */
+    private final List<NamedState> discarded = new ArrayList<>(0);
+
+    private boolean isDeleted;
+    private long bytes;
+
+    DiskState(Group group, Shared shared) {
+        this.group = group;
+        this.shared = shared;
+        applier = new Applier(
+                group, named(shared.database().firstName(group.key)), shared.jobs(), shared.clock(), shared.commands());
+    }
+
+    private NamedState named(UUID name) {
+        return new NamedState(shared.database(), group.id, name);
+    }
+
+    @Override
+    public void restart(Snapshot snapshot, Path file) {
+        Optional<Checkpoint> checkpoint = Checkpoint.in(snapshot);
+        boolean wasOnHeap = checkpoint.isEmpty() && !snapshot.isNone();
+        NamedState state = named(
+                wasOnHeap
+                        ? shared.database().newName()
+                        : checkpoint.map(Checkpoint::name).orElse(applier.state().name));
+        try {
+            if (wasOnHeap) {
+                SnapshotFiles.read(file, in -> state.load(in, snapshot.index()));
+            }
+            state.lastIndex = state.get().lastIndex();
+        } catch (Exception e) {
+            throw new IllegalStateException(
+                    "cannot open the state " + state.name + " of group " + group.id + ": " + e, e);
+        }
+        long flushed = checkpoint.map(Checkpoint::lastIndex).orElse(0L);
+        if (state.lastIndex < flushed || state.lastIndex > group.storage.lastIndex()) {
+            throw new IllegalStateException(
+                    "the database is " + (state.lastIndex < flushed ? "older" : "newer")
+                            + " than its log allows: group " + group.id + " has the index " + state.lastIndex
+                            + ", and not one from "
+                            + flushed + " to " + group.storage.lastIndex()
+                            + ". Check the path of the database, and that its flush is durable."
+                            + " If it has lost data, delete both the database and the directory, and replace them as a lost disk");
+        }
+        shared.database().claim(state.name);
+        applier.continueWith(state, Math.max(snapshot.index(), state.lastIndex));
+    }
+
+    @Override
+    public void add(Entry entry) {
+        applier.add(entry);
+    }
+
+    @Override
+    public void resume() {
+        applier.resume();
+    }
+
+    @Override
+    public long index() {
+        return applier.index();
+    }
+
+    @Override
+    public boolean isOverloaded() {
+        return applier.isOverloaded();
+    }
+
+    @Override
+    public long bytes() {
+        return bytes;
+    }
+
+    @Override
+    public void serve(Requests.Read read) {
+        applier.query(read);
+    }
+
+    @Override
+    public void save(Snapshot snapshot, Consumer<Optional<Saved>> then) {
+        NamedState state = applier.state();
+        applier.callAt(snapshot.index(), () -> state.get().bytes(), size -> {
+            if (size.isPresent()) {
+                bytes = Math.max(0, Math.min(size.get(), Long.MAX_VALUE / 4));
+                checkpoint(state, snapshot, then);
+            } else {
+                then.accept(Optional.empty());
+            }
+        });
+    }
+
+    private void checkpoint(NamedState state, Snapshot snapshot, Consumer<Optional<Saved>> then) {
+        Snapshot stored = new Checkpoint(state.name, state.lastIndex).addTo(snapshot);
+        // The file of an earlier start may now be unused.
+        shared.database()
+                .afterFlush(
+                        file -> then.accept(file.map(empty -> new Saved(stored, empty, shared.files()::deleteUnused))));
+    }
+
+    @Override
+    public void export(Snapshot wanted, Consumer<Optional<Outgoing>> then) {
+        NamedState state = applier.state();
+        // After a restart, the state can have commands that the node does not know as committed yet.
+        Optional<Snapshot> present = group.node
+                .snapshotOfApplied(group.members.snapshotData())
+                .filter(snapshot -> snapshot.index() >= state.lastIndex);
+        if (present.isEmpty()) {
+            then.accept(Optional.empty());
+            return;
+        }
+        applier.callAt(
+                present.get().index(),
+                () -> shared.database().capture(state.get()),
+                capture -> capture.ifPresentOrElse(
+                        pinned -> write(state, pinned, present.get(), then), () -> then.accept(Optional.empty())));
+    }
+
+    private void write(
+            NamedState state, StateMachine.Capture capture, Snapshot snapshot, Consumer<Optional<Outgoing>> then) {
+        SnapshotInUse use = shared.wal().newSnapshotFile();
+        state.retain();
+        shared.files().run("copy a state", () -> shared.database().write(capture, use.path()), file -> {
+            state.release();
+            if (file.isEmpty()) {
+                shared.files().close(use);
+            }
+            then.accept(file.map(written -> new Outgoing(snapshot, written, use)));
+        });
+    }
+
+    @Override
+    public void receive(Offer offer, SnapshotInUse file, Consumer<Optional<Received>> then) {
+        Snapshot snapshot = Members.normalized(offer.snapshot());
+        NamedState state = named(shared.database().newName());
+        state.lastIndex = snapshot.index();
+        Consumer<Optional<Saved>> finish = saved -> {
+            if (saved.isEmpty()) {
+                state.release();
+            }
+            then.accept(saved.map(durable -> new Received(durable, staged(state))));
+        };
+        shared.files()
+                .run(
+                        "load a state",
+                        () -> SnapshotFiles.decode(offer, file.path(), in -> state.load(in, snapshot.index())),
+                        loaded -> {
+                            shared.files().close(file);
+                            if (loaded.isPresent()) {
+                                checkpoint(state, snapshot, finish);
+                                shared.database().flush();
+                            } else {
+                                finish.accept(Optional.empty());
+                            }
+                        });
+    }
+
+    private StateMachine.Staged staged(NamedState state) {
+        return new StateMachine.Staged() {
+            @Override
+            public void install() {
+                applier.state().release();
+                applier.continueWith(state, state.lastIndex);
+            }
+
+            @Override
+            public void discard() {
+                if (group.isRemoved && !isDeleted) {
+                    discarded.add(state);
+                } else {
+                    state.release();
+                }
+            }
+        };
+    }
+
+    @Override
+    public void delete() {
+        isDeleted = true;
+        discarded.forEach(NamedState::release);
+        applier.state().release();
+    }
+}

@@ -1,0 +1,186 @@
+package dev.keelraft.groups.host;
+
+import dev.keelraft.model.Entry;
+import dev.keelraft.model.Snapshot;
+import dev.keelraft.multiraft.StateMachine;
+import dev.keelraft.wal.SnapshotInUse;
+import dev.keelraft.wal.Wal;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Calls a {@link StateMachine} on the loop. Each snapshot is a file with the whole state. */
+final class HeapState implements State {
+    private final Group group;
+    private final Wal wal;
+    private final SnapshotFiles files;
+    private final Events events;
+    private @Nullable StateMachine machine;
+
+    HeapState(Group group, LongFunction<? extends StateMachine> machines, Wal wal, SnapshotFiles files, Events events) {
+        this.group = group;
+        this.wal = wal;
+        this.files = files;
+        this.events = events;
+        guard(() -> machine = Objects.requireNonNull(machines.apply(group.id), "the new state machine is null"));
+    }
+
+    StateMachine machine() {
+        return Objects.requireNonNull(machine);
+    }
+
+    @Override
+    public void restart(Snapshot snapshot, Path file) {
+        if (Checkpoint.in(snapshot).isPresent()) {
+            throw new IllegalStateException(
+                    "the state of group " + group.id + " is in a database: open this directory with it");
+        }
+        try {
+            if (!snapshot.isNone() && group.failure == null) {
+                SnapshotFiles.read(file, machine()::stage).install();
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot read the snapshot " + file, e);
+        }
+    }
+
+    @Override
+    public void add(Entry entry) {
+        if (group.failure != null) {
+            return;
+        }
+        byte[] result;
+        try {
+            result = State.isCommand(entry) ? machine().apply(entry.index(), entry.data()) : null;
+        } catch (RuntimeException e) {
+            fail(e);
+            return;
+        }
+        group.requests.applied(entry, result);
+    }
+
+    @Override
+    public void resume() {
+        if (group.failure == null) {
+            group.requests.reached(group.appliedIndex);
+        }
+    }
+
+    @Override
+    public long index() {
+        return group.appliedIndex;
+    }
+
+    @Override
+    public boolean isOverloaded() {
+        return false;
+    }
+
+    @Override
+    public long bytes() {
+        return group.snapshotBytes;
+    }
+
+    @Override
+    public void serve(Requests.Read read) {
+        Outcome outcome;
+        try {
+            outcome = group.failure == null ? Outcome.ofQuery(machine().query(read.query())) : group.refusal();
+        } catch (RuntimeException e) {
+            outcome = Outcome.ofFailedQuery(e);
+        }
+        read.reply().accept(outcome);
+    }
+
+    @Override
+    public void save(Snapshot snapshot, Consumer<Optional<Saved>> then) {
+        guard(() -> {
+            StateMachine.Capture state = machine().capture();
+            store(snapshot, wal.newSnapshotFile(), file -> SnapshotFiles.write(state, file), then);
+        });
+        if (group.failure != null) {
+            then.accept(Optional.empty());
+        }
+    }
+
+    private void store(
+            Snapshot snapshot, SnapshotInUse use, SnapshotFiles.Content content, Consumer<Optional<Saved>> then) {
+        files.add(use, content, file -> {
+            if (file.isEmpty()) {
+                files.close(use);
+            }
+            then.accept(file.map(prepared -> new Saved(snapshot, prepared, () -> files.close(use))));
+        });
+    }
+
+    @Override
+    public void export(Snapshot wanted, Consumer<Optional<Outgoing>> then) {
+        then.accept(wal.snapshotToSend(group.key, wanted).map(use -> new Outgoing(wanted, use.file(), use)));
+    }
+
+    @Override
+    public void receive(Offer offer, SnapshotInUse file, Consumer<Optional<Received>> then) {
+        List<StateMachine.Staged> decoded = new ArrayList<>();
+        SnapshotFiles.Content content = path -> SnapshotFiles.decode(
+                offer, path, in -> decoded.add(guarded(machine().stage(in))));
+        store(Members.normalized(offer.snapshot()), file, content, saved -> {
+            if (saved.isEmpty()) {
+                decoded.forEach(StateMachine.Staged::discard);
+            }
+            then.accept(saved.map(durable -> new Received(durable, decoded.get(0))));
+        });
+    }
+
+    private StateMachine.Staged guarded(StateMachine.Staged state) {
+        return new StateMachine.Staged() {
+            @Override
+            public void install() {
+                guard(state::install);
+            }
+
+            @Override
+            public void discard() {
+                free(state::discard);
+            }
+        };
+    }
+
+    @Override
+    public void delete() {
+        if (machine != null) {
+            free(machine::delete);
+        }
+    }
+
+    private void free(Runnable call) {
+        try {
+            call.run();
+        } catch (RuntimeException e) {
+            events.warn("cannot free a state of group " + group.id + ": " + e);
+        }
+    }
+
+    private void guard(Runnable call) {
+        try {
+            if (group.failure == null) {
+                call.run();
+            }
+        } catch (RuntimeException e) {
+            fail(e);
+        }
+    }
+
+    private void fail(RuntimeException cause) {
+        if (machine instanceof Machine) {
+            throw cause;
+        }
+        group.fail(cause);
+    }
+}

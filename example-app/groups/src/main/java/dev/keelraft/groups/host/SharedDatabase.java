@@ -1,0 +1,175 @@
+package dev.keelraft.groups.host;
+
+import dev.keelraft.multiraft.Database;
+import dev.keelraft.multiraft.StateMachine;
+import dev.keelraft.wal.PreparedSnapshot;
+import dev.keelraft.wal.SnapshotFile;
+import dev.keelraft.wal.SnapshotInUse;
+import dev.keelraft.wal.Wal;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Names the states of the user's database, flushes it for many groups at once, and deletes what the log does not name.
+ *
+ * <p>The first half of a name stands for this directory, except for its lowest bit. That is 0 for the first state of a
+ * member, and the second half is then the member's key. It is 1 for a loaded state, which has a number instead.
+ */
+final class SharedDatabase {
+    private final Database database;
+    private final Wal wal;
+    private final SnapshotFiles files;
+    private final long directory;
+    private final Set<UUID> unclaimed;
+    private final Set<StateMachine.Capture> captures =
+            Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
+    private List<Consumer<Optional<PreparedSnapshot>>> waiting = new ArrayList<>();
+    private long lastNumber;
+    private boolean isFlushing;
+    private boolean isUrgent;
+
+    /** The file of all checkpoints. Only the thread of the files uses this field. */
+    private @Nullable PreparedSnapshot emptyFile;
+
+    /** Throws if the database belongs to another directory. */
+    SharedDatabase(Database database, Wal wal, SnapshotFiles files) {
+        this.database = database;
+        this.wal = wal;
+        this.files = files;
+        directory = directoryOf(wal.incarnation());
+        unclaimed = ownNames(database, wal);
+        lastNumber = wal.recovered().bootCount() << Outbox.BOOT_SHIFT;
+        files.run(
+                "create the file for checkpoints",
+                this::emptyFile,
+                file -> {}); // A full disk may have no space for it.
+    }
+
+    static long directoryOf(UUID incarnation) {
+        return (incarnation.getMostSignificantBits() ^ Ids.mix(incarnation.getLeastSignificantBits())) & ~1L;
+    }
+
+    static Set<UUID> ownNames(Database database, Wal wal) {
+        Set<UUID> names;
+        try {
+            names = new TreeSet<>(database.names());
+        } catch (Exception e) {
+            throw new IllegalStateException("cannot list the states of the database: " + e, e);
+        }
+        for (UUID name : names) {
+            if ((name.getMostSignificantBits() & ~1L) != directoryOf(wal.incarnation())) {
+                throw new IllegalStateException("the database has the state " + name
+                        + ", which belongs to another directory than " + Founders.directoryOf(wal)
+                        + ". Open it with its own directory. If that is lost, delete the database too");
+            }
+        }
+        return names;
+    }
+
+    UUID firstName(long key) {
+        return new UUID(directory, key);
+    }
+
+    UUID newName() {
+        return new UUID(directory | 1, ++lastNumber);
+    }
+
+    /** Any thread may call this. */
+    Database.State open(long group, UUID name) throws Exception {
+        return Objects.requireNonNull(database.open(group, name), "the opened state is null");
+    }
+
+    /** Notes at the start that a member needs a state. */
+    void claim(UUID name) {
+        unclaimed.remove(name);
+    }
+
+    /** Deletes what a crash has left, after all members have started. */
+    void deleteUnclaimed() {
+        unclaimed.forEach(this::delete);
+        unclaimed.clear();
+    }
+
+    /** After a failure, the next start deletes the state. */
+    void delete(UUID name) {
+        files.run(
+                "delete a state",
+                () -> {
+                    database.delete(name);
+                    return name;
+                },
+                deleted -> {});
+    }
+
+    /** Passes the file for a checkpoint after the next flush. That waits for a tick, so that a round of groups shares it. */
+    void afterFlush(Consumer<Optional<PreparedSnapshot>> then) {
+        waiting.add(then);
+    }
+
+    /** Begins a flush for all that wait, as soon as the last one has ended. */
+    void flush() {
+        isUrgent = isFlushing;
+        if (isFlushing || waiting.isEmpty()) {
+            return;
+        }
+        List<Consumer<Optional<PreparedSnapshot>>> round = waiting;
+        waiting = new ArrayList<>();
+        isFlushing = true;
+        files.run(
+                "flush the database",
+                () -> {
+                    database.flush();
+                    return emptyFile();
+                },
+                file -> {
+                    isFlushing = false;
+                    round.forEach(then -> then.accept(file));
+                    if (isUrgent) {
+                        flush();
+                    }
+                });
+    }
+
+    private PreparedSnapshot emptyFile() throws IOException {
+        if (emptyFile == null) {
+            SnapshotInUse use = wal.newSnapshotFile(); // It stays in use, so that it is never deleted.
+            try {
+                emptyFile = wal.prepare(SnapshotFile.of(Files.write(use.path(), new byte[0])));
+            } catch (IOException e) {
+                use.close();
+                throw e;
+            }
+        }
+        return emptyFile;
+    }
+
+    /** Captures a state, on any thread. {@link #write} or {@link #close} ends the capture. */
+    StateMachine.Capture capture(Database.State state) throws Exception {
+        StateMachine.Capture capture = Objects.requireNonNull(state.capture(), "the capture is null");
+        captures.add(capture);
+        return capture;
+    }
+
+    SnapshotFile write(StateMachine.Capture capture, Path file) throws IOException {
+        captures.remove(capture);
+        return SnapshotFiles.write(capture, file);
+    }
+
+    /** Closes the captures that were never written. No job may run any more. */
+    void close() {
+        captures.forEach(StateMachine.Capture::close);
+        captures.clear();
+    }
+}

@@ -1,0 +1,60 @@
+package dev.keelraft.groups.host;
+
+import dev.keelraft.model.Entry;
+import dev.keelraft.model.Snapshot;
+import dev.keelraft.multiraft.StateMachine;
+import dev.keelraft.wal.PreparedSnapshot;
+import dev.keelraft.wal.SnapshotFile;
+import dev.keelraft.wal.SnapshotInUse;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** The user's state of one member, as the loop sees it. Each callback runs on the loop, and gets nothing after a failure. */
+sealed interface State permits HeapState, DiskState {
+    /** A snapshot that the log can store. {@code done} runs when the log has the file, or does not need it. */
+    record Saved(Snapshot snapshot, PreparedSnapshot file, Runnable done) {}
+
+    /** A leader's snapshot, which is durable and decoded. */
+    record Received(Saved saved, StateMachine.Staged state) {}
+
+    /** A snapshot for another member. Close the file after its stream. */
+    record Outgoing(Snapshot snapshot, SnapshotFile file, SnapshotInUse use) {}
+
+    /** Opens the state of a member that has run before. Throws if the process must not start. */
+    void restart(Snapshot snapshot, Path file);
+
+    /** Takes the next committed entry, of any type. */
+    void add(Entry entry);
+
+    /** Continues after the group's Readys. */
+    void resume();
+
+    /** Returns the last entry that the state has applied. The node may have handed out later ones. */
+    long index();
+
+    /** Returns whether so many entries wait that the member must take no more. */
+    boolean isOverloaded();
+
+    /** Returns about how many bytes a member gets if it needs a snapshot. */
+    long bytes();
+
+    /** Answers a read whose index is applied. */
+    void serve(Requests.Read read);
+
+    /** Makes the state durable, with all entries that it was given. */
+    void save(Snapshot snapshot, Consumer<Optional<Saved>> then);
+
+    /** Provides the snapshot that the node wants to send, or a later one. */
+    void export(Snapshot wanted, Consumer<Optional<Outgoing>> then);
+
+    /** Decodes a complete file, and closes it in the end. An unreadable snapshot in the log would prevent each restart. */
+    void receive(Offer offer, SnapshotInUse file, Consumer<Optional<Received>> then);
+
+    /** Frees the state, when the removal of its member is durable. */
+    void delete();
+
+    static boolean isCommand(Entry entry) {
+        return entry.payloadBytes() > 0 && !entry.type().isConfChange();
+    }
+}

@@ -1,0 +1,199 @@
+package dev.keelraft.groups.host;
+
+import static dev.keelraft.groups.host.VirtualCluster.BUDGET;
+import static dev.keelraft.groups.host.VirtualCluster.TICK;
+import static dev.keelraft.groups.host.VirtualCluster.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.keelraft.model.ConfState;
+import dev.keelraft.model.Snapshot;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** States in a database: restarts, checkpoints, copies, and the wrong database. */
+class DiskStateTest {
+    private static final Limits LIMITS = new Limits(BUDGET, 1000, 10);
+
+    private static VirtualCluster onDisk(int groups, long seed) {
+        return new VirtualCluster(groups, LIMITS, Tally::new, seed, true);
+    }
+
+    private static void write(VirtualCluster cluster, int rounds) {
+        for (int i = 0; i < rounds; i++) {
+            cluster.writeAll(0);
+            cluster.pass(TICK);
+        }
+        cluster.pass(2 * TIMEOUT);
+    }
+
+    private static VirtualDatabase database(VirtualCluster cluster, int id) {
+        return cluster.member(id).database.orElseThrow();
+    }
+
+    @Test
+    void compaction_copies_no_state_and_its_groups_share_a_flush() {
+        VirtualCluster cluster = onDisk(100, 1);
+        write(cluster, 10);
+
+        assertThat(cluster.host(1).groups.all()).allMatch(group -> group.storage.firstIndex() > 5);
+        assertThat(database(cluster, 1).flushes).isBetween(1, 2);
+        assertThat(database(cluster, 1).captures).isZero();
+        assertThat(cluster.member(1).wal.referencedSnapshots()).allMatch(file -> file.bytes() == 0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 23})
+    void a_restart_loads_nothing_and_repeats_no_command(int writes) {
+        VirtualCluster cluster = onDisk(3, 1);
+        write(cluster, writes);
+        List.of(1, 2, 3).forEach(cluster::kill);
+        List.of(1, 2, 3).forEach(cluster::start);
+        cluster.pass(5 * TIMEOUT);
+
+        assertThat(cluster.read(2, 0)).endsWith("after " + writes + " commands");
+        assertThat(database(cluster, 2).commands).isEqualTo(3 * writes);
+        assertThat(database(cluster, 2).loads).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1000000, 0", "100, 1"})
+    void an_absence_costs_a_copy_only_if_that_is_smaller_than_the_entries(long stateBytes, int copies) {
+        VirtualCluster cluster = onDisk(1, 1);
+        List.of(1, 2).forEach(id -> database(cluster, id).estimatedBytes = stateBytes);
+        write(cluster, 1);
+        cluster.kill(3);
+        write(cluster, 40);
+        cluster.start(3);
+        cluster.pass(3 * TIMEOUT);
+
+        assertThat(cluster.read(3, 0)).endsWith("after 41 commands");
+        assertThat(database(cluster, 1).captures).isEqualTo(copies);
+        assertThat(database(cluster, 3).names()).hasSize(1);
+    }
+
+    @Test
+    void a_declined_offer_keeps_its_copy() {
+        VirtualCluster cluster = onDisk(18, 1);
+        write(cluster, 12);
+        cluster.add().streamMillis = 500;
+
+        assertThat(cluster.insist(reply -> cluster.host(1).replace(3, 4, reply)))
+                .isEqualTo("ok moved");
+        cluster.pass(TICK);
+
+        assertThat(IntStream.of(1, 2, 3)
+                        .map(id -> database(cluster, id).captures)
+                        .sum())
+                .isEqualTo(18);
+        assertThat(database(cluster, 3).names()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void the_power_may_fail_at_each_step_of_an_installation_also_with_a_removal(boolean removes) {
+        for (int seed = 0; seed < 24; seed++) {
+            VirtualCluster cluster = onDisk(1, seed);
+            write(cluster, 8);
+            cluster.kill(3);
+            write(cluster, 12);
+            cluster.start(3);
+            assertThat(cluster.until(5 * TIMEOUT, () -> database(cluster, 3).loads > 0))
+                    .isTrue();
+            cluster.pass(seed % 6);
+            if (removes) {
+                cluster.host(3).remove(0, outcome -> {});
+                cluster.pass(seed / 6);
+            }
+            cluster.losePower(3);
+            cluster.start(3);
+            cluster.pass(40 * TIMEOUT);
+
+            assertThat(cluster.read(3, 0))
+                    .as("seed %s", seed)
+                    .matches(".*after 20 commands" + (removes ? "|.*was removed.*" : ""));
+            assertThat(database(cluster, 3).names())
+                    .hasSameSizeAs(cluster.host(3).groups.all());
+        }
+    }
+
+    @Test
+    void a_failed_flush_releases_no_entry() {
+        VirtualCluster cluster = onDisk(1, 1);
+        database(cluster, 1).refusesFlush = true;
+        write(cluster, 20);
+
+        assertThat(cluster.group(1, 0).storage.firstIndex()).isOne();
+        assertThat(cluster.member(1).warnings)
+                .singleElement()
+                .asString()
+                .contains("cannot flush the database", "No space");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "empty, older than its log allows",
+        "backup, older than its log allows",
+        "foreign, belongs to another directory",
+        "none, is in a database"
+    })
+    void a_wrong_database_is_refused_and_stays_as_it_is(String which, String cause) {
+        VirtualCluster cluster = onDisk(1, 1);
+        write(cluster, 2);
+        VirtualDatabase backup = database(cluster, 3).copy();
+        write(cluster, 20);
+        cluster.kill(3);
+        Optional<VirtualDatabase> wrong = Optional.ofNullable(Map.of(
+                        "empty",
+                        cluster.newDatabase(),
+                        "backup",
+                        backup,
+                        "foreign",
+                        database(cluster, 2).copy())
+                .get(which));
+        Optional<List<UUID>> names = wrong.map(VirtualDatabase::names);
+        cluster.member(3).database = wrong;
+
+        assertThatThrownBy(() -> cluster.start(3)).hasMessageContaining(cause);
+        assertThat(wrong.map(VirtualDatabase::names)).isEqualTo(names);
+    }
+
+    @Test
+    void states_on_the_heap_move_into_a_database_one_process_at_a_time() {
+        VirtualCluster cluster = new VirtualCluster(2, LIMITS, Tally::new, 1);
+        write(cluster, 12);
+        cluster.kill(3);
+        cluster.member(3).database = Optional.of(cluster.newDatabase());
+        cluster.start(3);
+        write(cluster, 1);
+        cluster.losePower(3);
+        cluster.start(3);
+        cluster.pass(3 * TIMEOUT);
+
+        assertThat(cluster.hasAll(3)).isTrue();
+        assertThat(database(cluster, 3).loads).isEqualTo(2);
+    }
+
+    @Test
+    void the_stored_bytes_of_a_checkpoint_stay_as_they_are() {
+        ConfState state = new ConfState(List.of(1L), List.of(), List.of(), List.of(), false);
+        byte[] data = HexFormat.of()
+                .parseHex("ffffffffffffffff" + "0000000000000002" + "0000000000000003" + "0000000000000011"
+                        + "0000000000000007" + "0000000000000000");
+        Snapshot stored = new Snapshot(20, 2, state, data);
+        Checkpoint checkpoint = new Checkpoint(new UUID(2, 3), 17);
+
+        assertThat(Checkpoint.in(stored)).contains(checkpoint);
+        assertThat(Members.of(stored).highestSerial()).isEqualTo(7);
+        assertThat(checkpoint.addTo(Members.normalized(stored))).isEqualTo(stored);
+        assertThat(SharedDatabase.directoryOf(new UUID(3, 1))).isEqualTo(0x5692161d100b05e6L);
+    }
+}
