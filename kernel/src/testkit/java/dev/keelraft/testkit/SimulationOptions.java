@@ -25,6 +25,7 @@ public final class SimulationOptions implements Cloneable {
     private Consumer<RaftConfig.Builder> configure = builder -> {};
     private Function<Dice, HostChoices> choices = HostChoices::draw;
     private Set<Fault.Kind> kinds = EnumSet.allOf(Fault.Kind.class);
+    private Runnable cleanup = () -> {};
     private int members;
     private int clients = -1;
     private int thinkMillis;
@@ -230,6 +231,21 @@ public final class SimulationOptions implements Cloneable {
     /** Records all events for {@link Report#picture()}. */
     public SimulationOptions withTrace() {
         return with("", options -> options.trace = true);
+    }
+
+    /**
+     * Frees what state machines or hosts hold outside the heap: the simulator makes many of them, and closes none.
+     *
+     * @param action runs at least once after each run, also after a failure, on the thread of the run. The simulator then
+     *     no longer uses any state machine or host that it has made on this thread
+     * @since 0.10.0
+     */
+    public SimulationOptions withCleanup(Runnable action) {
+        return with(options -> options.cleanup = action);
+    }
+
+    Runnable cleanup() {
+        return cleanup;
     }
 
     Optional<String> arguments() {
