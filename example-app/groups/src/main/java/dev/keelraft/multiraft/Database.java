@@ -25,12 +25,17 @@ public interface Database extends Closeable {
     /** Returns the stored state with this name, or an empty one. The host calls this once for a name in each start. */
     State open(long group, UUID name) throws Exception;
 
-    /** Deletes all data of a name, if it has any. No call or capture of its state is open. This need not be atomic or durable. */
+    /**
+     * Deletes all data of a name, if it has any, so that {@link #names} omits it. No call or capture of its state is open.
+     * This need not be atomic or durable.
+     */
     void delete(UUID name) throws Exception;
 
     /**
      * Makes all calls of {@link State#apply} and {@link State#load} durable that have returned, or throws. The log then
      * drops their commands. Many groups share one flush, and no other method needs to sync.
+     *
+     * <p>This includes the calls of an earlier start whose changes have survived a crash.
      */
     void flush() throws Exception;
 
@@ -53,6 +58,7 @@ public interface Database extends Closeable {
          *
          * <p>Members get the same commands in different batches, so a command must see the changes of those before it.
          * Return an error for an invalid command: an exception stops the member, and so on each process.
+         * Results and changes must be equal on each member. Never change the array of a result afterwards.
          */
         List<byte[]> apply(List<Command> commands) throws Exception;
 
@@ -62,7 +68,10 @@ public interface Database extends Closeable {
         /** Pins the present data, for another member that needs a copy. */
         StateMachine.Capture capture() throws Exception;
 
-        /** Fills this empty state from a capture, and stores the index. This need not be atomic. */
+        /**
+         * Fills this empty state from the capture of a state with another name, and stores the given index. This need not be
+         * atomic. It must throw if the stream does.
+         */
         void load(InputStream capture, long index) throws Exception;
 
         /** Estimates the bytes of a capture. The log keeps about as many for an absent member, which then needs no copy. */

@@ -12,7 +12,7 @@ import java.io.OutputStream;
  */
 public interface StateMachine {
     /**
-     * Executes a command, in the same way on each member, and returns its result. Do not change the command's array.
+     * Executes a command, in the same way on each member, and returns its result. Never change either array.
      * Return an error for an invalid command: an exception stops the member, and so on each process.
      */
     byte[] apply(long index, byte[] command);

@@ -1,0 +1,123 @@
+package dev.keelraft.multiraft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.keelraft.multiraft.PlantedStore.Mistake;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class StateCheckTest {
+    private static final StateCheck CHECK = StateCheck.of(
+            random -> new byte[] {(byte) ((random.nextInt(4) == 0 ? 'A' : 'a') + random.nextInt(5))}, random ->
+                    new byte[] {(byte) ('a' + random.nextInt(6))});
+
+    enum Kind {
+        HEAP,
+        DISK
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_correct_store_passes(Kind kind) {
+        assertThat(failures(
+                        CHECK.withInvariant(state -> state.apply(new byte[] {'a'})[0] != '-'), kind, Mistake.NONE, 10))
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "HEAP, THROWS, apply() must return a result",
+        "HEAP, NULL_RESULT, apply() must return a result",
+        "HEAP, NOT_DETERMINISTIC, equal commands must",
+        "HEAP, CHANGES_COMMAND, the array of a command",
+        "HEAP, QUERY_WRITES, query() must change nothing",
+        "HEAP, LATE_CAPTURE, a capture must keep",
+        "HEAP, PARTIAL_CAPTURE, a capture must",
+        "HEAP, SWALLOWS_FAILURE, install() must",
+        "HEAP, SHARED_BY_GROUP, a new state must be empty",
+        "HEAP, STAGE_INSTALLS, stage() must",
+        "HEAP, DISCARD_ERASES, discard() must",
+        "HEAP, INSTALL_MERGES, install() must",
+        "DISK, CHANGES_COMMAND, the array of a command",
+        "DISK, QUERY_WRITES, query() must change nothing",
+        "DISK, LATE_CAPTURE, a capture must keep",
+        "DISK, TRUSTS_AVAILABLE, a capture must restore",
+        "DISK, SWALLOWS_FAILURE, load() must throw",
+        "DISK, SHARED_BY_GROUP, a new state must be empty",
+        "DISK, NO_FLUSH, flush() must make",
+        "DISK, INDEX_APART, apply() must store all changes and the index",
+        "DISK, FIRST_INDEX, lastIndex() must",
+        "DISK, LOAD_WITHOUT_INDEX, lastIndex() must",
+        "DISK, BLIND_BATCH, a command must see",
+        "DISK, NO_NAMES, names() must",
+        "DISK, NAMES_NEED_INDEX, names() must return a partly loaded",
+        "DISK, NO_DELETE, delete() must",
+        "DISK, DELETES_NEIGHBOUR, delete() must",
+        "DISK, NEGATIVE_SIZE, bytes() must"
+    })
+    void most_runs_name_the_duty_that_a_mistake_breaks(Kind kind, Mistake mistake, String duty) {
+        List<String> failures = failures(CHECK, kind, mistake, 3);
+        assertThat(failures)
+                .as("%s", failures)
+                .filteredOn(message -> message.startsWith(duty))
+                .hasSizeGreaterThan(1);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_false_invariant_fails_although_a_true_one_follows(Kind kind) {
+        StateCheck check = CHECK.withInvariant(state -> state.apply(new byte[] {'a'})[0] != '2')
+                .withInvariant(state -> true);
+        assertThat(failures(check, kind, Mistake.NONE, 1))
+                .singleElement()
+                .asString()
+                .startsWith("the invariant must hold");
+    }
+
+    @Test
+    void a_seed_repeats_its_failure() {
+        assertThat(failures(CHECK, Kind.DISK, Mistake.INDEX_APART, 2))
+                .isNotEmpty()
+                .isEqualTo(failures(CHECK, Kind.DISK, Mistake.INDEX_APART, 2));
+    }
+
+    @Test
+    void a_power_loss_that_throws_leaves_nothing_open() {
+        PlantedStore store = new PlantedStore(Mistake.NONE);
+        StateCheck.PowerLoss<Database> failing = (database, directory, random) -> {
+            throw new IOException("no log");
+        };
+        assertThatThrownBy(() -> CHECK.check(store::openDatabase, failing, 1))
+                .hasMessageContainingAll("power loss", "no log");
+        assertThat(store.open).isZero();
+    }
+
+    /** Also asserts that each failure names its seed, and that no run leaves anything behind. */
+    static List<String> failures(StateCheck check, Kind kind, Mistake mistake, int runs) {
+        List<String> messages = new ArrayList<>();
+        for (long seed = 1; seed <= runs; seed++) {
+            PlantedStore store = new PlantedStore(mistake);
+            try {
+                switch (kind) {
+                    case HEAP -> check.check(store::newMachine, seed);
+                    case DISK ->
+                        check.check(
+                                store::openDatabase, (journal, directory, random) -> journal.losePower(random), seed);
+                }
+            } catch (AssertionError failure) {
+                assertThat(failure).hasMessageEndingWith("(seed " + seed + ")");
+                messages.add(failure.getMessage());
+            }
+            assertThat(store.open).isZero();
+            assertThat(store.journals.keySet()).noneMatch(Files::exists);
+        }
+        return messages;
+    }
+}
