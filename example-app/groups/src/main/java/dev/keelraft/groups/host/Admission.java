@@ -7,25 +7,25 @@ import java.util.function.Consumer;
  * groups that cannot commit leave space for the others.
  */
 final class Admission {
-    /** A request takes one unit, and another one for each full {@link #UNIT_BYTES}. */
-    static final int MAX_UNITS = 20_000;
-
-    static final int UNIT_BYTES = 2 << 10;
-
     /** The units of one group. */
     static final class Account {
         private int units;
     }
 
+    private final int maxUnits;
     private int units;
 
+    Admission(int maxUnits) {
+        this.maxUnits = maxUnits;
+    }
+
     boolean admits(Account account) {
-        return account.units < MAX_UNITS - units;
+        return account.units < maxUnits - units;
     }
 
     /** Counts a request until its reply, which must be called exactly once. */
-    Consumer<Outcome> count(Account account, int bytes, Consumer<Outcome> reply) {
-        int cost = 1 + bytes / UNIT_BYTES;
+    Consumer<Response> count(Account account, int bytes, Consumer<Response> reply) {
+        int cost = Limits.unitsOf(bytes);
         account.units += cost;
         units += cost;
         return outcome -> {

@@ -105,7 +105,7 @@ final class Applier implements StateJobs.Source {
     @Override
     public void expire() {
         while (!reads.isEmpty() && reads.element().endTick() <= clock.now) {
-            reads.remove().reply().accept(Outcome.refused("the query has timed out"));
+            reads.remove().reply().accept(Response.unavailable("the query has timed out"));
         }
     }
 
@@ -144,7 +144,7 @@ final class Applier implements StateJobs.Source {
         private final List<Requests.Read> queries = reads.isEmpty()
                 ? List.of()
                 : reads.stream().limit(MAX_BATCH_CALLS).toList();
-        private final List<Outcome> answers = new ArrayList<>(queries.size());
+        private final List<Response> answers = new ArrayList<>(queries.size());
         private final List<Entry> entries;
         private List<byte[]> results = List.of();
         private long bytes;
@@ -168,9 +168,9 @@ final class Applier implements StateJobs.Source {
             Database.State open = target.get();
             for (Requests.Read read : queries) {
                 try {
-                    answers.add(Outcome.ofQuery(open.query(read.query())));
+                    answers.add(Response.ofQuery(open.query(read.query())));
                 } catch (Exception e) {
-                    answers.add(Outcome.ofFailedQuery(e));
+                    answers.add(Response.ofFailedQuery(e));
                 }
             }
             List<Database.Command> commands = new ArrayList<>(entries.size());

@@ -1,5 +1,6 @@
 package dev.keelraft.groups.host;
 
+import dev.keelraft.multiraft.Outcome.Kind;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -30,7 +31,7 @@ final class Census {
         }
     }
 
-    private record Request(Order order, long endTick, Consumer<Outcome> reply) {}
+    private record Request(Order order, long endTick, Consumer<Response> reply) {}
 
     /** An order is counted while it is open, and until this tick: so long a request may wait for the count. */
     private record Own(Count count, long endTick) {}
@@ -54,8 +55,8 @@ final class Census {
         this.remind = remind;
     }
 
-    void add(Order order, Collection<Group> groups, Consumer<Outcome> reply) {
-        problemOf(order, groups).map(Outcome::refused).ifPresentOrElse(reply, () -> {
+    void add(Order order, Collection<Group> groups, Consumer<Response> reply) {
+        problemOf(order, groups).map(Response::unavailable).ifPresentOrElse(reply, () -> {
             orders.learn(order);
             requests.add(new Request(order, clock.now + waitTicks(), reply));
         });
@@ -112,7 +113,7 @@ final class Census {
             }
         }
         requests.removeIf(request -> {
-            Optional<Outcome> outcome = answer(request, processes);
+            Optional<Response> outcome = answer(request, processes);
             outcome.ifPresent(request.reply());
             return outcome.isPresent();
         });
@@ -153,16 +154,16 @@ final class Census {
         return from == self || members.involves(from);
     }
 
-    private Optional<Outcome> answer(Request request, List<Integer> processes) {
+    private Optional<Response> answer(Request request, List<Integer> processes) {
         Order order = request.order();
         Order newest = orders.of(order.from()).orElseThrow();
         if (!newest.repeats(order)) {
-            return Optional.of(Outcome.of(Outcome.Kind.UNKNOWN, "another request has replaced this one"));
+            return Optional.of(Response.unknown("another request has replaced this one"));
         } else if (isZero(order, Count::left)) {
             orders.learn(newest.at(Order.Stage.ANSWERED));
             List<Integer> silent = unheard(order, processes);
             String unasked = "moved, except in groups that only the silent processes " + silent + " know";
-            return Optional.of(silent.isEmpty() ? MoveRequests.MOVED : Outcome.of(Outcome.Kind.OK, unasked));
+            return Optional.of(silent.isEmpty() ? MoveRequests.MOVED : Response.of(Kind.INCOMPLETE, unasked));
         } else if (clock.now < request.endTick()) {
             return Optional.empty();
         }

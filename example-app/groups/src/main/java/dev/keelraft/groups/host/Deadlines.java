@@ -14,7 +14,7 @@ final class Deadlines {
     }
 
     /** Returns a reply that passes on only the first outcome. */
-    Consumer<Outcome> limit(Consumer<Outcome> reply) {
+    Consumer<Response> limit(Consumer<Response> reply) {
         Reply limited = new Reply(reply);
         open.add(limited);
         return limited;
@@ -22,20 +22,20 @@ final class Deadlines {
 
     void tick() {
         while (!open.isEmpty() && open.iterator().next().endTick <= clock.now) {
-            open.iterator().next().accept(Outcome.of(Outcome.Kind.UNKNOWN, "the request has timed out: ask again"));
+            open.iterator().next().accept(Response.unknown("the request has timed out: ask again"));
         }
     }
 
-    private final class Reply implements Consumer<Outcome> {
-        private final Consumer<Outcome> reply;
+    private final class Reply implements Consumer<Response> {
+        private final Consumer<Response> reply;
         private final long endTick = clock.deadline();
 
-        Reply(Consumer<Outcome> reply) {
+        Reply(Consumer<Response> reply) {
             this.reply = reply;
         }
 
         @Override
-        public void accept(Outcome outcome) {
+        public void accept(Response outcome) {
             if (open.remove(this)) {
                 reply.accept(outcome);
             }

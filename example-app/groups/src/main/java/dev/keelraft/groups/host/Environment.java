@@ -34,6 +34,11 @@ public interface Environment extends Events {
         onStates(job);
     }
 
+    /** Returns how many requests may be open: see {@link Limits#unitsOf}. */
+    default int maxOpenRequests() {
+        return Limits.DEFAULT_OPEN_REQUESTS;
+    }
+
     /** Returns the other processes whose addresses are known. */
     List<Long> peers();
 

@@ -4,6 +4,7 @@ import dev.keelraft.RaftConfig;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
+import dev.keelraft.multiraft.Outcome.Kind;
 import dev.keelraft.wal.Recovered;
 import dev.keelraft.wal.Wal;
 import java.util.Collection;
@@ -150,30 +151,28 @@ final class Groups {
     }
 
     /** Creates this store's member of a new group, unless the group is here. {@code started} gets a new member. */
-    void create(long id, long lineage, List<Long> stores, Consumer<Group> started, Consumer<Outcome> reply) {
+    void create(long id, long lineage, List<Long> stores, Consumer<Group> started, Consumer<Response> reply) {
         long member = Ids.member(lineage, 0, store);
         Group group = running.get(id);
         if (group != null && Ids.lineage(group.member) != lineage) {
-            reply.accept(Outcome.refused("group " + id + " exists, and was created with other stores"));
+            reply.accept(Response.invalid("group " + id + " exists, and was created with other stores"));
         } else if (group != null) {
             shared.log()
                     .add(
                             LogWriter.of(
                                     () -> {},
                                     () -> reply.accept(
-                                            group.isRemoved
-                                                    ? group.refusal()
-                                                    : Outcome.of(Outcome.Kind.OK, "created"))),
+                                            group.isRemoved ? group.refusal() : Response.of(Kind.OK, "created"))),
                             true,
                             0);
         } else if (isRemoved(id) || isRemoved(Ids.key(id, member))) {
-            reply.accept(Outcome.refused("group " + id + " was removed: use a new id"));
+            reply.accept(Response.invalid("group " + id + " was removed: use a new id"));
         } else if (running.size() >= MAX_GROUPS) {
-            reply.accept(Outcome.refused("this process has " + MAX_GROUPS + " groups: remove one first"));
+            reply.accept(Response.invalid("this process has " + MAX_GROUPS + " groups: remove one first"));
         } else {
             whenNamed(id, member, isNamed -> {
                 if (!isNamed) {
-                    reply.accept(Outcome.of(Outcome.Kind.UNKNOWN, "the member is not stored yet: ask again"));
+                    reply.accept(Response.unknown("the member is not stored yet: ask again"));
                     return;
                 }
                 if (!running.containsKey(id) && !isRemoved(Ids.key(id, member))) {
@@ -190,7 +189,7 @@ final class Groups {
     }
 
     /** Deletes this store's member, and refuses to create the group again. */
-    void remove(long id, Consumer<Outcome> reply) {
+    void remove(long id, Consumer<Response> reply) {
         Group group = running.get(id);
         if (group != null) {
             delete(group);
@@ -198,7 +197,7 @@ final class Groups {
                 bury(id, () -> {}, () -> {});
             }
         }
-        Outcome outcome = isRemoved(id) ? Outcome.of(Outcome.Kind.OK, "removed") : missing(id);
+        Response outcome = isRemoved(id) ? Response.of(Kind.OK, "removed") : missing(id);
         shared.log().addFreeing(LogWriter.of(() -> {}, () -> reply.accept(outcome)));
     }
 
@@ -237,11 +236,12 @@ final class Groups {
                         || stopped(id).filter(group -> group.member == member).isPresent());
     }
 
-    Outcome missing(long id) {
+    Response missing(long id) {
         if (stopped(id).isPresent()) {
             return stopped(id).orElseThrow().refusal();
         }
-        return Outcome.refused(
+        return Response.of(
+                Kind.NO_MEMBER,
                 isRemoved(id)
                         ? "group " + id + " was removed, or has moved away"
                         : "unknown group " + id + ": it was not created on this process, or has moved away");

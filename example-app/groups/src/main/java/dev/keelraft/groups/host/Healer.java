@@ -149,12 +149,12 @@ final class Healer {
         stalls.put(group, new Stall(group.state.index(), ticks));
         String problem = "the member of group " + group.id + " cannot read an entry that it has not applied";
         if (ticks >= clock.timeout && isDispensable(group)) {
-            events.warn(problem + ", and is deleted. To replace it, post 'move " + group.id + " "
-                    + Ids.process(group.member) + " TO' to the group's leader");
+            events.warn(problem + ", and is deleted. To replace it, set the same voters of the group again");
             delete.accept(group);
         } else if (ticks == clock.timeout) {
-            events.warn(problem + ", and the group has no majority without it. Start the other voters, or post 'remove "
-                    + group.id + "' here to give up this copy");
+            events.warn(
+                    problem
+                            + ", and the group has no majority without it. Start the other voters, or remove the group here to give up this copy");
         }
     }
 

@@ -90,11 +90,11 @@ final class HeapState implements State {
 
     @Override
     public void serve(Requests.Read read) {
-        Outcome outcome;
+        Response outcome;
         try {
-            outcome = group.failure == null ? Outcome.ofQuery(machine().query(read.query())) : group.refusal();
+            outcome = group.failure == null ? Response.ofQuery(machine().query(read.query())) : group.refusal();
         } catch (RuntimeException e) {
-            outcome = Outcome.ofFailedQuery(e);
+            outcome = Response.ofFailedQuery(e);
         }
         read.reply().accept(outcome);
     }

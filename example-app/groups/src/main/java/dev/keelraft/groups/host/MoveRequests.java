@@ -1,5 +1,6 @@
 package dev.keelraft.groups.host;
 
+import dev.keelraft.multiraft.Outcome.Kind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -10,7 +11,7 @@ final class MoveRequests {
     /** A request waits for so many election timeouts. Its move continues afterwards. */
     static final int WAIT_TIMEOUTS = 3;
 
-    static final Outcome MOVED = Outcome.of(Outcome.Kind.OK, "moved");
+    static final Response MOVED = Response.of(Kind.OK, "moved");
 
     /** What an operator wants of a group. */
     interface Wish {
@@ -35,7 +36,7 @@ final class MoveRequests {
     }
 
     /** Takes a request, after a read has shown that this member knows the present members. */
-    void add(Group group, Wish wish, Consumer<Outcome> reply) {
+    void add(Group group, Wish wish, Consumer<Response> reply) {
         Request request = new Request(group, wish, reply);
         if (!request.ends()) {
             requests.add(request);
@@ -46,8 +47,8 @@ final class MoveRequests {
         requests.removeIf(Request::ends);
     }
 
-    static Outcome stillMoving(String reason) {
-        return Outcome.of(Outcome.Kind.UNKNOWN, "still moving: " + reason);
+    static Response stillMoving(String reason) {
+        return Response.unknown("still moving: " + reason);
     }
 
     /** Wants the seat that is on one process, or goes there, to end on a process. */
@@ -114,26 +115,26 @@ final class MoveRequests {
     private final class Request {
         private final Group group;
         private final Wish wish;
-        private final Consumer<Outcome> reply;
+        private final Consumer<Response> reply;
         private final long endTick = clock.now + (long) WAIT_TIMEOUTS * clock.timeout;
         private boolean isWritten;
         private long index;
 
-        Request(Group group, Wish wish, Consumer<Outcome> reply) {
+        Request(Group group, Wish wish, Consumer<Response> reply) {
             this.group = group;
             this.wish = wish;
             this.reply = reply;
         }
 
         boolean ends() {
-            Optional<Outcome> outcome = isWritten ? await() : write();
+            Optional<Response> outcome = isWritten ? await() : write();
             outcome.ifPresent(reply);
             return outcome.isPresent();
         }
 
-        private Optional<Outcome> write() {
+        private Optional<Response> write() {
             if (!group.leads()) {
-                return Optional.of(Outcome.leader(group.isRemoved ? 0 : group.leader));
+                return Optional.of(Response.redirect(group.isRemoved ? 0 : group.leader));
             } else if (clock.now >= endTick) {
                 return Optional.of(stillMoving("an earlier change of the members has not ended; ask again"));
             } else if (!group.leadsSettled()) {
@@ -144,7 +145,7 @@ final class MoveRequests {
                     ? Optional.of("group " + group.id + " has moved " + Ids.MAX_SERIAL + " times")
                     : wish.problem(group, before);
             if (problem.isPresent()) {
-                return problem.map(Outcome::refused);
+                return problem.map(Response::unavailable);
             }
             // A deleted learner must leave first, or it would end the new move too.
             if (group.members.state().learners().stream().noneMatch(group.activity.deleted::contains)) {
@@ -155,7 +156,7 @@ final class MoveRequests {
             return isWritten ? await() : Optional.empty();
         }
 
-        private Optional<Outcome> await() {
+        private Optional<Response> await() {
             Members members = group.members;
             boolean isSettled = group.appliedIndex >= index
                     && (group.leads() ? group.leadsSettled() : !members.state().isJoint())
@@ -163,8 +164,7 @@ final class MoveRequests {
             if (isSettled && wish.isMet(group)) {
                 return Optional.of(MOVED);
             } else if (isSettled && !members.isMoving()) {
-                return Optional.of(
-                        Outcome.of(Outcome.Kind.UNKNOWN, "the move was given up, or another request has replaced it"));
+                return Optional.of(Response.unknown("the move was given up, or another request has replaced it"));
             } else if (group.isRemoved) {
                 return Optional.of(stillMoving("another member leads now"));
             }
@@ -177,10 +177,11 @@ final class MoveRequests {
                     .findFirst()
                     .map(seat -> "the new member on process " + seat.target()
                             + (detector.answers(seat.target()) ? " catches up" : " does not answer")
-                            + (seat.plan() == Seat.Plan.JOINS
-                                    ? ""
-                                    : "; 'move " + group.id + (" " + Ids.process(seat.voter())).repeat(2)
-                                            + "' gives up"))
+                            + "; to give up, set the voters to "
+                            + group.members.state().voters().stream()
+                                    .map(Ids::process)
+                                    .sorted()
+                                    .toList())
                     .orElse("a majority of the remaining voters must catch up");
         }
     }

@@ -3,9 +3,9 @@ package dev.keelraft.groups.host;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
 
-/** The end of a request. The content is the result, the process of the leader, or the reason. */
+/** The end of a request, with the kinds of release 0.9.0. The content is the result, the process of the leader, or the reason. */
 public record Outcome(Kind kind, byte[] content) {
     /** What a client may conclude. */
     public enum Kind {
@@ -23,25 +23,17 @@ public record Outcome(Kind kind, byte[] content) {
         return new Outcome(kind, text.getBytes(UTF_8));
     }
 
-    static Outcome ok(byte[] result) {
-        return new Outcome(Kind.OK, result);
+    static Consumer<Response> adapt(Consumer<Outcome> reply) {
+        return response -> reply.accept(new Outcome(kindOf(response), response.content()));
     }
 
-    static Outcome ofQuery(byte @Nullable [] result) {
-        return result == null ? refused("the query has returned null") : ok(result);
-    }
-
-    /** A query changes nothing, so its member can continue. */
-    static Outcome ofFailedQuery(Exception cause) {
-        return refused("the query has failed: " + cause);
-    }
-
-    static Outcome refused(String reason) {
-        return of(Kind.REFUSED, reason);
-    }
-
-    static Outcome leader(long member) {
-        return member == 0 ? refused("no leader is known") : of(Kind.LEADER, Integer.toString(Ids.process(member)));
+    private static Kind kindOf(Response response) {
+        return switch (response.kind()) {
+            case OK, INCOMPLETE -> Kind.OK;
+            case NOT_LEADER -> Kind.LEADER;
+            case NO_MEMBER, UNAVAILABLE, INVALID -> Kind.REFUSED;
+            case UNKNOWN -> Kind.UNKNOWN;
+        };
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.keelraft.groups.host;
 
+import dev.keelraft.multiraft.Outcome.Kind;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -31,10 +32,12 @@ final class Placement {
     }
 
     /** Returns whether all these processes are known. Otherwise refuses the request. */
-    boolean knows(List<Long> processes, Consumer<Outcome> reply) {
+    boolean knows(List<Long> processes, Consumer<Response> reply) {
         Optional<Long> unknown =
                 processes.stream().filter(process -> !isKnown(process)).findFirst();
-        unknown.ifPresent(process -> reply.accept(Outcome.refused("unknown process " + process)));
+        unknown.ifPresent(process -> reply.accept(Response.of(
+                process > 0 && process < Ids.MAX_PROCESSES ? Kind.UNAVAILABLE : Kind.INVALID,
+                "unknown process " + process)));
         return unknown.isEmpty();
     }
 
@@ -43,29 +46,31 @@ final class Placement {
     }
 
     /** Stamps a request now. The result begins it. */
-    BiConsumer<Group, Consumer<Outcome>> move(int from, int to) {
+    BiConsumer<Group, Consumer<Response>> move(int from, int to) {
         MoveRequests.Wish wish = requests.move(from, to, stamps.next());
         return (group, reply) -> requests.add(group, wish, from == to ? unlessSilent(from, reply) : reply);
     }
 
     /** Stamps a request now. The result begins it. */
-    BiConsumer<Group, Consumer<Outcome>> voters(List<Long> processes) {
+    BiConsumer<Group, Consumer<Response>> voters(List<Long> processes) {
         MoveRequests.Wish wish =
                 requests.voters(processes.stream().map(Ids::process).sorted().toList(), stamps.next());
         return (group, reply) -> requests.add(group, wish, reply);
     }
 
-    void order(Order.Kind kind, int from, int to, Collection<Group> groups, Consumer<Outcome> reply) {
+    void order(Order.Kind kind, int from, int to, Collection<Group> groups, Consumer<Response> reply) {
         Order order = new Order(stamps.next(), kind, from, to, Order.Stage.OPEN);
         census.add(order, groups, kind == Order.Kind.KEEP ? unlessSilent(from, reply) : reply);
     }
 
     /** Corrects the reply to a request that keeps members on a process: only one that answers can show a lost disk. */
-    private Consumer<Outcome> unlessSilent(int process, Consumer<Outcome> reply) {
-        Outcome kept =
-                Outcome.of(Outcome.Kind.OK, "kept: process " + process + " does not answer, so nothing was replaced");
-        return outcome ->
-                reply.accept(outcome.kind() == Outcome.Kind.OK && !detector.answers(process) ? kept : outcome);
+    private Consumer<Response> unlessSilent(int process, Consumer<Response> reply) {
+        Response kept =
+                Response.of(Kind.INCOMPLETE, "kept: process " + process + " does not answer, so nothing was replaced");
+        return outcome -> reply.accept(
+                (outcome.kind() == Kind.OK || outcome.kind() == Kind.INCOMPLETE) && !detector.answers(process)
+                        ? kept
+                        : outcome);
     }
 
     /** Looks at a member that was elected, or whose members have changed. */

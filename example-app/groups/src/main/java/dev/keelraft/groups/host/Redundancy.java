@@ -1,7 +1,9 @@
 package dev.keelraft.groups.host;
 
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
@@ -73,15 +75,28 @@ final class Redundancy {
         return hasOnlyCopy;
     }
 
-    /** Returns whether a group has a majority without this store, now and at its goal. {@code own} must be fresh. */
-    boolean canSpare(Group group, Report own) {
+    /** Returns whether this process can stop, and start again. {@code own} must be fresh. */
+    boolean canSpare(Collection<Group> groups, Report own) {
+        Map<List<Object>, Boolean> judged = new HashMap<>(); // Most groups are alike.
+        return !own.isDamaged()
+                && groups.stream()
+                        .allMatch(group -> group.isRemoved
+                                || (isReported(group)
+                                        && judged.computeIfAbsent(
+                                                List.of(group.leader, group.members),
+                                                key -> hasOtherMajority(group, own))));
+    }
+
+    /** An earlier report of the leader says nothing about this group. */
+    private boolean isReported(Group group) {
+        return group.isMember
+                && group.leader != 0
+                && (group.leads() || detector.reportTick(group.leader) > group.activity.changedTick);
+    }
+
+    /** Returns whether a group has a majority without this store, now and at its goal. */
+    private boolean hasOtherMajority(Group group, Report own) {
         Members members = group.members;
-        // An earlier report of the leader says nothing about this group.
-        if (group.leader == 0
-                || !group.isMember
-                || (!group.leads() && detector.reportTick(group.leader) <= group.activity.changedTick)) {
-            return false;
-        }
         Report ofLeader = group.leads() ? own : detector.reportOf(group.leader);
         LongPredicate counts = each -> isDependable(each)
                 && (each == Ids.store(group.leader)

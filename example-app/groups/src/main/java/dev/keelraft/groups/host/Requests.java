@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The open writes and reads of one member. Each gets exactly one {@link Outcome}. */
+/** The open writes and reads of one member. Each gets exactly one {@link Response}. */
 final class Requests {
     /** A former leader waits so long for a successor, which tells it what has become of its entries. */
     private static final int SUCCESSOR_TICKS = 5;
@@ -25,13 +25,13 @@ final class Requests {
     private static final byte[] NO_RESULT = {};
 
     /** A read. {@code server} gets it when the state is new enough. */
-    record Read(byte[] query, Consumer<Read> server, long endTick, Consumer<Outcome> reply) {
+    record Read(byte[] query, Consumer<Read> server, long endTick, Consumer<Response> reply) {
         void serve() {
             server.accept(this);
         }
     }
 
-    private record Write(long term, long index, long endTick, Consumer<Outcome> reply) {}
+    private record Write(long term, long index, long endTick, Consumer<Response> reply) {}
 
     private record Confirmed(Read read, long index) {}
 
@@ -51,7 +51,7 @@ final class Requests {
         this.node = node;
     }
 
-    void write(byte[] command, Consumer<Outcome> reply) {
+    void write(byte[] command, Consumer<Response> reply) {
         ProposalResult result = node.propose(command);
         if (result.isAccepted()) {
             if (!writes.isEmpty() && writes.element().term() != result.term()) {
@@ -60,9 +60,9 @@ final class Requests {
             ledTick = ticks;
             writes.add(new Write(result.term(), result.index(), clock.deadline(), reply));
         } else if (result.outcome() == ProposalResult.Outcome.NOT_LEADER) {
-            reply.accept(Outcome.leader(result.leader()));
+            reply.accept(Response.redirect(result.leader()));
         } else {
-            reply.accept(Outcome.refused("cannot write now: " + result.outcome()));
+            reply.accept(Response.unavailable("cannot write now: " + result.outcome()));
         }
     }
 
@@ -73,7 +73,7 @@ final class Requests {
             unconfirmed.put(lastRead, read);
             reads++;
         } else {
-            read.reply().accept(Outcome.refused("cannot read now: " + result));
+            read.reply().accept(Response.unavailable("cannot read now: " + result));
         }
     }
 
@@ -91,7 +91,7 @@ final class Requests {
         while (!writes.isEmpty() && writes.element().index() <= entry.index()) {
             Write write = writes.remove();
             boolean isOwn = write.index() == entry.index() && write.term() == entry.term();
-            write.reply().accept(isOwn ? Outcome.ok(result == null ? NO_RESULT : result) : noLongerLeads());
+            write.reply().accept(isOwn ? Response.ok(result == null ? NO_RESULT : result) : noLongerLeads());
         }
     }
 
@@ -109,7 +109,7 @@ final class Requests {
             ready.failedReads()
                     .forEach(failed -> take(failed.context())
                             .ifPresent(read ->
-                                    read.reply().accept(Outcome.refused("cannot read now: " + failed.reason()))));
+                                    read.reply().accept(Response.unavailable("cannot read now: " + failed.reason()))));
             ready.readStates().forEach(state -> take(state.context()).ifPresent(read -> serveAt(state.index(), read)));
         }
     }
@@ -126,7 +126,7 @@ final class Requests {
     /** Ends the requests whose deadline has passed. A leader may keep leading although it cannot commit. */
     void expire() {
         while (!writes.isEmpty() && writes.element().endTick() <= clock.now) {
-            writes.remove().reply().accept(Outcome.of(Outcome.Kind.UNKNOWN, "the write has timed out"));
+            writes.remove().reply().accept(Response.unknown("the write has timed out"));
         }
         while (!unconfirmed.isEmpty() && unconfirmed.firstEntry().getValue().endTick() <= clock.now) {
             reads--;
@@ -134,11 +134,11 @@ final class Requests {
                     .pollFirstEntry()
                     .getValue()
                     .reply()
-                    .accept(Outcome.refused("cannot read now: no majority has confirmed the leader"));
+                    .accept(Response.unavailable("cannot read now: no majority has confirmed the leader"));
         }
         while (!confirmed.isEmpty() && confirmed.element().read().endTick() <= clock.now) {
             reads--;
-            confirmed.remove().read().reply().accept(Outcome.refused("this member lags: ask another one"));
+            confirmed.remove().read().reply().accept(Response.unavailable("this member lags: ask another one"));
         }
     }
 
@@ -146,7 +146,7 @@ final class Requests {
         return reads > 0 || !writes.isEmpty();
     }
 
-    void end(Outcome refusal) {
+    void end(Response refusal) {
         abandonWrites();
         unconfirmed.values().forEach(read -> read.reply().accept(refusal));
         confirmed.forEach(each -> each.read().reply().accept(refusal));
@@ -161,8 +161,8 @@ final class Requests {
         }
     }
 
-    private static Outcome noLongerLeads() {
-        return Outcome.of(Outcome.Kind.UNKNOWN, "this member no longer leads");
+    private static Response noLongerLeads() {
+        return Response.unknown("this member no longer leads");
     }
 
     /** Returns nothing if the read has timed out. */

@@ -41,7 +41,7 @@ class AdmissionTest {
         for (long group : led.subList(0, stuck)) {
             cluster.host(2).remove(group, outcome -> {});
             cluster.host(3).remove(group, outcome -> {});
-            for (int i = 0; i < Admission.MAX_UNITS; i++) {
+            for (int i = 0; i < Limits.DEFAULT_OPEN_REQUESTS; i++) {
                 host.write(group, COMMAND, outcome -> {});
             }
         }

@@ -44,7 +44,7 @@ class FoundersTest {
 
         assertThat(cluster.ask(reply -> cluster.host(2).create(0, List.of(), reply)))
                 .startsWith("refused")
-                .contains("post 'replace 2 2'");
+                .contains("repair process 2");
         cluster.pass(10 * TIMEOUT);
         assertThat(cluster.leaders()).isZero();
         cluster.start(1);

@@ -135,7 +135,7 @@ class HealerTest {
         awaitDamage(cluster, process, damageNextEntry(cluster, id));
         restartWhenHealed(cluster, process);
 
-        assertThat(process.warnings).anyMatch(warning -> warning.contains("post 'move 0 " + id + " TO'"));
+        assertThat(process.warnings).anyMatch(warning -> warning.contains("set the same voters"));
         assertThat(cluster.host(id).groups.all()).extracting(group -> group.id).containsExactly(1L);
         cluster.writeAll(0);
         assertThat(cluster.move(0, id, 4)).isEqualTo("ok moved");

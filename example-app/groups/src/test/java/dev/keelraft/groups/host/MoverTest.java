@@ -62,7 +62,7 @@ class MoverTest {
         cluster.losePower(4);
         cluster.add();
         assertThat(cluster.ask(reply -> cluster.host(1).move(0, 2, 4, reply)))
-                .contains("unknown still moving", "'move 0 2 2' gives up");
+                .contains("unknown still moving", "to give up, set the voters to [1, 2, 3]");
 
         assertThat(cluster.move(0, 2, target)).isEqualTo("ok moved");
 

@@ -1,0 +1,73 @@
+package dev.keelraft.groups.host;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.keelraft.multiraft.Outcome;
+import org.jspecify.annotations.Nullable;
+
+/** The end of a request. The content is the result, the process of the leader, or the reason. */
+public record Response(Kind kind, byte[] content) implements Outcome {
+    public static final Response OVERLOADED = unavailable("overloaded: too many requests are waiting");
+
+    /** Returns a response whose content is a text. */
+    public static Response of(Kind kind, String text) {
+        return new Response(kind, text.getBytes(UTF_8));
+    }
+
+    /** Refuses a request that is wrong. */
+    public static Response invalid(String reason) {
+        return of(Kind.INVALID, reason);
+    }
+
+    static Response ok(byte[] result) {
+        return new Response(Kind.OK, result);
+    }
+
+    static Response ofQuery(byte @Nullable [] result) {
+        return result == null ? invalid("the query has returned null") : ok(result);
+    }
+
+    /** A query changes nothing, so its member can continue. */
+    static Response ofFailedQuery(Exception cause) {
+        return invalid("the query has failed: " + cause);
+    }
+
+    static Response unavailable(String reason) {
+        return of(Kind.UNAVAILABLE, reason);
+    }
+
+    static Response unknown(String reason) {
+        return of(Kind.UNKNOWN, reason);
+    }
+
+    static Response redirect(long leader) {
+        return leader == 0
+                ? unavailable("no leader is known")
+                : of(Kind.NOT_LEADER, Integer.toString(Ids.process(leader)));
+    }
+
+    @Override
+    public byte[] result() {
+        if (kind != Kind.OK) {
+            throw new IllegalStateException("this outcome has no result: " + this);
+        }
+        return content;
+    }
+
+    @Override
+    public int leader() {
+        if (kind != Kind.NOT_LEADER) {
+            throw new IllegalStateException("this outcome names no leader: " + this);
+        }
+        return Integer.parseInt(text());
+    }
+
+    String text() {
+        return new String(content, UTF_8);
+    }
+
+    @Override
+    public String toString() {
+        return kind == Kind.OK ? "OK" : kind + (kind == Kind.NOT_LEADER ? ": ask process " : ": ") + text();
+    }
+}

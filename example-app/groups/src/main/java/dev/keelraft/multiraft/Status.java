@@ -1,0 +1,55 @@
+package dev.keelraft.multiraft;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * One process at one moment. Only the library implements this.
+ *
+ * @since 0.10.0
+ */
+public interface Status {
+    /** What can hold for a group that has a member on this process. */
+    enum Condition {
+        /** This process leads it. */
+        LEADING,
+        /** It is not quiescent. */
+        AWAKE,
+        /** The member knows no leader. */
+        LEADERLESS,
+        /** A voter is down, lost, stopped or removed. */
+        LACKING_VOTER,
+        /** Its members are not yet as a request wants them. */
+        MOVING,
+        /** The member has stopped until the next start, because its state has thrown an exception. */
+        STOPPED
+    }
+
+    /** Returns why this process serves nothing: it waits for the founders, its disk is full or hangs, or it is closing. */
+    Optional<String> problem();
+
+    /** Returns the <i>store</i>, the id of the directory, of this process and of each other running one. */
+    Map<Integer, Long> stores();
+
+    /** Returns each group that has a member on this process, with the processes of its voters. */
+    Map<Long, List<Integer>> voters();
+
+    /** Returns the groups for which a condition holds. */
+    List<Long> groups(Condition condition);
+
+    /** Returns how many elections this process has won since it was opened. */
+    long elections();
+
+    /** Returns the name of a damaged file, until the process has replaced it. A start would fail meanwhile. */
+    Optional<String> damagedFile();
+
+    /** Returns whether the log has no space for its next write. */
+    boolean isDiskFull();
+
+    /** Returns whether this process gives up its leaderships, because it is much slower than the others. */
+    boolean isSlow();
+
+    /** Returns whether each of its groups has a majority without this process, which runs and has caught up. */
+    boolean isSafeToStop();
+}
