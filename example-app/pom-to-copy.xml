@@ -1,4 +1,4 @@
-<!-- The POM of a project that copies the map, or the host for many groups. -->
+<!-- The POM of a project that copies the map. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>org.example</groupId>

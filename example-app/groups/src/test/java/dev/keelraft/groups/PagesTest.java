@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The code on the page is not compiled, so it must be code of this module. */
+/** The code on the page is not compiled, so it must be code of this module or of the library. */
 class PagesTest {
     private static final Path MODULE =
             Path.of(System.getProperty("basedir", "")).toAbsolutePath();
@@ -19,7 +19,9 @@ class PagesTest {
     @Test
     void the_page_for_many_groups_shows_this_code() throws IOException {
         StringBuilder sources = new StringBuilder();
-        try (Stream<Path> files = Files.walk(MODULE.resolve("src"))) {
+        try (Stream<Path> own = Files.walk(MODULE.resolve("src"));
+                Stream<Path> library = Files.walk(MODULE.resolve("../multiraft/src"));
+                Stream<Path> files = Stream.concat(own, library)) {
             for (Path file :
                     files.filter(each -> each.toString().endsWith(".java")).toList()) {
                 sources.append(unindented(Files.readString(file)));

@@ -2,7 +2,6 @@ package dev.keelraft.groups.host;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.keelraft.groups.Numbers;
 import dev.keelraft.multiraft.StateMachine;
 import java.io.IOException;
 import java.io.InputStream;
@@ -11,7 +10,7 @@ import java.util.function.Consumer;
 
 /** A set of numbers that also counts its commands, and fails if it gets one twice. */
 final class Tally implements StateMachine {
-    private final Numbers numbers = new Numbers();
+    private final NumberSet numbers = new NumberSet();
     private final Consumer<byte[]> beforeCall;
     private long lastIndex;
     private long count;

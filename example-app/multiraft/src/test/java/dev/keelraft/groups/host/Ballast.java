@@ -1,6 +1,5 @@
 package dev.keelraft.groups.host;
 
-import dev.keelraft.groups.Numbers;
 import java.io.IOException;
 import java.io.InputStream;
 
@@ -13,7 +12,7 @@ final class Ballast implements Machine {
         int discards;
     }
 
-    private final Machine numbers = new Numbers();
+    private final Machine numbers = new NumberSet();
     private final int bytes;
     private final Counts counts;
 

@@ -8,7 +8,6 @@ import static dev.keelraft.groups.host.VirtualCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.keelraft.groups.Numbers;
 import dev.keelraft.groups.host.Rescue.Finding;
 import dev.keelraft.groups.host.Rescue.Verdict;
 import dev.keelraft.model.ConfChange;
@@ -301,7 +300,7 @@ class RescueTest {
     }
 
     private void write(long group, long number) {
-        assertThat(cluster.insist(reply -> cluster.leaderOf(group).host.write(group, Numbers.add(number, ""), reply)))
+        assertThat(cluster.insist(reply -> cluster.leaderOf(group).host.write(group, NumberSet.add(number, ""), reply)))
                 .isEqualTo("ok added");
         cluster.pass(TIMEOUT);
     }

@@ -6,7 +6,6 @@ import static dev.keelraft.groups.host.VirtualCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.RawNode;
-import dev.keelraft.groups.Numbers;
 import dev.keelraft.model.MessageType;
 import java.io.IOException;
 import java.io.InputStream;
@@ -102,7 +101,7 @@ class RequestsTest {
     /** A set of numbers that throws for each question with a byte. */
     private record Strict(Machine numbers) implements Machine {
         Strict() {
-            this(new Numbers());
+            this(new NumberSet());
         }
 
         @Override

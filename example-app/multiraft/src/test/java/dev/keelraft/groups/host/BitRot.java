@@ -37,8 +37,8 @@ final class BitRot {
     /** Damages an entry, and drops it from the cache. It finds no entry after earlier damage. */
     static Optional<Path> inEntry(Member process, Group group, long index) {
         List<Long> positions = new ArrayList<>();
-        Path raft = process.wal.snapshotDirectory().getParent();
-        WalInspection.of(raft.getParent()).read(found -> {
+        Path raft = Founders.directoryOf(process.wal).resolve("raft");
+        WalInspection.of(Founders.directoryOf(process.wal)).read(found -> {
             if (found.type() == WalRecord.Type.ENTRY && found.group() == group.key && found.index() == index) {
                 positions.add(found.position());
             }

@@ -5,7 +5,6 @@ import static dev.keelraft.groups.host.VirtualCluster.TICK;
 import static dev.keelraft.groups.host.VirtualCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.keelraft.groups.Numbers;
 import dev.keelraft.groups.host.VirtualCluster.Member;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -94,7 +93,7 @@ class CompactorTest {
         cluster.members.forEach(member -> member.host.create(1, List.of(), outcome -> {}));
         cluster.writeAll(bytes);
         for (int i = 0; i < 40; i++) {
-            cluster.ask(reply -> cluster.leaderOf(1).host.write(1, Numbers.add(0, "x".repeat(4000)), reply));
+            cluster.ask(reply -> cluster.leaderOf(1).host.write(1, NumberSet.add(0, "x".repeat(4000)), reply));
             cluster.writeAll(0);
             cluster.pass(TIMEOUT);
         }

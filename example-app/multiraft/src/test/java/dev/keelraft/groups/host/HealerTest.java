@@ -5,7 +5,6 @@ import static dev.keelraft.groups.host.VirtualCluster.TICK;
 import static dev.keelraft.groups.host.VirtualCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.keelraft.groups.Numbers;
 import dev.keelraft.groups.host.VirtualCluster.Member;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -97,7 +96,7 @@ class HealerTest {
         Member process = cluster.member(id);
         Path file = BitRot.inAppliedEntry(process, cluster.group(id, 0)).orElseThrow();
         for (int i = 0; i < 200 && process.wal.damage().isEmpty(); i++) {
-            cluster.ask(reply -> cluster.leaderOf(1).host.write(1, Numbers.add(0, "x".repeat(4000)), reply));
+            cluster.ask(reply -> cluster.leaderOf(1).host.write(1, NumberSet.add(0, "x".repeat(4000)), reply));
             cluster.until(TICK, () -> process.wal.damage().isPresent());
         }
 

@@ -5,7 +5,6 @@ import static dev.keelraft.groups.host.VirtualCluster.TICK;
 import static dev.keelraft.groups.host.VirtualCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.keelraft.groups.Numbers;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -21,7 +20,7 @@ class AdmissionTest {
     void too_many_requests_or_bytes_are_refused_and_the_others_are_served(int bytes, int admitted) {
         VirtualCluster cluster = new VirtualCluster(1);
         Map<String, Integer> outcomes = new TreeMap<>();
-        byte[] command = Numbers.add(0, "x".repeat(bytes));
+        byte[] command = NumberSet.add(0, "x".repeat(bytes));
         for (int i = 0; i < admitted + 5; i++) {
             cluster.host(1).write(0, command, outcome -> outcomes.merge(outcome.toString(), 1, Integer::sum));
         }

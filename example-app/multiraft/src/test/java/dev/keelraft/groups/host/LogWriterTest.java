@@ -5,7 +5,6 @@ import static dev.keelraft.groups.host.VirtualCluster.TICK;
 import static dev.keelraft.groups.host.VirtualCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.keelraft.groups.Numbers;
 import dev.keelraft.groups.host.VirtualCluster.Member;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.Message;
@@ -114,7 +113,7 @@ class LogWriterTest {
         VirtualCluster cluster = new VirtualCluster(2);
         Member full = cluster.member(1);
         full.disk.fill(true);
-        full.host.write(0, Numbers.add(0, "x".repeat(100_000)), outcome -> {});
+        full.host.write(0, NumberSet.add(0, "x".repeat(100_000)), outcome -> {});
         cluster.pass(0);
 
         assertThat(cluster.ask(reply -> full.host.remove(1, reply))).isEqualTo("ok removed");

@@ -5,7 +5,6 @@ import static dev.keelraft.groups.host.VirtualCluster.TICK;
 import static dev.keelraft.groups.host.VirtualCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.keelraft.groups.Numbers;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -18,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A slow or failing state costs only its own requests. */
 class ApplierTest {
-    private static final byte[] SPECIAL = Numbers.add(0, "special");
+    private static final byte[] SPECIAL = NumberSet.add(0, "special");
 
     private Consumer<byte[]> beforeCall = bytes -> {};
 
@@ -46,7 +45,7 @@ class ApplierTest {
         List<Long> millis = new ArrayList<>();
         for (int i = 0; i < 1000; i++, cluster.pass(10)) {
             long begin = cluster.now;
-            long group = 1 + i % 299;
+            long group = 1L + i % 299;
             cluster.leaderOf(group)
                     .host
                     .write(
