@@ -75,6 +75,6 @@ public interface Database extends Closeable {
         void load(InputStream capture, long index) throws Exception;
 
         /** Estimates the bytes of a capture. The log keeps about as many for an absent member, which then needs no copy. */
-        long bytes() throws Exception;
+        long estimatedBytes() throws Exception;
     }
 }

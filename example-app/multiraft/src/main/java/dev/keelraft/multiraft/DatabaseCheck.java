@@ -131,8 +131,8 @@ final class DatabaseCheck<D extends Database> extends CheckRun<DatabaseCheck<D>.
             database().flush();
             members.forEach(OnDisk::flushed);
         } else {
-            tests("bytes() must return a size, and change no state");
-            long bytes = member.state.bytes();
+            tests("estimatedBytes() must return a size, and change no state");
+            long bytes = member.state.estimatedBytes();
             if (bytes < 0) {
                 throw new AssertionError("it returns " + bytes);
             }

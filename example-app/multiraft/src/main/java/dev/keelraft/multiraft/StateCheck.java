@@ -26,7 +26,7 @@ import java.util.random.RandomGenerator;
  *   <li>races and blocking calls: all calls come from the caller's thread;
  *   <li>what differs only between machines or days, such as a locale or a date;
  *   <li>a loss that your {@link PowerLoss} does not cause. For example, a write without {@code fsync} looks durable;
- *   <li>a full disk, leaked memory or disk space, and a poor estimate of {@link Database.State#bytes};
+ *   <li>a full disk, leaked memory or disk space, and a poor estimate of {@link Database.State#estimatedBytes};
  *   <li>code that only a large state reaches: a group gets 100 commands.
  * </ul>
  *

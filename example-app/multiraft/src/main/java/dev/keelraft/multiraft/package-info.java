@@ -1,4 +1,8 @@
-/** What a user implements: a {@link dev.keelraft.multiraft.StateMachine} on the heap, or a {@link dev.keelraft.multiraft.Database}. */
+/**
+ * Thousands of Raft groups inside your own server. Implement a {@link dev.keelraft.multiraft.StateMachine} on the heap or
+ * a {@link dev.keelraft.multiraft.Database}, test it with {@link dev.keelraft.multiraft.StateCheck}, and open a {@link
+ * dev.keelraft.multiraft.MultiRaft} in each process. Only this package is promised.
+ */
 @NullMarked
 package dev.keelraft.multiraft;
 

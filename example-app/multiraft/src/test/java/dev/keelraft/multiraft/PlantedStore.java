@@ -287,7 +287,7 @@ final class PlantedStore {
                 }
 
                 @Override
-                public long bytes() {
+                public long estimatedBytes() {
                     return mistake == Mistake.NEGATIVE_SIZE ? -1 : 0;
                 }
             };

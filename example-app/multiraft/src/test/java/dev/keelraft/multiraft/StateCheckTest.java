@@ -60,7 +60,7 @@ class StateCheckTest {
         "DISK, NAMES_NEED_INDEX, names() must return a partly loaded",
         "DISK, NO_DELETE, delete() must",
         "DISK, DELETES_NEIGHBOUR, delete() must",
-        "DISK, NEGATIVE_SIZE, bytes() must"
+        "DISK, NEGATIVE_SIZE, estimatedBytes() must"
     })
     void most_runs_name_the_duty_that_a_mistake_breaks(Kind kind, Mistake mistake, String duty) {
         List<String> failures = failures(CHECK, kind, mistake, 3);

@@ -100,6 +100,7 @@ final class FailureDetector {
         peer.reportTick = clock.now;
         peer.hadOnlyCopy = report.hasOnlyCopy();
         if (isNews) {
+            report.running().forEach(this::peerOf); // A network without addresses names no process.
             listener.viewChanged();
         }
     }
@@ -242,7 +243,7 @@ final class FailureDetector {
                 .toList();
     }
 
-    /** Returns the other processes: those that a group names, those that have sent a packet, and these. */
+    /** Returns the other processes: those that a group names, those that a packet shows, and these. */
     Stream<Integer> processes(List<Long> known) {
         known.forEach(this::peerOf);
         return peers.stream().map(peer -> peer.process);

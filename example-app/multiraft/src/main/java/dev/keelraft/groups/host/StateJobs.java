@@ -26,12 +26,15 @@ final class StateJobs {
         Job next();
 
         /** Ends the reads whose deadline has passed. */
-        void expire();
+        default void expire() {}
     }
 
     /** A job is created and finished on the loop. */
     interface Job {
-        long bytes();
+        /** Returns the size of its commands. */
+        default long bytes() {
+            return 0;
+        }
 
         /** Calls the state, on another thread. */
         void run() throws Exception;

@@ -137,7 +137,7 @@ public final class Addresses {
     }
 
     /** Returns the address if the entry is valid. */
-    static String check(long process, String address) {
+    public static String check(long process, String address) {
         if (process < 1 || process > MAX_ID) {
             throw new IllegalArgumentException("invalid process id " + process + ": use 1 to " + MAX_ID);
         }

@@ -16,9 +16,11 @@ final class Connection implements Closeable {
     private static final int CHUNK_BYTES = 128 << 10;
     private static final long NOT_WRITING = Long.MIN_VALUE;
 
+    /** The plain socket, also with TLS: the close of an SSLSocket would wait for the write that it should end. */
     final Socket socket;
-    final DataInputStream in;
-    final DataOutputStream out;
+
+    DataInputStream in;
+    DataOutputStream out;
     private volatile int timeoutMillis;
     private volatile long writingSince = NOT_WRITING;
     private volatile boolean stalled;
@@ -27,8 +29,21 @@ final class Connection implements Closeable {
         this.socket = socket;
         socket.setTcpNoDelay(true);
         setTimeout(timeoutMillis);
-        in = new DataInputStream(new BufferedInputStream(socket.getInputStream(), BUFFER_BYTES));
-        out = new DataOutputStream(new BufferedOutputStream(new TimedOutput(), BUFFER_BYTES));
+        useStreamsOf(socket);
+    }
+
+    /** Replaces the streams, before another thread uses them. */
+    final void useStreamsOf(Socket layer) throws IOException {
+        in = new DataInputStream(new BufferedInputStream(layer.getInputStream(), BUFFER_BYTES));
+        out = new DataOutputStream(new BufferedOutputStream(new TimedOutput(layer.getOutputStream()), BUFFER_BYTES));
+    }
+
+    /** Returns the next byte without taking it, or -1. */
+    int peek() throws IOException {
+        in.mark(1);
+        int next = in.read();
+        in.reset();
+        return next;
     }
 
     void setTimeout(int millis) throws IOException {
@@ -60,6 +75,12 @@ final class Connection implements Closeable {
 
     /** Writes in chunks, so that a slow write that makes progress does not count as stalled. */
     private final class TimedOutput extends OutputStream {
+        private final OutputStream target;
+
+        TimedOutput(OutputStream target) {
+            this.target = target;
+        }
+
         @Override
         public void write(int value) throws IOException {
             write(new byte[] {(byte) value}, 0, 1);
@@ -70,7 +91,7 @@ final class Connection implements Closeable {
             try {
                 for (int done = 0; done < length; done += CHUNK_BYTES) {
                     writingSince = System.nanoTime();
-                    socket.getOutputStream().write(bytes, offset + done, Math.min(CHUNK_BYTES, length - done));
+                    target.write(bytes, offset + done, Math.min(CHUNK_BYTES, length - done));
                 }
             } catch (IOException e) {
                 throw stalled ? new SocketTimeoutException("Write timed out") : e;

@@ -9,12 +9,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /** Owns all sockets and threads of a transport. It ends stalled writes, and ends everything when it is closed. */
 final class Sockets {
     private static final int CONNECT_MILLIS = 2000;
-    private static final int CLOSE_SECONDS = 5;
 
     /** The work of a thread. It reports its own problems: a checked exception only ends it. */
     interface Job {
@@ -23,9 +22,12 @@ final class Sockets {
 
     private final Set<Socket> connecting = ConcurrentHashMap.newKeySet();
     private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
-    private final ExecutorService threads = Executors.newCachedThreadPool();
+    private final ExecutorService threads;
+    private final OwnThreads owner;
 
-    Sockets(int checkMillis) {
+    Sockets(int checkMillis, Consumer<Throwable> failed) {
+        owner = new OwnThreads(failed);
+        threads = owner.pool("transport", Executors::newCachedThreadPool);
         spawn("timeouts", () -> {
             while (!isClosed()) {
                 Thread.sleep(checkMillis);
@@ -94,10 +96,6 @@ final class Sockets {
         threads.shutdownNow();
         connecting.forEach(Connection::closeQuietly);
         connections.forEach(Connection::close);
-        try {
-            threads.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        owner.close();
     }
 }

@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** Reports a problem once, and again only after it was absent for a minute. */
-final class Warnings {
+public final class Warnings {
     private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final int MAX_LINES = 4096;
     private static final int MAX_LINE_CHARS = 500;
@@ -15,11 +15,13 @@ final class Warnings {
     private final Map<String, Long> lastSeen = new LinkedHashMap<>();
     private boolean closed;
 
-    Warnings(Consumer<String> out) {
+    /** Creates a filter for the lines of a log. */
+    public Warnings(Consumer<String> out) {
         this.out = out;
     }
 
-    synchronized void warn(String problem) {
+    /** Passes a line on, unless it is a repetition. */
+    public synchronized void warn(String problem) {
         // Parts of the text come from the network.
         String line =
                 problem.substring(0, Math.min(problem.length(), MAX_LINE_CHARS)).replaceAll("\\p{Cc}", "?");

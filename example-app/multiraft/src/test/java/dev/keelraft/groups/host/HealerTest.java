@@ -137,7 +137,7 @@ class HealerTest {
         assertThat(process.warnings).anyMatch(warning -> warning.contains("set the same voters"));
         assertThat(cluster.host(id).groups.all()).extracting(group -> group.id).containsExactly(1L);
         cluster.writeAll(0);
-        assertThat(cluster.move(0, id, 4)).isEqualTo("ok moved");
+        assertThat(cluster.setVoters(0, VirtualCluster.FOUNDERS)).isEqualTo("ok moved");
     }
 
     @Test

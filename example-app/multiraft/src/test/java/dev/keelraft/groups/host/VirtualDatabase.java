@@ -200,7 +200,7 @@ final class VirtualDatabase implements Database {
         }
 
         @Override
-        public long bytes() {
+        public long estimatedBytes() {
             return estimatedBytes;
         }
     }

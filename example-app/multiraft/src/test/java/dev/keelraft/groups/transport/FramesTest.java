@@ -8,6 +8,7 @@ import com.sun.management.ThreadMXBean;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -15,6 +16,7 @@ import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class FramesTest {
@@ -31,6 +33,21 @@ class FramesTest {
     private static FrameReader<String> reader(byte[] bytes, FrameReader.Decoder<String> decoder) {
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
         return new FrameReader<>(in, OutputStream.nullOutputStream(), decoder, 1000);
+    }
+
+    @Test
+    void a_greeting_its_answer_and_a_frame_keep_the_bytes_of_version_2() throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        new Greeting("c", 1, "a:1", 2, Greeting.PACKETS, Map.of(3L, "b:2")).write(new DataOutputStream(bytes));
+        Greeting.accept(Map.of(), new DataOutputStream(bytes));
+        FrameWriter<Integer> frame = new FrameWriter<>((packet, out) -> out.writeUInt32NoTag(packet));
+        frame.add(7);
+        frame.writeTo(bytes);
+
+        assertThat(HexFormat.of().formatHex(bytes.toByteArray()))
+                .isEqualTo(
+                        "894b45454c470d0a0000000200016300000000000000010003613a31000000000000000250000100000000000000030003623a32"
+                                + "894b45454c470d0a00000000" + "0000000186b737ba07");
     }
 
     @Test

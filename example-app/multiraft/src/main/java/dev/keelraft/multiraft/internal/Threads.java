@@ -1,0 +1,159 @@
+package dev.keelraft.multiraft.internal;
+
+import dev.keelraft.groups.transport.OwnThreads;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+
+/** Runs the jobs of one process on its own threads or on the user's, reports their exceptions, and waits for their end. */
+final class Threads {
+    private static final int DATABASE_THREADS = 4;
+
+    final Worker loop;
+    final Worker log;
+    final Worker disk;
+    final Worker states;
+
+    /** For jobs that may outlast {@link #stop}. */
+    final Executor blocking;
+
+    private final int process;
+    private final ScheduledExecutorService timer;
+    private final Executor database;
+    private final Consumer<Throwable> failed;
+    private final OwnThreads own;
+    private final Set<Thread> running = ConcurrentHashMap.newKeySet();
+
+    /** The threads in a call of the network. Only they are interrupted: an interrupt would close a file channel. */
+    private final Set<Thread> calling = new HashSet<>();
+
+    private volatile boolean isStopped;
+
+    Threads(Settings settings, Consumer<Throwable> failed) {
+        this.failed = failed;
+        process = settings.process;
+        own = new OwnThreads(failed);
+        timer = settings.loop.orElseGet(() -> own.pool(name("kernels"), Threads::newTimer));
+        blocking = settings.blocking.orElseGet(() -> own.pool(name("calls"), Executors::newCachedThreadPool));
+        database = settings.databaseExecutor.orElseGet(
+                () -> own.pool(name("database"), factory -> Executors.newFixedThreadPool(DATABASE_THREADS, factory)));
+        loop = new Worker(job -> submit(timer, job));
+        log = worker("log", settings);
+        disk = worker("disk", settings);
+        states = worker("states", settings);
+    }
+
+    private static ScheduledExecutorService newTimer(ThreadFactory factory) {
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, factory);
+        timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+        return timer;
+    }
+
+    private String name(String job) {
+        return "keel-" + process + " " + job;
+    }
+
+    private Worker worker(String name, Settings settings) {
+        Executor thread = settings.blocking.orElseGet(() -> own.pool(name(name), Executors::newSingleThreadExecutor));
+        return new Worker(job -> submit(thread, job));
+    }
+
+    void start() {
+        List.of(loop, log, disk, states).forEach(Worker::resume);
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // The loop reports the exceptions of the job.
+    void onLoopAfter(long nanos, Runnable job) {
+        timer.schedule(() -> loop.execute(job), nanos, TimeUnit.NANOSECONDS);
+    }
+
+    void onDatabase(Runnable job) {
+        database.execute(() -> run(job));
+    }
+
+    void onNetwork(Runnable call) {
+        submit(blocking, () -> {
+            synchronized (calling) {
+                if (isStopped) {
+                    return;
+                }
+                calling.add(Thread.currentThread());
+            }
+            try {
+                call.run();
+            } finally {
+                synchronized (calling) {
+                    calling.remove(Thread.currentThread());
+                    Thread.interrupted();
+                }
+            }
+        });
+    }
+
+    private void submit(Executor executor, Runnable job) {
+        try {
+            executor.execute(() -> run(job));
+        } catch (RejectedExecutionException e) {
+            report(e);
+        }
+    }
+
+    private void run(Runnable job) {
+        boolean isOutermost = running.add(Thread.currentThread());
+        try {
+            if (!isStopped) {
+                job.run();
+            }
+        } catch (Throwable thrown) {
+            report(thrown);
+        } finally {
+            if (isOutermost) {
+                running.remove(Thread.currentThread());
+            }
+        }
+    }
+
+    private void report(Throwable thrown) {
+        if (!isStopped) {
+            isStopped = true;
+            failed.accept(thrown);
+        }
+    }
+
+    /** Returns whether the caller is in a job, and so must not wait for the jobs. */
+    boolean isInJob() {
+        return running.contains(Thread.currentThread());
+    }
+
+    boolean isStopped() {
+        return isStopped;
+    }
+
+    /** Begins no further job. */
+    void stop() {
+        synchronized (calling) {
+            isStopped = true;
+            calling.forEach(Thread::interrupt);
+        }
+    }
+
+    void awaitJobs() {
+        while (!running.isEmpty()) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+        }
+    }
+
+    void close() {
+        own.close();
+    }
+}

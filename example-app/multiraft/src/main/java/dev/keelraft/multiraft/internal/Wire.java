@@ -1,0 +1,27 @@
+package dev.keelraft.multiraft.internal;
+
+import dev.keelraft.groups.host.Offer;
+import dev.keelraft.groups.host.Packet;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/** The way to the other processes. */
+sealed interface Wire permits TcpWire, UserWire {
+    void start();
+
+    /** Returns the other processes that are known without a packet. */
+    List<Long> peers();
+
+    void meet(long process, String address);
+
+    /** Queues a packet of about so many bytes, on the loop. */
+    void send(Packet packet, long bytes);
+
+    Offer.Result stream(Offer offer, Path file) throws IOException;
+
+    Map<Long, Long> exchangeTokens(long founder, Map<Long, Long> own) throws IOException;
+
+    void close();
+}

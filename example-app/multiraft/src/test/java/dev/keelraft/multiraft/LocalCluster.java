@@ -1,0 +1,161 @@
+package dev.keelraft.multiraft;
+
+import dev.keelraft.testsupport.Await;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** Processes in this JVM, which talk over TCP or over a network of the test. The state of each group is a counter. */
+public final class LocalCluster implements AutoCloseable {
+    static final byte[] INCREMENT = {1};
+
+    final Map<Integer, String> founders = new TreeMap<>();
+    final Map<Integer, MultiRaft> running = new ConcurrentHashMap<>();
+    final Map<Integer, Network.Receiver> receivers = new ConcurrentHashMap<>();
+    volatile Consumer<byte[]> beforeCall = bytes -> {};
+    private final Path directory;
+    private final boolean usesTcp;
+
+    public LocalCluster(Path directory, int founderCount, boolean usesTcp) throws IOException {
+        this.directory = directory;
+        this.usesTcp = usesTcp;
+        for (int id = 1; id <= founderCount; id++) {
+            founders.put(id, usesTcp ? freeAddress() : "founder");
+        }
+    }
+
+    private String freeAddress() throws IOException {
+        try (ServerSocket port = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            String address = "127.0.0.1:" + port.getLocalPort();
+            return founders.containsValue(address) ? freeAddress() : address;
+        }
+    }
+
+    public MultiRaft.Builder builder(int id) throws IOException {
+        MultiRaft.Builder builder = MultiRaft.builder(id, directory.resolve("process " + id), founders)
+                .electionTimeout(Duration.ofMillis(400));
+        if (usesTcp) {
+            return founders.containsKey(id) ? builder : builder.address(freeAddress());
+        }
+        return builder.network(new Direct(id));
+    }
+
+    MultiRaft start(int id) throws IOException {
+        return start(id, builder(id));
+    }
+
+    public MultiRaft start(int id, MultiRaft.Builder builder) throws IOException {
+        running.put(id, builder.open(group -> new Counter()));
+        return process(id);
+    }
+
+    MultiRaft process(int id) {
+        return Objects.requireNonNull(running.get(id));
+    }
+
+    /** Creates a group on the founders, and waits until it serves. */
+    public void create(long group) {
+        founders.keySet().forEach(id -> insist(() -> process(id).create(group)));
+        anywhere(raft -> raft.read(group, INCREMENT));
+    }
+
+    static Outcome insist(Supplier<CompletableFuture<Outcome>> request) {
+        return Await.value(
+                "a request succeeds",
+                () -> Optional.of(request.get().join()).filter(outcome -> outcome.kind() == Outcome.Kind.OK));
+    }
+
+    Outcome anywhere(Function<MultiRaft, CompletableFuture<Outcome>> request) {
+        return Await.value(
+                "a request succeeds at any process",
+                () -> running.values().stream()
+                        .map(raft -> request.apply(raft).join())
+                        .filter(outcome -> outcome.kind() == Outcome.Kind.OK)
+                        .findFirst());
+    }
+
+    public long increment(long group) {
+        return ByteBuffer.wrap(anywhere(raft -> raft.write(group, INCREMENT)).result())
+                .getLong();
+    }
+
+    public long read(int id, long group) {
+        return ByteBuffer.wrap(insist(() -> process(id).read(group, INCREMENT)).result())
+                .getLong();
+    }
+
+    @Override
+    public void close() {
+        running.values().forEach(MultiRaft::close);
+    }
+
+    private final class Direct implements Network {
+        private final int id;
+
+        Direct(int id) {
+            this.id = id;
+        }
+
+        @Override
+        public void start(Receiver receiver) {
+            receivers.put(id, receiver);
+        }
+
+        @Override
+        public void send(int process, byte[] packet) {
+            receiverOf(process).receive(packet);
+        }
+
+        @Override
+        public byte[] call(int process, InputStream request) throws IOException {
+            return receiverOf(process).answer(request);
+        }
+
+        private Receiver receiverOf(int process) {
+            return Objects.requireNonNull(receivers.get(process), "no route");
+        }
+    }
+
+    private final class Counter implements StateMachine {
+        private long count;
+
+        @Override
+        public byte[] apply(long index, byte[] command) {
+            count += command[0];
+            return query(command);
+        }
+
+        @Override
+        public byte[] query(byte[] query) {
+            beforeCall.accept(query);
+            return ByteBuffer.allocate(Long.BYTES).putLong(count).array();
+        }
+
+        @Override
+        public Capture capture() {
+            long captured = count;
+            return out -> new DataOutputStream(out).writeLong(captured);
+        }
+
+        @Override
+        public Staged stage(InputStream snapshot) throws IOException {
+            long staged = new DataInputStream(snapshot).readLong();
+            return () -> count = staged;
+        }
+    }
+}

@@ -1,0 +1,183 @@
+package dev.keelraft.multiraft;
+
+import static dev.keelraft.multiraft.LocalCluster.INCREMENT;
+import static dev.keelraft.multiraft.LocalCluster.insist;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.keelraft.multiraft.Outcome.Kind;
+import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongFunction;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The requests of the API, with real threads and files. */
+class MultiRaftTest {
+    private final Path directory;
+
+    MultiRaftTest(@TempDir Path directory) {
+        this.directory = directory;
+    }
+
+    @LongRun
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void a_cluster_grows_moves_snapshots_and_survives_a_lost_disk(boolean usesTcp) throws IOException {
+        try (LocalCluster cluster = new LocalCluster(directory, 3, usesTcp)) {
+            for (int id = 1; id <= 5; id++) {
+                cluster.start(id, cluster.builder(id).snapshotAfter(2, 16 << 20));
+            }
+            cluster.create(7);
+            long count = cluster.increment(7);
+            Await.that(
+                    "a follower names the leader",
+                    () -> cluster.running.values().stream()
+                            .map(raft -> raft.setVoters(7, List.of(1, 2, 3)).join())
+                            .anyMatch(outcome -> outcome.kind() == Kind.NOT_LEADER
+                                    && cluster.process(outcome.leader())
+                                            .status()
+                                            .join()
+                                            .groups(Status.Condition.LEADING)
+                                            .contains(7L)));
+            assertThat(cluster.process(4).read(7, INCREMENT).join().kind()).isEqualTo(Kind.NO_MEMBER);
+
+            insist(() -> cluster.process(2).replace(1, 4));
+            insist(() -> cluster.process(2).empty(2));
+            cluster.process(3).close();
+            Files.move(directory.resolve("process 3"), directory.resolve("lost"));
+            cluster.start(3);
+            insist(() -> cluster.process(3).repair(3));
+
+            assertThat(cluster.read(3, 7)).isEqualTo(count);
+            assertThat(cluster.process(3).status().join().voters()).isEqualTo(Map.of(7L, List.of(3, 4, 5)));
+            Await.that(
+                    "process 4 may stop",
+                    () -> cluster.process(4).status().join().isSafeToStop());
+        }
+    }
+
+    @LongRun
+    @Test
+    void a_lost_majority_is_rescued() throws IOException {
+        try (LocalCluster cluster = new LocalCluster(directory, 2, false)) {
+            cluster.start(1);
+            cluster.start(2);
+            cluster.create(7);
+            long count = cluster.increment(7);
+            cluster.running.values().forEach(MultiRaft::close);
+
+            assertThat(cluster.builder(1).planRescue(List.of(2), directory))
+                    .anyMatch(line -> line.startsWith("group 7: to force"));
+            assertThat(cluster.builder(1).rescue(List.of(2), directory))
+                    .anyMatch(line -> line.startsWith("group 7: forced"));
+
+            cluster.start(1);
+            assertThat(cluster.read(1, 7)).isEqualTo(count);
+        }
+    }
+
+    @Test
+    void a_wrong_request_costs_only_itself() throws IOException {
+        try (LocalCluster cluster = new LocalCluster(directory, 1, false)) {
+            MultiRaft raft = cluster.start(1, cluster.builder(1).electionTimeout(Duration.ofSeconds(30)));
+            cluster.create(1);
+
+            assertThat(Stream.of(
+                            raft.write(1, new byte[0]),
+                            raft.write(1, new byte[(4 << 20) + 1]),
+                            raft.create(-1),
+                            raft.create(2, List.of()),
+                            raft.create(2, List.of(1L, -1L)),
+                            raft.setVoters(1, List.of()),
+                            raft.setVoters(1, List.of(1, 1)),
+                            raft.replace(1, 1),
+                            raft.replace(1, 0),
+                            raft.empty(-1),
+                            raft.repair(1025)))
+                    .map(future -> future.join().kind())
+                    .containsOnly(Kind.INVALID);
+            Outcome missing = raft.write(9, INCREMENT).join();
+            assertThatThrownBy(missing::result).hasMessageContaining("NO_MEMBER: unknown group 9");
+            assertThatThrownBy(missing::leader).hasMessageContaining("names no leader");
+            Objects.requireNonNull(cluster.receivers.get(1)).receive(new byte[30]);
+            byte[] reused = {1};
+            raft.write(1, reused).cancel(true);
+            reused[0] = 100;
+
+            assertThat(cluster.increment(1)).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void a_wrong_setting_is_named_and_creates_nothing() {
+        Path data = directory.resolve("data");
+        LongFunction<StateMachine> none = group -> {
+            throw new AssertionError();
+        };
+
+        assertThatThrownBy(() -> MultiRaft.builder(0, data, Map.of(1, "a:1")))
+                .hasMessageContaining("invalid process id 0");
+        assertThatThrownBy(() -> MultiRaft.builder(1, data, Map.of())).hasMessageContaining("at least one founder");
+        assertThatThrownBy(() -> MultiRaft.builder(2, data, Map.of(1, "a:1")).open(none))
+                .hasMessageContaining("needs an address");
+        assertThatThrownBy(() ->
+                        MultiRaft.builder(1, data, Map.of(1, "a:1", 2, "a:1")).open(none))
+                .hasMessageContaining("same address");
+        for (String address : List.of("7001", "http://a:1", "0.0.0.0:1", "a:0", "a:70000")) {
+            assertThatThrownBy(
+                            () -> MultiRaft.builder(1, data, Map.of(1, address)).open(none))
+                    .hasMessageContaining("invalid address '" + address);
+        }
+        assertThatThrownBy(() -> MultiRaft.builder(1, data, Map.of(1, "a:1")).electionTimeout(Duration.ZERO))
+                .hasMessageContaining("100 ms");
+        assertThat(data).doesNotExist();
+    }
+
+    @Test
+    void a_founder_that_is_alone_says_why_it_does_not_serve() throws IOException {
+        try (LocalCluster cluster = new LocalCluster(directory, 3, false)) {
+            MultiRaft raft = cluster.start(1);
+
+            assertThat(raft.create(1).join().kind()).isEqualTo(Kind.UNAVAILABLE);
+            assertThat(raft.status().join().problem().orElseThrow()).contains("majority of the founders");
+        }
+    }
+
+    @Test
+    void requests_are_bounded_while_a_state_blocks_the_loop() throws IOException {
+        try (LocalCluster cluster = new LocalCluster(directory, 1, false)) {
+            MultiRaft raft = cluster.start(1, cluster.builder(1).maxOpenRequests(10));
+            cluster.create(1);
+            CompletableFuture<Boolean> isBlocked = new CompletableFuture<>();
+            CompletableFuture<Boolean> mayContinue = new CompletableFuture<>();
+            cluster.beforeCall = bytes -> {
+                isBlocked.complete(true);
+                mayContinue.join();
+            };
+            CompletableFuture<Outcome> first =
+                    CompletableFuture.supplyAsync(() -> insist(() -> raft.read(1, INCREMENT)));
+            isBlocked.join();
+
+            long open = Stream.generate(() -> raft.write(1, INCREMENT))
+                    .limit(1000)
+                    .filter(each -> !each.isDone())
+                    .count();
+
+            mayContinue.complete(true);
+            assertThat(open).isEqualTo(19);
+            assertThat(first.join().kind()).isEqualTo(Kind.OK);
+        }
+    }
+}
