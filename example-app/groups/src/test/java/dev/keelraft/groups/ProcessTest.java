@@ -1,0 +1,144 @@
+package dev.keelraft.groups;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.keelraft.groups.host.Machine;
+import dev.keelraft.groups.transport.Transport;
+import dev.keelraft.map.Endpoint;
+import dev.keelraft.map.Flags;
+import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.LongRun;
+import dev.keelraft.testsupport.Needs;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests what only a process of its own shows: its end, its log, and its limits. */
+@LongRun
+class ProcessTest {
+    private final LocalServers servers;
+    private final Path log;
+    private final List<AutoCloseable> opened = new ArrayList<>();
+
+    ProcessTest(@TempDir Path directory) throws IOException {
+        servers = new LocalServers(directory, 1);
+        log = directory.resolve("log");
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        servers.close();
+        for (AutoCloseable resource : opened) {
+            resource.close();
+        }
+    }
+
+    @Test
+    void a_restart_with_too_little_heap_ends_with_its_cause() throws IOException {
+        servers.start(1);
+        new Client(servers.addresses, 10_000).create(0, 10_000);
+        servers.close();
+
+        for (String heap : List.of("-Xmx16m", "-Xmx32m")) {
+            assertEndsWithFullHeap(start(List.of(), heap, "-XX:+UseSerialGC", Main.class.getName()));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"-XX:+UseG1GC", "-XX:+UseSerialGC"})
+    void a_state_that_outgrows_the_heap_ends_the_process_with_its_cause(String collector) throws IOException {
+        Process process = start(List.of(), "-Xmx32m", collector, Growing.class.getName());
+        servers.insist(1, "status");
+
+        servers.ask(1, "POST /", "create 7");
+
+        assertEndsWithFullHeap(process);
+    }
+
+    @Test
+    void an_orderly_run_logs_only_when_it_began_to_serve() throws IOException {
+        Needs.signals();
+        for (int start = 0; start < 2; start++) {
+            Process process = start(List.of(), Main.class.getName());
+            servers.insist(1, "create 7");
+            process.destroy();
+            Await.that("the process ends", () -> !process.isAlive());
+
+            assertThat(Files.readAllLines(log))
+                    .filteredOn(line -> line.contains("member 1"))
+                    .singleElement()
+                    .asString()
+                    .matches("[\\d-]{10}T[\\d:.]{12}Z member 1: serves at " + servers.addresses.get(0) + " as store 1");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "POST /"})
+    void idle_clients_leave_open_files_for_the_log(String sent) throws IOException {
+        Needs.shell();
+        start(List.of("sh", "-c", "ulimit -n 256 && exec \"$@\"", "sh"), Main.class.getName());
+        servers.insist(1, "create 7");
+
+        for (int i = 0; i < 300; i++) {
+            Socket client = servers.connect(1);
+            opened.add(client);
+            client.getOutputStream().write(sent.getBytes(UTF_8));
+        }
+
+        assertThat(servers.ask(1, "GET /", "")).matches("200 ok|503");
+        assertThat(Files.readString(log)).doesNotContain("cannot accept");
+    }
+
+    private void assertEndsWithFullHeap(Process process) throws IOException {
+        Await.that("the process ends", () -> !process.isAlive());
+        assertThat(process.exitValue()).isOne();
+        assertThat(Files.readString(log)).contains("the process ends after a failure", "OutOfMemoryError");
+    }
+
+    private Process start(List<String> launcher, String... program) throws IOException {
+        List<String> command = new ArrayList<>(launcher);
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(List.of("-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path")));
+        command.addAll(List.of(program));
+        command.addAll(servers.flags(1));
+        Process process = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
+        opened.add(() -> process.destroyForcibly().waitFor());
+        return process;
+    }
+
+    /** A process whose first state fills the heap with small objects, and keeps them. */
+    static final class Growing implements Application {
+        private final Queue<Long> kept = new ConcurrentLinkedQueue<>();
+
+        public static void main(String[] args) throws IOException {
+            Flags flags = Flags.parse(args);
+            Main.run(new Server(flags, () -> Transport.bind(flags.address()), new Growing()));
+        }
+
+        @Override
+        public Machine newMachine(long group) {
+            while (true) {
+                kept.add(group);
+            }
+        }
+
+        @Override
+        public Endpoint.Service newApi(Backend backend) {
+            return new Api(backend);
+        }
+    }
+}
