@@ -4,7 +4,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Set;
 
-/** What the manual allows a host or a log to do. The table in {@code kernel/docs/testing.md} explains each constant. */
+/** What the manual allows a host or a log to do. The table in {@code kernel/docs/simulation.md} explains each constant. */
 enum Freedom {
     SENT_BEFORE_WRITE,
     SENT_DURING_WRITE,

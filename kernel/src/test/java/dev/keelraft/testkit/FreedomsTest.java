@@ -88,7 +88,7 @@ class FreedomsTest {
 
     @Test
     void the_manual_lists_each_freedom() throws IOException {
-        String page = Files.readString(Path.of(System.getProperty("basedir", ""), "docs/testing.md"));
+        String page = Files.readString(Path.of(System.getProperty("basedir", ""), "docs/simulation.md"));
         assertThat(Freedom.values()).allSatisfy(freedom -> assertThat(page).containsPattern(freedom + "\\b"));
     }
 

@@ -27,7 +27,6 @@ import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
@@ -41,9 +40,6 @@ class DocumentationTest {
     private static final Pattern CODE = Pattern.compile("`([^`\n]+)`");
     private static final Pattern LINK = Pattern.compile("]\\((?!https?:)([^)#\\s]*)(?:#([^)\\s]+))?\\)");
     private static final Pattern HEADING = Pattern.compile("^#+ (.+)$", Pattern.MULTILINE);
-
-    /** The target for links to a section that has moved. */
-    private static final Pattern ANCHOR = Pattern.compile("<a id=\"([^\"]+)\"></a>");
 
     /** A class, perhaps with nested classes and a member: {@code RawNode}, {@code RaftConfig.Builder.preVote}. */
     private static final Pattern CLASS =
@@ -99,7 +95,6 @@ class DocumentationTest {
         String page = """
                 # A page
                 [right](kernel/README.md#packages), [gone](kernel/GONE.md), [no such heading](kernel/README.md#gone), [here](#a-page)
-                <a id="moved"></a>[to an anchor](#moved)
                 `RawNode.propose(bytes)`, `RaftConfig.Builder`, `LOG_LOSS`, `IllegalStateException`, `m1.keel`, `-Dkeel.sim.seconds`
                 `RawNode.gone`, `GoneNode`, `LOG_GONE`
                 ```
@@ -144,16 +139,15 @@ class DocumentationTest {
                 .toList();
     }
 
-    /** Returns the anchors that GitHub gives to the headings of a page, and those that the page sets itself. */
+    /** Returns the anchors that GitHub gives to the headings of a page. */
     private static List<String> headings(String text) {
         String prose = CODE_BLOCK.matcher(text).replaceAll("");
-        Stream<String> ofHeadings = HEADING.matcher(prose)
+        return HEADING.matcher(prose)
                 .results()
                 .map(heading -> heading.group(1)
                         .toLowerCase(Locale.ROOT)
                         .replaceAll("[^\\w\\- ]", "")
-                        .replace(' ', '-'));
-        return Stream.concat(ofHeadings, ANCHOR.matcher(prose).results().map(anchor -> anchor.group(1)))
+                        .replace(' ', '-'))
                 .toList();
     }
 
