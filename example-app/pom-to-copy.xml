@@ -28,12 +28,6 @@
       <version>4.0.7</version>
     </dependency>
     <dependency>
-      <groupId>org.jspecify</groupId>
-      <artifactId>jspecify</artifactId>
-      <version>1.0.1</version>
-      <scope>provided</scope>
-    </dependency>
-    <dependency>
       <groupId>dev.keelraft</groupId>
       <artifactId>keel-wal-testkit</artifactId>
       <version>${keel.version}</version>
