@@ -1,0 +1,82 @@
+package dev.keelraft.groups;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.keelraft.testsupport.Checkout;
+import dev.keelraft.testsupport.Checkout.Block;
+import dev.keelraft.testsupport.LongRun;
+import dev.keelraft.testsupport.UserShell;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Follows the tutorial of keel-multiraft in an empty project, with the jars of this build. */
+@LongRun
+class TutorialIT {
+    private static final String PAGE = "example-app/multiraft/tutorial.md";
+
+    @Test
+    void the_commands_print_what_the_page_shows(@TempDir Path directory) throws Exception {
+        List<Block> blocks = Checkout.blocksOf(PAGE);
+        assertThat(blocks.get(0).content())
+                .as("the command that this test replaces")
+                .isEqualTo("mvn -B -ntp -q -DskipTests -pl example-app/multiraft -am install\n");
+        try (UserShell shell = new UserShell(directory)) {
+            install(shell);
+            shell.run("ln -s \"$CHECKOUT/example-app\" .");
+
+            assertThat(shell.follow(blocks.subList(1, blocks.size())))
+                    .containsSubsequence("was flushed, but a restart finds", "\nfound the mistake\n");
+
+            // The page does not use these sources, and no module compiles them.
+            shell.run(
+                    "javac -d trial -cp '../shards/target/*' example-app/multiraft/tutorial/src/test/java/trial/*");
+        }
+    }
+
+    @Test
+    void the_first_program_runs_as_a_module(@TempDir Path directory) throws Exception {
+        runAsModule(System.getProperty("java.home"), directory);
+    }
+
+    @Test
+    void the_first_program_runs_on_jdk_25(@TempDir Path directory) throws Exception {
+        String javaHome = System.getenv().getOrDefault("JAVA_25_HOME", "");
+        assumeTrue(!javaHome.isEmpty(), "JAVA_25_HOME is not set");
+        runAsModule(javaHome, directory);
+    }
+
+    private static void runAsModule(String javaHome, Path directory) throws Exception {
+        List<Block> blocks = Checkout.blocksOf(PAGE, "2. A first program");
+        String libraries = Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
+                .filter(jar -> jar.matches(".*/(protobuf-java|jctools-core)[^/]*\\.jar"))
+                .collect(Collectors.joining(":"));
+        String commands = """
+                PATH="%s/bin:$PATH"
+                modules=$(printf '%%s:' "$REPOSITORY"/dev/keelraft/*/*/*-%s.jar)"%s"
+                echo 'module shards { requires dev.keelraft.multiraft; }' > module-info.java
+                javac -p "$modules" -d classes module-info.java Sum.java
+                for run in 1 2; do java -p "$modules:classes" -m shards/shards.Sum; done
+                """.formatted(javaHome, Checkout.version(), libraries);
+        try (UserShell shell = new UserShell(directory)) {
+            install(shell);
+            Block program = new Block("Sum.java", "java", blocks.get(0).content());
+            Block expectedOutput = blocks.get(2);
+
+            shell.follow(List.of(program, new Block("", "sh", commands), expectedOutput));
+        }
+    }
+
+    private static void install(UserShell shell) throws IOException {
+        shell.install("kernel", "keel-kernel");
+        shell.install("proto", "keel-proto");
+        shell.install("wal", "keel-wal");
+        shell.install("example-app/multiraft", "keel-multiraft");
+    }
+}

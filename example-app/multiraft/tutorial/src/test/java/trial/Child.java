@@ -1,0 +1,163 @@
+package trial;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import dev.keelraft.multiraft.*;
+import java.nio.file.*;
+import java.util.*;
+import java.util.concurrent.*;
+import java.util.concurrent.atomic.LongAdder;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDB;
+import org.rocksdb.WriteBatch;
+import org.rocksdb.WriteOptions;
+import shards.Store;
+
+/** One process of a {@link Trial}. It answers each line "NUMBER REQUEST" with "NUMBER ANSWER", and ends with its input. */
+final class Child {
+    static final int COMMAND_BYTES = 128;
+    static final int LARGE_BYTES = 64 << 10;
+    static final int IN_FLIGHT = 3_000;
+    private static final int KEYS = 100_000;
+    private static final int VALUE_OFFSET = "put 1000000 ".length();
+
+    private final SplittableRandom random = new SplittableRandom(1);
+    private final IoMeter meter = new IoMeter();
+    private final Path directory;
+    private final int groups;
+    private volatile MultiRaft raft;
+    private volatile RocksDB bare;
+
+    private Child(Path directory, int groups) {
+        this.directory = directory;
+        this.groups = groups;
+    }
+
+    public static void main(String[] args) {
+        Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> fail(failure));
+        Child child = new Child(Path.of(args[0]), Integer.parseInt(args[1]));
+        Executor threads = Executors.newCachedThreadPool();
+        for (Scanner lines = new Scanner(System.in); lines.hasNextLine(); ) {
+            String[] line = lines.nextLine().split(" ", 2);
+            threads.execute(() -> {
+                try {
+                    System.out.println(line[0] + " " + child.answer(line[1].split(" ", 3)));
+                } catch (Exception e) {
+                    fail(e);
+                }
+            });
+        }
+        Runtime.getRuntime().halt(0);
+    }
+
+    private static Void fail(Throwable failure) {
+        failure.printStackTrace();
+        Runtime.getRuntime().halt(1);
+        return null;
+    }
+
+    private Object answer(String[] words) throws Exception {
+        int number = words.length > 1 ? Integer.parseInt(words[1]) : 0;
+        return switch (words[0]) {
+            case "open" -> open(number, words[2].split(" "));
+            case "create" -> text(raft.create(number));
+            case "write" -> raft == null ? "UNAVAILABLE" : text(raft.write(number, raw(words[2])));
+            case "read" -> text(raft.read(number, raw(words[2])));
+            case "replace" -> text(raft.replace(number, Integer.parseInt(words[2])));
+            case "repair" -> text(raft.repair(number));
+            case "fill" -> text(raft.write(number % groups, raw("put large" + number + " " + large(number))));
+            case "compare" -> {
+                String answer = text(raft.read(number % groups, raw("large" + number)));
+                yield answer.startsWith("OK ") ? "OK " + answer.equals("OK " + large(number)) : answer;
+            }
+            case "commands" -> load(number, Integer.MAX_VALUE);
+            case "turn" -> {
+                long start = System.nanoTime();
+                long writes = raft == null ? loadBare(number) : load(Long.MAX_VALUE, number);
+                yield writes * 1e9 / (System.nanoTime() - start);
+            }
+            case "io" -> meter.total(number);
+            default -> throw new IllegalArgumentException("unknown request " + words[0]);
+        };
+    }
+
+    /** Takes the address of this process, and then those of the founders. */
+    private String open(int process, String[] addresses) throws Exception {
+        Map<Integer, String> founders = new HashMap<>();
+        for (int founder = 1; founder < addresses.length; founder++) {
+            founders.put(founder, addresses[founder]);
+        }
+        Database store = new Store(directory.resolve("rocksdb"));
+        var builder =
+                MultiRaft.builder(process, directory.resolve("keel"), founders).address(addresses[0]);
+        raft = founders.size() > 1
+                ? builder.open(store)
+                : meter.including(() -> builder.open(meter.excluding(Database.class, store)));
+        raft.closed().exceptionally(Child::fail);
+        return "OK ";
+    }
+
+    /** Writes to the groups that this process leads, and returns how many writes were acknowledged. */
+    private long load(long commands, int millis) throws InterruptedException {
+        long end = System.nanoTime() + millis * 1_000_000L;
+        List<Long> led = raft.status().join().groups(Status.Condition.LEADING);
+        int share = IN_FLIGHT * led.size() / groups;
+        Semaphore window = new Semaphore(share);
+        LongAdder acknowledged = new LongAdder();
+        for (long sent = 0; share > 0 && sent < commands && System.nanoTime() < end; sent++) {
+            window.acquire();
+            raft.write(led.get(random.nextInt(led.size())), command()).thenAccept(outcome -> {
+                acknowledged.add(outcome.kind() == Outcome.Kind.OK ? 1 : 0);
+                window.release();
+            });
+        }
+        window.acquire(share);
+        return acknowledged.sum();
+    }
+
+    /** Stores rows like those of the store, without indexes. All writes in flight share one synced batch. */
+    private long loadBare(int millis) throws Exception {
+        long end = System.nanoTime() + millis * 1_000_000L;
+        if (bare == null) {
+            bare = RocksDB.open(
+                    new Options().setCreateIfMissing(true),
+                    directory.resolve("rocksdb").toString());
+        }
+        long writes = 0;
+        try (WriteOptions synced = new WriteOptions().setSync(true);
+                WriteBatch batch = new WriteBatch()) {
+            for (; System.nanoTime() < end; writes += IN_FLIGHT) {
+                for (int i = 0; i < IN_FLIGHT; i++) {
+                    String[] words = new String(command(), ISO_8859_1).split(" ", 3);
+                    batch.put(raw(new UUID(random.nextInt(groups), 0) + ":" + words[1]), raw(words[2]));
+                }
+                bare.write(synced, batch);
+                batch.clear();
+            }
+        }
+        return writes;
+    }
+
+    private byte[] command() {
+        byte[] command = new byte[COMMAND_BYTES];
+        random.nextBytes(command);
+        System.arraycopy(raw("put " + (1_000_000 + random.nextInt(KEYS / groups)) + " "), 0, command, 0, VALUE_OFFSET);
+        return command;
+    }
+
+    private static String large(int seed) {
+        byte[] value = new byte[LARGE_BYTES];
+        new SplittableRandom(seed).nextBytes(value);
+        return new String(value, ISO_8859_1);
+    }
+
+    private static String text(CompletableFuture<Outcome> request) {
+        Outcome outcome = request.join();
+        boolean isOk = outcome.kind() == Outcome.Kind.OK;
+        return outcome.kind() + " " + (isOk ? new String(outcome.result(), ISO_8859_1) : outcome);
+    }
+
+    private static byte[] raw(String text) {
+        return text.getBytes(ISO_8859_1);
+    }
+}
