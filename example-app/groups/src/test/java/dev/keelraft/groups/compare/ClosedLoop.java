@@ -1,5 +1,6 @@
 package dev.keelraft.groups.compare;
 
+import java.util.Arrays;
 import java.util.SplittableRandom;
 
 /** One member's share of a load: each answer is followed by a new request. {@code load.go} does the same: change both. */
@@ -13,6 +14,8 @@ final class ClosedLoop {
     private final int bytes;
     private final int inFlight;
     private final int[] draws = new int[ALL_DRAWS];
+    private final long[] histogram = new long[Long.SIZE << LATENCY_BITS];
+    private long endNanos;
     private int drawCount;
     private int next;
 
@@ -33,31 +36,39 @@ final class ClosedLoop {
 
     /** Sends requests for so long, and then waits for the open ones. Returns the answer to the order {@code load}. */
     String run(long millis) throws InterruptedException {
-        long[] histogram = new long[Long.SIZE << LATENCY_BITS];
-        long done = 0;
-        long failed = 0;
         long begin = System.nanoTime();
-        long now = begin;
-        for (int i = 0; i < inFlight; i++) {
-            send(calls.newCall(), now);
-        }
-        int open = inFlight;
-        while (open > 0) {
+        begin(begin + millis * 1_000_000);
+        long failed = 0;
+        for (int open = inFlight; open > 0; ) {
             Calls.Call call = calls.take();
-            now = System.nanoTime();
-            if (call.isDone) {
-                done++;
-                histogram[bucket(now - call.nanos)]++;
-            } else {
-                failed++;
-            }
-            if (now - begin < millis * 1_000_000) {
-                send(call, now);
-            } else {
-                open--;
-            }
+            failed += call.isDone ? 0 : 1;
+            // A refusal can be immediate, so its callback must not repeat it.
+            open -= sendUntilEnd(call, System.nanoTime()) ? 0 : 1;
         }
-        return done + " " + failed + " " + (now - begin) + pairs(histogram);
+        return Arrays.stream(histogram).sum() + " " + failed + " " + (System.nanoTime() - begin) + pairs(histogram);
+    }
+
+    private synchronized void begin(long end) {
+        endNanos = end;
+        Arrays.fill(histogram, 0);
+        for (int i = 0; i < inFlight; i++) {
+            Calls.Call call = calls.newCall();
+            call.continues = this::answered;
+            send(call, System.nanoTime());
+        }
+    }
+
+    private synchronized boolean answered(Calls.Call call) {
+        long now = System.nanoTime();
+        histogram[bucket(now - call.nanos)] += call.isDone ? 1 : 0;
+        return call.isDone && sendUntilEnd(call, now);
+    }
+
+    private synchronized boolean sendUntilEnd(Calls.Call call, long now) {
+        if (now - endNanos < 0) {
+            send(call, now);
+        }
+        return now - endNanos < 0;
     }
 
     private void send(Calls.Call call, long now) {

@@ -1,13 +1,13 @@
 package dev.keelraft.groups.compare;
 
-import dev.keelraft.groups.host.Machine;
+import dev.keelraft.multiraft.StateMachine;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 
 /** The state machine of all sides. It counts commands, and answers each request with that count. */
-final class Counter implements Machine {
+final class Counter implements StateMachine {
     private long commands;
 
     static long countIn(byte[] answer) {

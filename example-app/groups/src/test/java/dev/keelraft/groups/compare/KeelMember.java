@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The process of one member of Keel's side. Its argument is its id. It obeys these orders, and ends when its input ends.
- * The program in {@code src/compare/go} obeys all but the last three.
+ * The program in {@code src/compare/go} obeys all but the last two.
  *
  * <pre>
  * order                              answer
@@ -27,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  * heap                               bytes after a collection
  * allocated                          bytes since the start
  * create FIRST END                   0
- * campaign FIRST END                 0
  * close                              0
  * </pre>
  */
@@ -74,7 +73,6 @@ public final class KeelMember {
             case "open" ->
                 server = new KeelServer(id, parseInt(words[1]), List.of(words).subList(2, words.length));
             case "create" -> server().create(parseInt(words[1]), parseInt(words[2]));
-            case "campaign" -> server().campaign(parseInt(words[1]), parseInt(words[2]));
             case "plan" ->
                 planned = new ClosedLoop(
                         server().calls,

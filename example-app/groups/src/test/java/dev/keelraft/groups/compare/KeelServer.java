@@ -1,110 +1,81 @@
 package dev.keelraft.groups.compare;
 
-import dev.keelraft.RawNode;
-import dev.keelraft.groups.Api;
-import dev.keelraft.groups.Application;
-import dev.keelraft.groups.Backend;
-import dev.keelraft.groups.Server;
-import dev.keelraft.groups.host.Host;
 import dev.keelraft.groups.host.LeaderBalancer;
-import dev.keelraft.groups.host.Machine;
-import dev.keelraft.groups.host.Outcome;
-import dev.keelraft.groups.transport.Transport;
-import dev.keelraft.map.Endpoint;
-import dev.keelraft.map.Flags;
+import dev.keelraft.multiraft.MultiRaft;
+import dev.keelraft.multiraft.Outcome;
+import dev.keelraft.multiraft.Status;
 import java.io.IOException;
-import java.util.ArrayList;
+import java.nio.file.Path;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
+import java.util.stream.LongStream;
+import javax.net.ssl.SSLContext;
 
-/** The example's own server, with its threads, settings and transport. Its state machines are counters. */
+/** One process of the library, with its default settings. Its state machines are counters. */
 final class KeelServer {
     final Calls calls;
     private final int id;
     private final int groups;
-    private final Server server;
-    private final Host host;
-    private volatile boolean isClosing;
+    private final MultiRaft raft;
 
     KeelServer(int id, int groups, List<String> ports) throws IOException {
         this.id = id;
         this.groups = groups;
-        String founders = "1=" + ports.get(0) + ",2=" + ports.get(1) + ",3=" + ports.get(2);
-        Flags flags = Flags.parse("--id=" + id, "--data=data/member-" + id, "--founders=" + founders);
-        server = new Server(flags, () -> Transport.bind(flags.address()), new Counters());
-        var unused = server.failure.thenAccept(thrown -> {
-            if (!isClosing) {
-                KeelMember.halt(thrown);
+        Map<Integer, String> founders = new HashMap<>();
+        ports.forEach(port -> founders.put(founders.size() + 1, "127.0.0.1:" + port));
+        MultiRaft.Builder builder = MultiRaft.builder(id, Path.of("data/member-" + id), founders);
+        try {
+            if (System.getProperty("javax.net.ssl.keyStore") != null) {
+                builder.tls(SSLContext.getDefault());
             }
-        });
-        host = server.host().join();
-        calls = new Calls(host);
-    }
-
-    private static final class Counters implements Application {
-        @Override
-        public Machine newMachine(long group) {
-            return new Counter();
+        } catch (NoSuchAlgorithmException e) {
+            throw new IOException(e);
         }
-
-        @Override
-        public Endpoint.Service newApi(Backend backend) {
-            return new Api(backend);
+        raft = builder.open(group -> new Counter());
+        var unused = raft.closed()
+                .whenComplete((closed, cause) -> Optional.ofNullable(cause).ifPresent(KeelMember::halt));
+        while (raft.status().join().problem().isPresent()) {
+            Stopwatch.sleep(Duration.ofMillis(20));
         }
+        calls = new Calls(raft);
     }
 
     /** Creates the groups from {@code first} to before {@code end}. */
     void create(int first, int end) {
-        List<CompletableFuture<Outcome>> outcomes = new ArrayList<>();
-        for (long i = first; i < end; i++) {
-            long group = i;
-            CompletableFuture<Outcome> outcome = new CompletableFuture<>();
-            outcomes.add(outcome);
-            host.post(() -> host.create(group, List.of(), outcome::complete));
-        }
-        for (CompletableFuture<Outcome> outcome : outcomes) {
+        for (CompletableFuture<Outcome> outcome :
+                LongStream.range(first, end).mapToObj(raft::create).toList()) {
             if (outcome.join().kind() != Outcome.Kind.OK) {
                 throw new IllegalStateException("cannot create a group: " + outcome.join());
             }
         }
     }
 
-    /** Starts an election in each of these groups that prefers this member. */
-    void campaign(int first, int end) {
-        host.post(() -> {
-            for (long group = first; group < end; group++) {
-                if (LeaderBalancer.preferredPosition(group, 3) == id - 1) {
-                    host.call(group, RawNode::campaign);
-                }
-            }
-        });
-    }
-
     /** Returns for each group whether this member leads it. */
     boolean[] led() {
-        return onLoop(() -> {
-            boolean[] led = new boolean[groups];
-            for (int group = 0; group < groups; group++) {
-                led[group] = host.leads(group);
-            }
-            return led;
-        });
+        boolean[] led = new boolean[groups];
+        leading().forEach(group -> led[group.intValue()] = true);
+        return led;
     }
 
     /** Returns the answer to the order {@code leads}. */
     String leads() {
-        String status = onLoop(host::status);
-        return status.replaceFirst(".*\\bleads=(\\d+).*", "$1") + " "
-                + status.replaceFirst(".*\\bmisplaced=(\\d+).*", "$1");
+        List<Long> leading = leading();
+        return leading.size() + " "
+                + leading.stream()
+                        .filter(group -> LeaderBalancer.preferredPosition(group, 3) != id - 1)
+                        .count();
     }
 
-    private <T> T onLoop(Supplier<T> job) {
-        return CompletableFuture.supplyAsync(job, host::post).join();
+    private List<Long> leading() {
+        return raft.status().join().groups(Status.Condition.LEADING);
     }
 
     void close() {
-        isClosing = true;
-        server.close();
+        raft.close();
     }
 }

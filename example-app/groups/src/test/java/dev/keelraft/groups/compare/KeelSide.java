@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** This example, in JVMs with the given options. */
+/** The library, in JVMs with the given options. A side whose name ends with {@code -tls} uses TLS. */
 final class KeelSide implements Side {
     /** A member must create so many groups within an election timeout. */
     private static final int GROUPS_PER_ORDER = 250;
@@ -60,7 +60,27 @@ final class KeelSide implements Side {
             throw new IOException("the JVM of " + name + " does not start with " + options + ": " + output.strip());
         }
         version = output.replaceFirst("(?s).* version \"([^\"]+)\".*", "$1").strip();
+        if (usesTls()) {
+            List<String> keytool = new ArrayList<>(List.of(
+                    Path.of(System.getProperty("java.home"), "bin", "keytool").toString()));
+            keytool.addAll(List.of(
+                    "-genkeypair -keyalg EC -dname CN=keel -ext san=ip:127.0.0.1 -keystore keys -storepass secret"
+                            .split(" ")));
+            if (new ProcessBuilder(keytool)
+                            .directory(home.toFile())
+                            .start()
+                            .onExit()
+                            .join()
+                            .exitValue()
+                    != 0) {
+                throw new IOException("cannot create the certificate of " + name + " with " + keytool);
+            }
+        }
         return true;
+    }
+
+    private boolean usesTls() {
+        return name.endsWith("-tls");
     }
 
     @Override
@@ -73,6 +93,10 @@ final class KeelSide implements Side {
     private ProcessBuilder jvm(String... arguments) {
         // A compiler's thread must stay, because Linux reports its processor time only while it exists.
         List<String> command = new ArrayList<>(List.of(java, "-XX:-UseDynamicNumberOfCompilerThreads"));
+        for (String store :
+                usesTls() ? List.of("-Djavax.net.ssl.keyStore", "-Djavax.net.ssl.trustStore") : List.<String>of()) {
+            command.addAll(List.of(store + "=keys", store + "Password=secret"));
+        }
         command.addAll(options);
         command.addAll(List.of(arguments));
         return new ProcessBuilder(command);
@@ -83,14 +107,11 @@ final class KeelSide implements Side {
         return true;
     }
 
-    /** A preferred member campaigns again when all members have its group. Otherwise the balancer would have to move leaders. */
     @Override
     public List<String> creation(int groups) {
         List<String> orders = new ArrayList<>();
         for (int first = 0; first < groups; first += GROUPS_PER_ORDER) {
-            String range = first + " " + Math.min(groups, first + GROUPS_PER_ORDER);
-            orders.add("create " + range);
-            orders.add("campaign " + range);
+            orders.add("create " + first + " " + Math.min(groups, first + GROUPS_PER_ORDER));
         }
         return orders;
     }

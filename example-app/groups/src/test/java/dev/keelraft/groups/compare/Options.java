@@ -24,7 +24,7 @@ record Options(
               --rows ROW,...        default: those of BENCHMARK.md. A row is GROUPS:BYTESxIN_FLIGHT or GROUPS:readxIN_FLIGHT,
                                     with an s at its end for a skewed load, or GROUPS:idle, GROUPS:memory or GROUPS:kill
               --sides SIDE,...      default: dragonboat,keel. Further sides have names such as keel-g1 or dragonboat-2.
-                                    Ratios compare each side with the first
+                                    keel-tls uses TLS. Ratios compare each side with the first
               --turns N             turns of each side in a row with load; default: 5
               --seconds S           length of a turn; default: 1
               --warm-up S           the longest warm-up of one side; default: 120
@@ -34,18 +34,15 @@ record Options(
               --directory PATH      on the disk to measure; default: target/compare of the example
             These flags hold for all sides of their library. --SIDE.FLAG, such as --keel-g1.options, holds for one side:
               --java PROGRAM        Keel's java; default: the one that runs this command
-              --options 'A B'       options of Keel's JVMs; default: those of BENCHMARK.md
+              --options 'A B'       options of Keel's JVMs; default: only -Xmx1g
               --classpath PATHS     goes before the class path of this command in Keel's JVMs
               --settings 'A=1 B=2'  replaces settings of dragonboat: log, workers, tick, election, quiesce, GOGC, GOMEMLIMIT""";
 
-    private static final String JVM_OPTIONS =
-            "-XX:+UseParallelGC -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=6";
-
     /** Large commands leave work behind, so they follow the other loads. */
     private static final String ROWS = """
-            10000:128x1,10000:readx3000,10000:128x3000,10000:128x3000s,10000:1024x3000,10000:idle,10000:memory,\
+            10000:idle,10000:128x1,10000:readx3000,10000:128x3000,10000:128x3000s,10000:1024x3000,10000:memory,\
             1000:128x1,1000:readx3000,1000:128x3000,1000:128x3000s,1000:1024x3000,\
-            100:128x1,100:readx3000,100:128x3000,100:128x3000s,100:1024x3000,10000:kill""";
+            100:128x1,100:readx3000,100:128x3000,100:128x3000s,100:1024x3000,100:16384x300,48:16x9000,3:128x3000,10000:kill""";
 
     /** Reads the arguments, or throws {@link IllegalArgumentException}. */
     static Options parse(String... args) {
@@ -76,7 +73,7 @@ record Options(
             return new KeelSide(
                     name,
                     given.ofSide(name, "java", java),
-                    words(given.ofSide(name, "options", JVM_OPTIONS)),
+                    words(given.ofSide(name, "options", "")),
                     given.ofSide(name, "classpath", ""));
         }
         require(

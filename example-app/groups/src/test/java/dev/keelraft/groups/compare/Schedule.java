@@ -54,9 +54,7 @@ final class Schedule {
                     int seed = turn;
                     visitAll(turn, groups, each -> recorder(row, each).turn(Turn.measure(each, row, seed, options)));
                 }
-            } else if (row.kind() == Row.Kind.IDLE) {
-                visitAll(0, groups, each -> AtRest.measureIdle(each, options.idleLength(), recorder(row, each)));
-            } else {
+            } else if (row.kind() == Row.Kind.MEMORY) {
                 visitAll(0, groups, each -> AtRest.measureMemory(each, recorder(row, each)));
             }
         }
@@ -72,6 +70,11 @@ final class Schedule {
             limit = MAX_LATER_WARM_UP;
         }
         open(cluster, new Side.Setup(groups, false));
+        for (Row row : options.rows()) {
+            if (row.kind() == Row.Kind.IDLE && row.groups() == groups) { // A load would leave compactions behind.
+                AtRest.measureIdle(cluster, options.idleLength(), recorder(row, cluster));
+            }
+        }
         if (!loads.isEmpty() && !limit.isZero()) {
             Stopwatch warming = new Stopwatch();
             double share = WarmUp.run(cluster, loads, limit);
