@@ -30,7 +30,7 @@ final class FailureDetector {
         long boot;
         Report report = Report.NONE;
         long reportTick;
-        boolean hadOnlyCopy;
+        int fewestVoters = Report.NO_GROUP;
         long receivedTick;
         long answeredTick;
         long upSinceTick;
@@ -98,7 +98,7 @@ final class FailureDetector {
         boolean isNews = !report.running().equals(peer.report.running());
         peer.report = report;
         peer.reportTick = clock.now;
-        peer.hadOnlyCopy = report.hasOnlyCopy();
+        peer.fewestVoters = report.fewestVoters();
         if (isNews) {
             report.running().forEach(this::peerOf); // A network without addresses names no process.
             listener.viewChanged();
@@ -187,9 +187,9 @@ final class FailureDetector {
     }
 
     /** Returns what a process has said last, however long ago. */
-    boolean hadOnlyCopy(int process) {
+    int fewestVoters(int process) {
         Peer peer = byProcess[process];
-        return peer != null && peer.hadOnlyCopy;
+        return peer == null ? Report.NO_GROUP : peer.fewestVoters;
     }
 
     long reportTick(long member) {

@@ -82,9 +82,14 @@ record Goal(List<Seat> seats) {
         return seats.stream().filter(seat -> seat.plan() != Seat.Plan.LEAVES).count();
     }
 
+    /** If that gives a move up, no voter leaves either: the group would end with voters that no request has named. */
     Goal with(Seat old, Seat next) {
-        return new Goal(
-                seats.stream().map(seat -> seat.equals(old) ? next : seat).toList());
+        boolean givesUp = old.hasTarget() && next.plan() == Seat.Plan.STAYS;
+        return new Goal(seats.stream()
+                .map(seat -> seat.equals(old) ? next : seat)
+                .map(seat ->
+                        givesUp && seat.plan() == Seat.Plan.LEAVES ? seat.with(Seat.Plan.STAYS, seat.stamp()) : seat)
+                .toList());
     }
 
     Goal givenUp(Seat old, long stamp) {

@@ -2,7 +2,13 @@ package dev.keelraft.groups.host;
 
 import java.util.ArrayDeque;
 import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
+import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * Finds the members that were removed while they were away. The kernel cannot always tell them, and a quiescent one
@@ -15,10 +21,17 @@ final class Inventory {
     /** After an outage, the members have so many timeouts to learn from the kernel. */
     private static final int DELAY_TIMEOUTS = 3;
 
+    /** The members of a group that moves ask more often. */
+    private static final int MOVING_PERIOD_TIMEOUTS = 10;
+
     private final Clock clock;
     private final FailureDetector detector;
     private final Outbox outbox;
     private final Queue<Group> waiting = new ArrayDeque<>();
+
+    /** The members that this store has deleted or stopped, by the process that does not know of that yet. */
+    private final Map<Integer, Set<Packet.Gone>> untold = new TreeMap<>();
+
     private long dueTick;
 
     Inventory(Clock clock, FailureDetector detector, Outbox outbox) {
@@ -33,10 +46,31 @@ final class Inventory {
         dueTick = Math.min(dueTick, clock.now + (long) DELAY_TIMEOUTS * clock.timeout);
     }
 
+    /** Tells a process of a member's end as soon as it answers. An idle group would never notice. */
+    void tellLater(int process, Packet.Gone gone) {
+        untold.computeIfAbsent(process, key -> new LinkedHashSet<>()).add(gone);
+    }
+
+    void tellWhatIsLeft() {
+        for (int process : List.copyOf(untold.keySet())) {
+            if (detector.answers(process)) {
+                Objects.requireNonNull(untold.remove(process)).forEach(gone -> outbox.add(process, gone));
+            }
+        }
+    }
+
     void tick(Collection<Group> groups) {
+        tellWhatIsLeft();
         if (clock.now >= dueTick && waiting.isEmpty()) {
             dueTick = clock.now + (long) PERIOD_TIMEOUTS * clock.timeout;
             waiting.addAll(groups);
+        } else if (clock.isEvery((long) MOVING_PERIOD_TIMEOUTS * clock.timeout) && waiting.isEmpty()) {
+            groups.stream()
+                    .filter(group -> !group.leads()
+                            && (!group.isMember
+                                    || group.members.isMoving()
+                                    || group.members.state().isJoint()))
+                    .forEach(waiting::add);
         }
         for (int i = 0; i < MAX_GROUPS_PER_TICK && !waiting.isEmpty(); i++) {
             Group group = waiting.remove();

@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
 
 /**
  * Takes the groups that this process leads to their goals: adds a learner, waits for it, and exchanges it for the voter in
- * one joint change. The members say which step is next, so any leader continues. No seat waits for a process that is down.
+ * one joint change. The members say which step is next, so any leader continues. No repair waits for the target of another move.
  */
 final class Mover {
     /** This process feeds at most so many learners on each other one. */
@@ -96,7 +96,8 @@ final class Mover {
         if (!seat.hasTarget()) {
             // The new copies come first.
             return seat.plan() == Seat.Plan.LEAVES
-                    && targetsOf(leader).noneMatch(detector::answers)
+                    && targetsOf(leader)
+                            .allMatch(target -> !detector.answers(target) && planner.isExpendable(leader, seat.voter()))
                     && exchange(leader, seat, List.of(), index);
         }
         long learner = members.learnerAt(seat.target());

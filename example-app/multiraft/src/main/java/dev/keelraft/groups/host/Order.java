@@ -21,6 +21,8 @@ record Order(long stamp, Kind kind, int from, int to, Stage stage) {
         OPEN,
         /** The goals have the order. From now on it only turns away what earlier requests send to the process. */
         WRITTEN,
+        /** The operator was told that the members have moved, except in the groups of silent processes. */
+        ANSWERED_IN_PART,
         /** The operator was told that the members have moved. */
         ANSWERED,
         /** The process has had members since. */

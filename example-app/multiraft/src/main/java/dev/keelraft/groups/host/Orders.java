@@ -37,8 +37,12 @@ final class Orders {
         return of(process).filter(order -> order.kind() != Order.Kind.KEEP).isPresent();
     }
 
-    /** Returns whether a process has no members any more, so that its silence hides nothing. */
-    boolean hasEmptied(int process) {
-        return retires(process) && of(process).orElseThrow().stage() == Order.Stage.ANSWERED;
+    /** Returns whether the members of a process have moved away, at least as far as this stage says. */
+    boolean hasEmptied(int process, Order.Stage least) {
+        return retires(process)
+                && of(process)
+                        .map(Order::stage)
+                        .filter(stage -> stage.compareTo(least) >= 0 && stage != Order.Stage.OUTDATED)
+                        .isPresent();
     }
 }

@@ -26,9 +26,12 @@ final class Planner {
         }
         for (Seat seat : goal.seats()) {
             if (seat.hasTarget() && group.activity.deleted.contains(group.members.learnerAt(seat.target()))) {
-                goal = goal.givenUp(seat, seat.stamp()); // The operator may be removing the whole group.
+                // Its state has failed, or the operator removes the group. Each further target is tried only once.
+                long below = seat.plan() == Seat.Plan.MOVES_ANYWHERE ? rank(group, seat.target()) : Long.MIN_VALUE;
+                goal = sentAnywhere(group, goal, seat, seat.stamp(), below).orElse(goal.givenUp(seat, seat.stamp()));
             } else if (seat.plan() == Seat.Plan.MOVES_ANYWHERE && detector.isLongDown(seat.target())) {
-                goal = sentAnywhere(group, goal, seat, seat.stamp()).orElse(goal);
+                goal = sentAnywhere(group, goal, seat, seat.stamp(), Long.MAX_VALUE)
+                        .orElse(goal);
             }
         }
         return goal;
@@ -37,29 +40,41 @@ final class Planner {
     /** Returns a goal after an order, or nothing if no running process can take the member. */
     Optional<Goal> after(Order order, Group group, Goal goal) {
         Seat seat = goal.seatAt(order.from()).orElse(null);
-        if (seat == null || seat.stamp() >= order.stamp() || seat.plan() == Seat.Plan.LEAVES) {
+        if (seat == null || seat.stamp() >= order.stamp()) {
             return Optional.of(goal);
         }
         boolean isSource = seat.isAt(order.from()) && order.stage() == Order.Stage.OPEN;
         if (order.kind() == Order.Kind.KEEP) {
-            return Optional.of(isSource ? goal.with(seat, sent(group, seat, order.from(), order.stamp())) : goal);
-        } else if (!isSource && !seat.goesTo(order.from())) {
+            return Optional.of(
+                    isSource && !(seat.plan() == Seat.Plan.LEAVES && isLost(group, seat.voter()))
+                            ? goal.with(seat, sent(group, seat, order.from(), order.stamp()))
+                            : goal);
+        } else if (seat.plan() == Seat.Plan.LEAVES || (!isSource && !seat.goesTo(order.from()))) {
             return Optional.of(goal);
         } else if (order.kind() == Order.Kind.REPLACE && goal.isFreeFor(seat, order.to())) {
             return Optional.of(goal.with(seat, sent(group, seat, order.to(), order.stamp())));
         } else if (seat.hasTarget() && !seat.goesTo(order.from()) && detector.answers(seat.target())) {
             return Optional.of(goal);
         }
-        Optional<Goal> moved = sentAnywhere(group, goal, seat, order.stamp());
+        Optional<Goal> moved = sentAnywhere(group, goal, seat, order.stamp(), Long.MAX_VALUE);
         return moved.isEmpty() && seat.goesTo(order.from()) ? Optional.of(goal.givenUp(seat, order.stamp())) : moved;
     }
 
-    private Optional<Goal> sentAnywhere(Group group, Goal goal, Seat seat, long stamp) {
+    private Optional<Goal> sentAnywhere(Group group, Goal goal, Seat seat, long stamp, long belowRank) {
         return detector.running().stream()
                 .map(Ids::process)
-                .filter(each -> goal.seatAt(each).isEmpty() && !orders.retires(each))
-                .max(Comparator.comparingLong(each -> Ids.mix(group.id + each)))
+                .filter(each -> goal.seatAt(each).isEmpty() && !orders.retires(each) && rank(group, each) < belowRank)
+                .max(Comparator.comparingLong(each -> rank(group, each)))
                 .map(target -> goal.with(seat, seat.with(Seat.Plan.MOVES_ANYWHERE, target, stamp)));
+    }
+
+    private static long rank(Group group, int process) {
+        return Ids.mix(group.id + process);
+    }
+
+    /** Returns whether a voter that is to leave need not wait for the new ones. */
+    boolean isExpendable(Group group, long voter) {
+        return orders.retires(Ids.process(voter)) || isLost(group, voter);
     }
 
     /** Returns a seat that ends on a process. A voter that is there already stays, unless it is lost. */

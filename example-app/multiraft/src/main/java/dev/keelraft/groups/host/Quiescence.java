@@ -139,6 +139,9 @@ final class Quiescence {
         for (long peer : leader.peers) {
             if (isAway(leader, peer)) {
                 leader.node.reportUnreachable(peer);
+            } else if (leader.lacks(peer, leader.appliedIndex)) {
+                return false; // The kernel would rest without a silent member, but no return of its process would
+                // follow.
             }
         }
         leader.node.announceCommit(Long.MAX_VALUE); // No later append has told it.

@@ -16,7 +16,7 @@ final class Redundancy {
     private final Clock clock;
     private final FailureDetector detector;
     private List<Long> lagging = List.of();
-    private boolean hasOnlyCopy;
+    private int fewestVoters = Report.NO_GROUP;
     private long workTick;
     private long advanceTick;
 
@@ -46,9 +46,13 @@ final class Redundancy {
         boolean advances = clock.now >= advanceTick;
         advanceTick = advances ? clock.now + clock.timeout : advanceTick;
         Set<Long> found = new TreeSet<>();
-        hasOnlyCopy = false;
+        fewestVoters = Report.NO_GROUP;
         for (Group group : groups) {
-            hasOnlyCopy |= group.mayBeOnlyCopy;
+            fewestVoters = Math.min(fewestVoters, group.fewestVoters);
+            if (group.state instanceof DiskState state && !group.isRemoved && state.lags()) {
+                found.add(store);
+                noteWork();
+            }
             if (group.leads()) {
                 Activity activity = group.activity;
                 if (advances) {
@@ -71,8 +75,8 @@ final class Redundancy {
         return lagging;
     }
 
-    boolean hasOnlyCopy() {
-        return hasOnlyCopy;
+    int fewestVoters() {
+        return fewestVoters;
     }
 
     /** Returns whether this process can stop, and start again. {@code own} must be fresh. */
@@ -97,6 +101,9 @@ final class Redundancy {
     /** Returns whether a group has a majority without this store, now and at its goal. */
     private boolean hasOtherMajority(Group group, Report own) {
         Members members = group.members;
+        if (members.isMoving() && members.state().voters().size() < 3) {
+            return false; // The next step may make this learner one of two voters.
+        }
         Report ofLeader = group.leads() ? own : detector.reportOf(group.leader);
         LongPredicate counts = each -> isDependable(each)
                 && (each == Ids.store(group.leader)
@@ -125,6 +132,7 @@ final class Redundancy {
                 && !detector.isDown(other)
                 && !report.isNone()
                 && report.stance() != Report.Stance.STOPPING
+                && !report.lagging().contains(other)
                 && !report.isDamaged();
     }
 

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -99,6 +100,37 @@ class ApplierTest {
         assertThat(cluster.group(3, 0).storage.lastIndex()).isLessThan(8 + (Applier.MAX_WAITING_BYTES >> 20));
         cluster.pass(60_000);
         assertThat(cluster.read(3, 0)).startsWith("ok").isEqualTo(cluster.read(1, 0));
+    }
+
+    @Test
+    void a_member_whose_state_hangs_has_not_caught_up() {
+        VirtualCluster cluster = cluster(1, true);
+        cluster.add();
+        beforeCall = bytes -> cluster.current.spend(cluster.current.id >= 3 ? 20_000 : 0);
+        cluster.writeAll(0);
+        cluster.host(1).move(0, 2, 4, outcome -> {});
+        cluster.pass(10 * TIMEOUT);
+        assertThat(cluster.voters(0)).containsExactly(1, 2, 3);
+        assertThat(cluster.member(1).isSafeToStop()).isFalse();
+
+        cluster.pass(15 * TIMEOUT);
+
+        assertThat(cluster.voters(0)).containsExactly(1, 3, 4);
+        assertThat(cluster.member(1).isSafeToStop()).isTrue();
+    }
+
+    @Test
+    void a_process_is_emptied_although_the_database_of_one_target_fails() {
+        VirtualCluster cluster = cluster(8, true);
+        cluster.add();
+        cluster.add();
+        cluster.writeAll(0);
+        beforeCall = bytes -> Objects.checkIndex(cluster.current.id, 5);
+        cluster.host(1).replace(3, 0, outcome -> {});
+        cluster.pass(10 * TIMEOUT);
+
+        assertThat(cluster.member(5).warnings).isNotEmpty();
+        assertThat(cluster.hasAll(4)).isTrue();
     }
 
     @Test

@@ -9,6 +9,7 @@ import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Snapshot;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -214,6 +215,33 @@ class GoalTest {
 
         assertThat(replace(cluster, 4, 0))
                 .isEqualTo("ok moved, except in groups that only the silent processes [4] know");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void silent_processes_count_as_emptied_unless_they_can_be_a_whole_group(int silent) {
+        VirtualCluster cluster = withSlowSnapshots(1, 6, 1);
+        cluster.setVoters(0, silent == 3 ? List.of(4L, 5L, 6L) : List.of(1L, 2L, 3L, 4L, 5L));
+        cluster.add();
+        IntStream.range(4, 4 + silent).forEach(cluster::losePower);
+        IntStream.range(4, 4 + silent).forEach(process -> replace(cluster, process, 0));
+
+        assertThat(replace(cluster, 4, 0)).endsWith(silent == 3 ? "[4, 5, 6] know" : "ok moved");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void no_voter_leaves_if_the_new_one_never_comes(boolean isGivenUp) {
+        VirtualCluster cluster = withSlowSnapshots(1, 4, 8000);
+        cluster.ask(reply -> cluster.host(1).voters(0, List.of(4L), reply));
+        if (isGivenUp) {
+            assertThat(replace(cluster, 1, 1)).isEqualTo("ok moved");
+        } else {
+            cluster.kill(4);
+        }
+        cluster.pass(10 * TIMEOUT);
+
+        assertThat(cluster.voters(0)).containsExactly(1, 2, 3);
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.keelraft.groups.host;
 
 import dev.keelraft.testsupport.Sampled;
 import java.util.Random;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
@@ -16,5 +17,15 @@ class PlacementPropertyTest {
         } catch (AssertionError | RuntimeException e) {
             throw new AssertionError("new RandomMoves(" + seed + "L).run() fails", e);
         }
+    }
+
+    @Example
+    void a_learner_starts_although_its_disk_was_full_when_the_leader_changed() {
+        new RandomMoves(358).run();
+    }
+
+    @Example
+    void a_removed_member_that_has_asked_a_former_leader_asks_again() {
+        new RandomMoves(485).run();
     }
 }

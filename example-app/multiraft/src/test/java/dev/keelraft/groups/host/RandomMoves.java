@@ -54,6 +54,12 @@ final class RandomMoves {
                 clients.load();
                 cluster.pass(TICK);
             }
+            switch (dice.nextInt(4)) {
+                case 0 ->
+                    faults.cutAllLinksButOne(cluster.any().id, cluster.any().id); // No client wakes the groups now.
+                case 1 -> operators.loseTargetAndDisk();
+                default -> {}
+            }
             cluster.pass(6 * TIMEOUT);
             operators.stopWhatIsSafe();
             clients.checkProgress();

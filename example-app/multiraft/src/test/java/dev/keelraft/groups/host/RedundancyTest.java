@@ -97,6 +97,34 @@ class RedundancyTest {
         assertThat(cluster.member(1).isSafeToStop()).isFalse();
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2000})
+    void a_member_that_is_deleted_during_an_outage_is_missed_afterwards(int millisAfterCut) {
+        VirtualCluster cluster = new VirtualCluster(1);
+        cluster.isCut = (from, to) -> from == 3 || to == 3;
+        cluster.pass(millisAfterCut);
+        cluster.host(3).remove(0, outcome -> {});
+        cluster.pass(3 * TIMEOUT);
+        cluster.isCut = (from, to) -> false;
+        cluster.pass(TIMEOUT);
+
+        assertThat(cluster.host(2).status()).contains(" lackVoter=[0] ").endsWith("safeToStop=false");
+    }
+
+    @Test
+    void a_learner_that_may_become_one_of_two_voters_is_needed() {
+        VirtualCluster cluster = new VirtualCluster(1);
+        cluster.setVoters(0, List.of(1L));
+        cluster.member(1).diskMillis = 600;
+        cluster.host(1).voters(0, VirtualCluster.FOUNDERS, outcome -> {});
+        assertThat(cluster.until(
+                        10 * TIMEOUT, () -> cluster.host(2).groups.get(0) != null && cluster.group(2, 0).member != 2))
+                .isTrue();
+
+        assertThat(cluster.until(20 * TIMEOUT, cluster.member(2)::isSafeToStop)).isTrue();
+        assertThat(cluster.voters(0)).hasSize(3);
+    }
+
     @Test
     void a_process_that_is_to_get_the_only_voter_is_needed() {
         VirtualCluster cluster = GoalTest.withSlowSnapshots(1, 4, 1);
