@@ -151,6 +151,13 @@ class GuestTest {
             cluster.create(1);
             cluster.beforeCall = bytes -> raft.close();
             assertThat(raft.read(1, INCREMENT).join().toString()).contains("INVALID", "a state must not close");
+            cluster.beforeCall =
+                    bytes -> raft.status().thenApply(Status::elections).join();
+            assertThat(raft.read(1, INCREMENT).join().toString()).contains("INVALID", "must not wait for a request");
+            cluster.beforeCall = bytes -> {
+                throw new StackOverflowError();
+            };
+            assertThat(raft.read(1, INCREMENT).join().kind()).isEqualTo(Kind.INVALID);
             cluster.beforeCall = bytes -> {
                 throw new OutOfMemoryError("planted");
             };
@@ -171,6 +178,8 @@ class GuestTest {
         ScheduledExecutorService loop = Executors.newScheduledThreadPool(2);
         ExecutorService blocking = Executors.newCachedThreadPool();
         try (LocalCluster cluster = new LocalCluster(directory, 2, false)) {
+            assertThatThrownBy(() -> cluster.start(1, cluster.builder(1).executors(loop, Runnable::run)))
+                    .hasMessageContaining("use a cached pool");
             for (int id : List.of(1, 2)) {
                 cluster.start(id, cluster.builder(id).executors(loop, blocking));
             }

@@ -131,7 +131,7 @@ public final class LocalCluster implements AutoCloseable {
         }
     }
 
-    private final class Counter implements StateMachine {
+    final class Counter implements StateMachine {
         private long count;
 
         @Override

@@ -98,8 +98,8 @@ class MultiRaftTest {
                             raft.write(1, new byte[0]),
                             raft.write(1, new byte[(4 << 20) + 1]),
                             raft.create(-1),
-                            raft.create(2, List.of()),
-                            raft.create(2, List.of(1L, -1L)),
+                            raft.create(2, Map.of()),
+                            raft.create(2, Map.of(2, 1L)),
                             raft.setVoters(1, List.of()),
                             raft.setVoters(1, List.of(1, 1)),
                             raft.replace(1, 1),
@@ -117,6 +117,18 @@ class MultiRaftTest {
             reused[0] = 100;
 
             assertThat(cluster.increment(1)).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void a_state_machine_that_two_groups_would_share_is_refused() throws IOException {
+        try (LocalCluster cluster = new LocalCluster(directory, 1, false)) {
+            StateMachine shared = cluster.new Counter();
+            try (MultiRaft raft =
+                    cluster.builder(1).electionTimeout(Duration.ofSeconds(30)).open(group -> shared)) {
+                assertThat(raft.create(1).join().kind()).isEqualTo(Kind.OK);
+                assertThat(raft.create(2).join().toString()).contains("return a new one at each call");
+            }
         }
     }
 
@@ -152,6 +164,11 @@ class MultiRaftTest {
 
             assertThat(raft.create(1).join().kind()).isEqualTo(Kind.UNAVAILABLE);
             assertThat(raft.status().join().problem().orElseThrow()).contains("majority of the founders");
+            assertThat(raft.started()).isNotDone();
+
+            cluster.start(2);
+            raft.started().join();
+            assertThat(raft.status().join().problem()).isEmpty();
         }
     }
 

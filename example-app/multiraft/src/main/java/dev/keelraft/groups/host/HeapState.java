@@ -62,6 +62,9 @@ final class HeapState implements State {
         } catch (RuntimeException e) {
             fail(e);
             return;
+        } catch (StackOverflowError e) {
+            fail(new IllegalStateException(e));
+            return;
         }
         group.requests.applied(entry, result);
     }
@@ -95,18 +98,36 @@ final class HeapState implements State {
             outcome = group.failure == null ? Response.ofQuery(machine().query(read.query())) : group.refusal();
         } catch (RuntimeException e) {
             outcome = Response.ofFailedQuery(e);
+        } catch (StackOverflowError | AssertionError | LinkageError e) {
+            if (machine instanceof Machine) {
+                throw e;
+            }
+            outcome = Response.ofFailedQuery(e);
         }
         read.reply().accept(outcome);
     }
 
     @Override
     public void save(Snapshot snapshot, Consumer<Optional<Saved>> then) {
-        guard(() -> {
-            StateMachine.Capture state = machine().capture();
-            store(snapshot, wal.newSnapshotFile(), file -> SnapshotFiles.write(state, file), then);
-        });
         if (group.failure != null) {
             then.accept(Optional.empty());
+            return;
+        }
+        StateMachine.Capture state = capture();
+        store(snapshot, wal.newSnapshotFile(), file -> SnapshotFiles.write(state, file), then);
+    }
+
+    /** A capture changes nothing, so its failure costs only this snapshot. */
+    private StateMachine.Capture capture() {
+        try {
+            return machine().capture();
+        } catch (RuntimeException e) {
+            if (machine instanceof Machine) {
+                throw e;
+            }
+            return out -> {
+                throw e;
+            };
         }
     }
 

@@ -15,6 +15,7 @@ final class NamedState {
 
     private final SharedDatabase database;
     private final long group;
+    private boolean isChecked;
     private int users = 1;
     private Database.@Nullable State state;
 
@@ -40,6 +41,15 @@ final class NamedState {
         } catch (Exception e) {
             throw new IOException(e);
         }
+    }
+
+    /** Throws if the first batch has not stored its index. Each restart would then apply its commands again. */
+    void checkIndexOnce(long applied) throws Exception {
+        if (!isChecked && get().lastIndex() != applied) {
+            throw new IllegalStateException("lastIndex() is " + get().lastIndex() + " after the command " + applied
+                    + ": apply must store the index of its last command");
+        }
+        isChecked = true;
     }
 
     void retain() {

@@ -140,6 +140,9 @@ final class SharedReads {
         for (int i = 0; i < batch.reads.size(); i++) {
             batch.group.requests.serveAt(batch.index, batch.reads.get(i));
         }
+        if (batch.index > batch.group.state.index()) {
+            batch.group.touch(); // Only a member that is awake ends its late requests.
+        }
         batch.reads.clear();
         return true;
     }

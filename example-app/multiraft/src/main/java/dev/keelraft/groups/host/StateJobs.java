@@ -52,7 +52,7 @@ final class StateJobs {
     private final Queue<Runnable> rejected = new ArrayDeque<>();
     private long bytes;
     private boolean hasEndedJob;
-    private boolean hasWarned;
+    private long nextWarningTick;
     private long progressMicros;
 
     StateJobs(Clock clock, Delay commands, Executor threads, Executor onLoop, Events events) {
@@ -88,10 +88,7 @@ final class StateJobs {
             threads.execute(call);
         } catch (RejectedExecutionException e) {
             rejected.add(call);
-            if (!hasWarned) {
-                hasWarned = true;
-                events.warn("the executor for the database rejects jobs, which are repeated at each tick: " + e);
-            }
+            warn("the executor for the database rejects jobs, which are repeated at each tick", e);
         }
     }
 
@@ -112,6 +109,16 @@ final class StateJobs {
             return Optional.empty();
         } catch (Exception e) {
             return Optional.of(e);
+        } catch (StackOverflowError e) {
+            return Optional.of(new IllegalStateException(e));
+        }
+    }
+
+    /** Reports a call that has changed nothing, at most once in each election timeout. */
+    void warn(String problem, Exception cause) {
+        if (clock.now >= nextWarningTick) {
+            nextWarningTick = clock.now + clock.timeout;
+            events.warn(problem, cause);
         }
     }
 

@@ -4,7 +4,9 @@ import dev.keelraft.groups.transport.OwnThreads;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -18,6 +20,8 @@ import java.util.function.Consumer;
 /** Runs the jobs of one process on its own threads or on the user's, reports their exceptions, and waits for their end. */
 final class Threads {
     private static final int DATABASE_THREADS = 4;
+    private static final int MIN_BLOCKING_THREADS = 4;
+    private static final int MAX_BEGIN_SECONDS = 10;
 
     final Worker loop;
     final Worker log;
@@ -40,6 +44,7 @@ final class Threads {
     private volatile boolean isStopped;
 
     Threads(Settings settings, Consumer<Throwable> failed) {
+        settings.blocking.ifPresent(Threads::checkRunsAtOnce);
         this.failed = failed;
         process = settings.process;
         own = new OwnThreads(failed);
@@ -51,6 +56,28 @@ final class Threads {
         log = worker("log", settings);
         disk = worker("disk", settings);
         states = worker("states", settings);
+    }
+
+    /** Otherwise one callback that blocks would stop the log, without any message. */
+    private static void checkRunsAtOnce(Executor blocking) {
+        Thread caller = Thread.currentThread();
+        CountDownLatch begun = new CountDownLatch(MIN_BLOCKING_THREADS);
+        CompletableFuture<Boolean> mayEnd = new CompletableFuture<>();
+        String problem = "the blocking executor must begin each job at once on another thread: use a cached pool";
+        try {
+            for (int i = 0; i < MIN_BLOCKING_THREADS; i++) {
+                blocking.execute(() -> {
+                    Settings.require(mayEnd.isDone() || !Thread.currentThread().equals(caller), problem);
+                    begun.countDown();
+                    mayEnd.join();
+                });
+            }
+            Settings.require(begun.await(MAX_BEGIN_SECONDS, TimeUnit.SECONDS), problem);
+        } catch (InterruptedException e) {
+            caller.interrupt();
+        } finally {
+            mayEnd.complete(true);
+        }
     }
 
     private static ScheduledExecutorService newTimer(ThreadFactory factory) {

@@ -5,6 +5,7 @@ import static dev.keelraft.groups.host.VirtualCluster.TICK;
 import static dev.keelraft.groups.host.VirtualCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.multiraft.Status;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -131,6 +132,17 @@ class ApplierTest {
 
         assertThat(cluster.member(5).warnings).isNotEmpty();
         assertThat(cluster.hasAll(4)).isTrue();
+    }
+
+    @Test
+    void a_read_at_a_quiescent_leader_whose_state_hangs_times_out() {
+        VirtualCluster cluster = cluster(1, true);
+        delaySpecial(cluster, 60_000);
+        cluster.host(1).write(0, SPECIAL, outcome -> {});
+        cluster.pass(10 * TIMEOUT);
+
+        assertThat(cluster.read(1, 0)).startsWith("refused this member lags");
+        assertThat(cluster.host(1).describe().groups(Status.Condition.LAGGING)).containsExactly(0L);
     }
 
     @Test

@@ -126,6 +126,29 @@ class DiskStateTest {
     }
 
     @Test
+    void a_failed_capture_costs_only_its_copy() {
+        VirtualCluster cluster = onDisk(1, 1);
+        write(cluster, 12);
+        cluster.add();
+        database(cluster, 1).refusesCapture = true;
+        cluster.ask(reply -> cluster.host(1).move(0, 3, 4, reply));
+        assertThat(cluster.member(1).warnings).anyMatch(line -> line.contains("too many snapshots"));
+        assertThat(cluster.read(1, 0)).startsWith("ok");
+
+        database(cluster, 1).refusesCapture = false;
+        assertThat(cluster.move(0, 3, 4)).isEqualTo("ok moved");
+    }
+
+    @Test
+    void a_state_that_stores_no_index_stops_at_its_first_command() {
+        VirtualCluster cluster = onDisk(1, 1);
+        database(cluster, 2).storesIndex = false;
+        write(cluster, 1);
+
+        assertThat(cluster.read(2, 0)).contains("apply must store the index");
+    }
+
+    @Test
     void a_failed_flush_releases_no_entry() {
         VirtualCluster cluster = onDisk(1, 1);
         database(cluster, 1).refusesFlush = true;

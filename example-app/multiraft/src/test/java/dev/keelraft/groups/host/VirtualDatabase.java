@@ -28,6 +28,8 @@ final class VirtualDatabase implements Database {
     private static final Version PARTIAL = new Version(-1, null);
 
     boolean refusesFlush;
+    boolean refusesCapture;
+    boolean storesIndex = true;
     long estimatedBytes;
     int flushes;
     int captures;
@@ -154,7 +156,7 @@ final class VirtualDatabase implements Database {
             List<byte[]> results = batch.stream()
                     .map(command -> machine.apply(command.index(), command.bytes()))
                     .toList();
-            store(batch.get(batch.size() - 1).index());
+            store(storesIndex ? batch.get(batch.size() - 1).index() : 0);
             return results;
         }
 
@@ -171,7 +173,10 @@ final class VirtualDatabase implements Database {
         }
 
         @Override
-        public StateMachine.Capture capture() {
+        public StateMachine.Capture capture() throws IOException {
+            if (refusesCapture) {
+                throw new IOException("too many snapshots");
+            }
             long index = lastIndex();
             StateMachine.Capture pinned = machine.capture();
             captures++;
