@@ -35,8 +35,7 @@ class TutorialIT {
                     .containsSubsequence("was flushed, but a restart finds", "\nfound the mistake\n");
 
             // The page does not use these sources, and no module compiles them.
-            shell.run(
-                    "javac -d trial -cp '../shards/target/*' example-app/multiraft/tutorial/src/test/java/trial/*");
+            shell.run("javac -d trial -cp '../shards/target/*' example-app/multiraft/tutorial/src/test/java/trial/*");
         }
     }
 

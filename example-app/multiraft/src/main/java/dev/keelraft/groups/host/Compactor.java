@@ -62,7 +62,7 @@ final class Compactor {
         boolean isLong = group.appliedIndex - group.snapshotIndex >= limits.entriesPerSnapshot()
                 && group.tailBytes >= group.snapshotBytes;
         // A state that was on the heap is loaded from its file at each start, until it has a checkpoint.
-        if (isLong || (isOnDisk(group) && group.snapshotBytes > 0 && group.tailBytes > 0)) {
+        if (isLong || (group.isOnDisk && group.snapshotBytes > 0 && group.tailBytes > 0)) {
             due.add(group);
         }
     }
@@ -94,7 +94,7 @@ final class Compactor {
                 released.clear();
             }
         }
-        if (!due.isEmpty() && (isOnDisk(due.iterator().next()) || running.isEmpty())) {
+        if (!due.isEmpty() && (due.iterator().next().isOnDisk || running.isEmpty())) {
             beginRound();
         }
     }
@@ -104,7 +104,7 @@ final class Compactor {
         long bytes = 0;
         while (!due.isEmpty()) {
             Group group = due.iterator().next();
-            if (!isOnDisk(group) && (running.size() >= MAX_PER_ROUND || bytes >= MAX_ROUND_BYTES)) {
+            if (!group.isOnDisk && (running.size() >= MAX_PER_ROUND || bytes >= MAX_ROUND_BYTES)) {
                 return;
             }
             due.remove(group);
@@ -120,12 +120,8 @@ final class Compactor {
         }
     }
 
-    private static boolean isOnDisk(Group group) {
-        return group.state instanceof DiskState;
-    }
-
     private boolean isWorthIt(Group group) {
-        return group.tailBytes > (log.isFull() || isOnDisk(group) ? 0 : MIN_TAIL_BYTES + group.snapshotBytes);
+        return group.tailBytes > (log.isFull() || group.isOnDisk ? 0 : MIN_TAIL_BYTES + group.snapshotBytes);
     }
 
     /** Releases the entries that a group has kept for other members. That needs no file, but a sync of its own. */

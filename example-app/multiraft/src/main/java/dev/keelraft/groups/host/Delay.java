@@ -4,14 +4,25 @@ package dev.keelraft.groups.host;
 final class Delay {
     private static final long PERIOD_MICROS = 200_000;
 
+    private static final int SAMPLES_PER_TICK = 64;
+
     /** Older work says nothing about the present. */
     private static final long MAX_AGE_MICROS = 5_000_000;
 
     private final long[] means = {Report.UNKNOWN, Report.UNKNOWN, Report.UNKNOWN};
     private int next;
+    private long sampledTick;
+    private int samples;
     private long periodBegin;
     private long sumMicros;
     private long count;
+
+    /** Returns whether work is to be measured that is so frequent that reading the clock would slow it down. */
+    boolean takesSample(long tick) {
+        samples = tick == sampledTick ? samples + 1 : 0;
+        sampledTick = tick;
+        return samples < SAMPLES_PER_TICK;
+    }
 
     /** Notes work that has taken this long for so many items. */
     void add(long micros, int items, long nowMicros) {

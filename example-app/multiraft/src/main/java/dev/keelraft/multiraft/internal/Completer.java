@@ -1,5 +1,6 @@
 package dev.keelraft.multiraft.internal;
 
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
@@ -16,10 +17,19 @@ import java.util.concurrent.locks.LockSupport;
 final class Completer {
     private static final int MAX_THREADS = 1024;
 
+    private static final class Batch {
+        final List<Runnable> completions;
+        final AtomicInteger taken = new AtomicInteger();
+
+        Batch(List<Runnable> completions) {
+            this.completions = completions;
+        }
+    }
+
     private final Executor threads;
 
-    /** The completions that the present threads take. */
-    private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
+    /** A batch stays here until all its completions have begun, so that another thread can continue it. */
+    private final Queue<Batch> waiting = new ConcurrentLinkedQueue<>();
 
     private final AtomicInteger running = new AtomicInteger();
 
@@ -33,9 +43,9 @@ final class Completer {
         this.threads = threads;
     }
 
-    /** Queues a completion until the next {@link #flush}. */
-    void add(Runnable completion) {
-        waiting.add(completion);
+    /** Queues completions until the next {@link #flush}. */
+    void add(List<Runnable> completions) {
+        waiting.add(new Batch(completions));
     }
 
     void flush() {
@@ -52,7 +62,7 @@ final class Completer {
             }
         } else if (!waiting.isEmpty()) {
             isLate.set(true);
-            waiting.add(() -> isLate.set(false));
+            add(List.of(() -> isLate.set(false)));
             flush();
         }
     }
@@ -66,8 +76,13 @@ final class Completer {
     private void drain() {
         running.incrementAndGet();
         do {
-            for (Runnable next = waiting.poll(); next != null; next = waiting.poll()) {
-                next.run();
+            for (Batch batch = waiting.peek(); batch != null; batch = waiting.peek()) {
+                for (int i = batch.taken.getAndIncrement();
+                        i < batch.completions.size();
+                        i = batch.taken.getAndIncrement()) {
+                    batch.completions.get(i).run();
+                }
+                waiting.remove(batch);
             }
             isServed.set(false);
         } while (!waiting.isEmpty() && isServed.compareAndSet(false, true));
