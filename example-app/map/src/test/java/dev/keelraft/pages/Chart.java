@@ -43,6 +43,10 @@ final class Chart {
             return new Bar(name, ratio.group(1), median, low, high, hasQuartiles);
         }
 
+        Bar as(String role) {
+            return new Bar(role + ": " + name, text, median, low, high, hasQuartiles);
+        }
+
         Verdict verdict() {
             double margin = hasQuartiles ? 0 : SINGLE_TIE;
             if (low > 1 + margin) {

@@ -9,7 +9,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -26,7 +28,7 @@ class ReadmeChartTest {
             List.of("| steady load |", "| latency of steady writes |", "| heap and disk |", "| fresh log |");
 
     @Test
-    void the_chart_has_each_throughput_and_each_loss() throws IOException {
+    void the_chart_has_the_typical_and_the_worst_case_of_each_peer() throws IOException {
         String drawn = draw();
         Path chart = Checkout.ROOT.resolve("kernel/docs/comparison.svg");
         if (Boolean.getBoolean("keel.chart.write")) {
@@ -54,39 +56,48 @@ class ReadmeChartTest {
 
     private static String draw() throws IOException {
         Chart chart = new Chart();
-        chart.add("Kernel and codec, compared with etcd's raft library.", "No disk or network.", etcd());
         chart.add(
-                "Multi-Raft host, compared with dragonboat.",
+                "keel-multiraft and dragonboat.",
                 "Requests a second: three processes, with sockets and syncs.",
-                dragonboat());
-        chart.add("Kernel alone, compared with MicroRaft.", "No codec, disk or network.", microRaft());
+                typicalAndWorst(dragonboat(), List.of()));
         chart.add(
-                "Kernel alone, compared with raft-rs.",
+                "Kernel with codec, and etcd's library 3.6.",
+                "No disk or network.",
+                typicalAndWorst(etcd(), List.of()));
+        chart.add("Kernel and MicroRaft.", "No codec, disk or network.", typicalAndWorst(microRaft(), List.of()));
+        chart.add(
+                "Kernel and raft-rs.",
                 "No codec, which favours Keel: its nodes share the entries that raft-rs copies.",
-                raftRs());
-        chart.add("Log under a steady load, compared with raft-engine.", "Throughput.", throughputs("| steady load |"));
+                typicalAndWorst(raftRs(), List.of()));
         chart.add(
-                "Fresh log, compared with raft-engine.",
-                "Throughput, by the entries for each sync.",
-                throughputs("| fresh log |"));
-        chart.add("Log, compared with raft-engine.", "Each loss in latency, heap, disk and opening.", otherLosses());
+                "Log and raft-engine.",
+                "Steady throughput, and the largest loss of any kind.",
+                typicalAndWorst(throughputs("| steady load |"), losses()));
         return chart.draw(
-                "Keel compared with other libraries, as ratios on a logarithmic scale",
-                "Not drawn: the log's other wins and ties, and RocksDB, which writes more slowly, but opens about"
-                        + " four times as fast.");
+                "How many times as fast Keel is, on two processors",
+                "Typical: the median row of the table. The scale is logarithmic.");
+    }
+
+    private static List<Bar> typicalAndWorst(List<Bar> throughputs, List<Bar> others) {
+        Comparator<Bar> byRatio = Comparator.comparingDouble(Bar::median);
+        Bar typical = throughputs.stream().sorted(byRatio).toList().get((throughputs.size() - 1) / 2);
+        Bar worst = Stream.concat(throughputs.stream(), others.stream())
+                .min(byRatio)
+                .orElseThrow();
+        return List.of(typical.as("typical"), worst.as("worst"));
     }
 
     private static List<Bar> etcd() throws IOException {
-        List<Bar> bars = new ArrayList<>();
-        List<List<String>> rows = table(KERNEL, "| compared with etcd 3.6 | compared with etcd 3.7 |");
-        rows.forEach(row -> bars.add(Bar.of(withoutLetter(row.get(0)) + ", etcd 3.6", row.get(2))));
-        rows.forEach(row -> bars.add(Bar.of(withoutLetter(row.get(0)) + ", etcd 3.7", row.get(3))));
-        return bars;
+        return table(KERNEL, "| compared with etcd 3.6 |").stream()
+                .map(row -> Bar.of(withoutLetter(row.get(0)), row.get(2)))
+                .toList();
     }
 
+    /* With 10,000 groups, dragonboat's idle ticks take half of this small machine. */
     private static List<Bar> dragonboat() throws IOException {
         return table(GROUPS, "| keel / dragonboat |").stream()
-                .map(row -> Bar.of(row.get(0) + " groups: " + row.get(1), row.get(row.size() - 1)))
+                .filter(row -> !row.get(0).equals("10,000"))
+                .map(row -> Bar.of(row.get(0) + " groups, " + row.get(1), row.get(4)))
                 .toList();
     }
 
@@ -116,14 +127,14 @@ class ReadmeChartTest {
                 .toList();
     }
 
-    private static List<Bar> otherLosses() throws IOException {
+    private static List<Bar> losses() throws IOException {
         List<Bar> bars = new ArrayList<>();
         for (String head : LOG_TABLES) {
             String previous = "";
             for (List<String> row : table(LOG, head)) {
                 String name = withoutUnit(row.get(0));
                 Bar bar = Bar.of(name.startsWith("its ") ? previous + ": longest write" : name, row.get(3));
-                if (!isThroughput(row) && bar.verdict() == Verdict.LOSS) {
+                if (bar.verdict() == Verdict.LOSS) {
                     bars.add(bar);
                 }
                 previous = name;
