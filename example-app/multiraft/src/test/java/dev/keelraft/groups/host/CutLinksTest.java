@@ -4,7 +4,9 @@ import static dev.keelraft.groups.host.VirtualCluster.COMMAND;
 import static dev.keelraft.groups.host.VirtualCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,6 +36,17 @@ class CutLinksTest {
         assertThat(cluster.leaders()).isOne();
         assertThat(cluster.ask(reply -> cluster.leaderOf(0).host.write(0, COMMAND, reply)))
                 .isEqualTo("ok added");
+    }
+
+    @Test
+    void the_only_process_that_reaches_the_others_learns_that_its_leader_has_stepped_down() {
+        VirtualCluster cluster = withVoters(5);
+        cluster.create(0, List.of(1L, 2L, 3L, 4L, 5L));
+        cluster.pass(5 * TIMEOUT);
+
+        cluster.isCut = (from, to) -> from != 2 && to != 2;
+
+        assertThat(cluster.until(6 * TIMEOUT, () -> cluster.host(2).leads(0))).isTrue();
     }
 
     @ParameterizedTest

@@ -126,6 +126,26 @@ class DiskStateTest {
     }
 
     @Test
+    void a_state_that_the_log_names_stays_until_the_removal_of_its_member_is_durable() {
+        VirtualCluster cluster = onDisk(1, 1);
+        cluster.kill(3);
+        write(cluster, 12);
+        cluster.start(3);
+        cluster.member(3).diskMillis = 50;
+        assertThat(cluster.until(
+                        5 * TIMEOUT,
+                        () -> !cluster.member(3).wal.referencedSnapshots().isEmpty()))
+                .isTrue();
+        cluster.host(3).remove(0, outcome -> {});
+        cluster.pass(10);
+        cluster.kill(3);
+
+        cluster.start(3);
+
+        assertThat(cluster.stateOf(cluster.group(3, 0))).endsWith("after 12 commands");
+    }
+
+    @Test
     void a_failed_capture_costs_only_its_copy() {
         VirtualCluster cluster = onDisk(1, 1);
         write(cluster, 12);

@@ -20,6 +20,11 @@ class PlacementPropertyTest {
     }
 
     @Example
+    void the_report_of_a_stop_counts_although_a_packet_has_overtaken_it() {
+        new RandomMoves(1411).run();
+    }
+
+    @Example
     void a_learner_starts_although_its_disk_was_full_when_the_leader_changed() {
         new RandomMoves(358).run();
     }
