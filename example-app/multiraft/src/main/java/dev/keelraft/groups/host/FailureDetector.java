@@ -30,7 +30,6 @@ final class FailureDetector {
         long boot;
         Report report = Report.NONE;
         long reportTick;
-        int fewestVoters = Report.NO_GROUP;
         long receivedTick;
         long answeredTick;
         long upSinceTick;
@@ -98,9 +97,8 @@ final class FailureDetector {
         boolean isNews = !report.running().equals(peer.report.running());
         peer.report = report;
         peer.reportTick = clock.now;
-        peer.fewestVoters = report.fewestVoters();
         if (isNews) {
-            report.running().forEach(this::peerOf); // A network without addresses names no process.
+            report.running().forEach(this::know); // A network without addresses names no process.
             listener.viewChanged();
         }
     }
@@ -186,12 +184,6 @@ final class FailureDetector {
                 .anyMatch(other -> Ids.process(other) == Ids.process(member) && other != Ids.store(member));
     }
 
-    /** Returns what a process has said last, however long ago. */
-    int fewestVoters(int process) {
-        Peer peer = byProcess[process];
-        return peer == null ? Report.NO_GROUP : peer.fewestVoters;
-    }
-
     long reportTick(long member) {
         return peerOf(member).reportTick;
     }
@@ -243,9 +235,14 @@ final class FailureDetector {
                 .toList();
     }
 
+    /** Notes that a process exists. */
+    void know(long process) {
+        peerOf(process);
+    }
+
     /** Returns the other processes: those that a group names, those that a packet shows, and these. */
     Stream<Integer> processes(List<Long> known) {
-        known.forEach(this::peerOf);
+        known.forEach(this::know);
         return peers.stream().map(peer -> peer.process);
     }
 

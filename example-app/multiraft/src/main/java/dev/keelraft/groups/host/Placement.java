@@ -13,6 +13,7 @@ final class Placement {
     private final int self;
     private final FailureDetector detector;
     private final Supplier<List<Long>> peers;
+    private final PeerFile heard;
     private final Stamps stamps;
     private final Orders orders = new Orders();
     private final Mover mover;
@@ -20,15 +21,23 @@ final class Placement {
     private final Census census;
 
     /** Creates the parts. {@code peers} returns the processes whose addresses are known. */
-    Placement(int self, Clock clock, FailureDetector detector, LeaderBalancer balancer, Supplier<List<Long>> peers) {
+    Placement(
+            int self,
+            Clock clock,
+            FailureDetector detector,
+            LeaderBalancer balancer,
+            Supplier<List<Long>> peers,
+            PeerFile heard) {
         this.self = self;
         this.detector = detector;
         this.peers = peers;
+        this.heard = heard;
+        heard.processes().forEach(detector::know);
         Planner planner = new Planner(detector, orders);
         stamps = new Stamps(clock, self);
         mover = new Mover(clock, detector, planner, balancer::handOver);
         requests = new MoveRequests(clock, detector, planner, mover);
-        census = new Census(self, clock, detector, orders, planner, mover::remind);
+        census = new Census(self, clock, detector, heard, orders, planner, mover::remind);
     }
 
     /** Returns whether all these processes are known. Otherwise refuses the request. */
@@ -81,7 +90,8 @@ final class Placement {
         }
     }
 
-    void learn(Report report) {
+    void learn(long from, Report report) {
+        heard.note(Ids.process(from), report.fewestVoters());
         stamps.see(report.stamp());
         report.counts().forEach(count -> orders.learn(count.order()));
     }
@@ -89,6 +99,7 @@ final class Placement {
     void tick() {
         requests.tick();
         mover.tick();
+        heard.flush();
     }
 
     /** Counts for the next ping. Returns whether an operator may wait for a member of this process. */

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Snapshot;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -215,6 +217,34 @@ class GoalTest {
 
         assertThat(replace(cluster, 4, 0))
                 .isEqualTo("ok moved, except in groups that only the silent processes [4] know");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 0", "true, 5", "false, 0", "false, 5"})
+    void a_restart_of_all_does_not_forget_whether_a_dead_process_has_an_only_copy(boolean isOnlyCopy, int target) {
+        VirtualCluster cluster = withSlowSnapshots(1, 5, 1);
+        cluster.setVoters(0, isOnlyCopy ? List.of(4L) : List.of(1L, 2L, 4L));
+        cluster.pass(3 * TIMEOUT);
+        List.of(1, 2, 3, 4, 5).forEach(cluster::losePower);
+        List.of(1, 2, 3, 5).forEach(cluster::start);
+        cluster.pass(3 * TIMEOUT);
+
+        assertThat(replace(cluster, 4, target)).endsWith(isOnlyCopy ? "silent processes [4] know" : "ok moved");
+    }
+
+    @Test
+    void a_dead_process_that_no_directory_remembers_is_named() throws IOException {
+        VirtualCluster cluster = withSlowSnapshots(1, 4, 1);
+        cluster.setVoters(0, List.of(4L));
+        cluster.pass(3 * TIMEOUT);
+        for (int process = 1; process <= 4; process++) {
+            Files.deleteIfExists(Founders.directoryOf(cluster.host(process).wal).resolve("PEERS"));
+            cluster.kill(process);
+        }
+        List.of(1, 2, 3).forEach(cluster::start);
+        cluster.pass(3 * TIMEOUT);
+
+        assertThat(replace(cluster, 4, 0)).endsWith("silent processes [4] know");
     }
 
     @ParameterizedTest
