@@ -12,6 +12,7 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.LongPredicate;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** Chooses the groups that take a snapshot, a few at a time, and releases their entries. */
@@ -38,6 +39,9 @@ final class Compactor {
     /** The groups of the present round. */
     private final Set<Group> running = new HashSet<>();
 
+    /** The groups whose snapshot has failed in this election timeout. */
+    private final Set<Group> failed = new HashSet<>();
+
     /** The groups whose next snapshot replaces damage, and what runs when it is durable. */
     private final Map<Group, Runnable> renewals = new HashMap<>();
 
@@ -62,7 +66,8 @@ final class Compactor {
         boolean isLong = group.appliedIndex - group.snapshotIndex >= limits.entriesPerSnapshot()
                 && group.tailBytes >= group.snapshotBytes;
         // A state that was on the heap is loaded from its file at each start, until it has a checkpoint.
-        if (isLong || (group.isOnDisk && group.snapshotBytes > 0 && group.tailBytes > 0)) {
+        boolean wasOnHeap = group.isOnDisk && group.snapshotBytes > 0 && group.tailBytes > 0;
+        if ((isLong || wasOnHeap) && !failed.contains(group)) {
             due.add(group);
         }
     }
@@ -79,8 +84,10 @@ final class Compactor {
     }
 
     void tick(Collection<Group> groups) {
-        boolean hasBacklog = due.size() > renewals.size();
-        if (clock.isEvery(clock.timeout) && !hasBacklog && (hasNews || log.isFull())) {
+        if (clock.isEvery(clock.timeout)) {
+            failed.clear();
+        }
+        if (clock.isEvery(clock.timeout) && (hasNews || log.isFull())) {
             hasNews = false;
             Set<Long> keys = Set.copyOf(wal.groupsHolding(log.isFull() ? 1 : limits.keptSegments()));
             groups.stream()
@@ -137,7 +144,7 @@ final class Compactor {
                     // The log promises no space for this release, so it must not delay the writes after it.
                 }
             };
-            log.addFreeing(LogWriter.of(release, () -> group.call(node -> group.storage.catchUp())));
+            log.addFreeing(LogWriter.of(release, group::catchUp));
         }
     }
 
@@ -148,7 +155,7 @@ final class Compactor {
             Runnable done = () -> {
                 running.remove(group);
                 due.remove(group);
-                saved.ifPresent(file -> file.done().run());
+                saved.ifPresentOrElse(file -> file.done().run(), () -> failed.add(group));
             };
             // A leader's snapshot may be in the log's queue by now.
             if (saved.isEmpty() || group.isRemoved || snapshot.index() < group.snapshotIndex) {
@@ -175,7 +182,10 @@ final class Compactor {
                 .map(group::match)
                 .reduce(snapshotIndex, Math::min);
         long safeIndex = Math.max(neededIndex, Math.min(group.node.safeCompactIndex(), snapshotIndex));
-        long index = group.bytesAfter(safeIndex) > KEPT_BYTES + 2 * group.state.bytes() ? snapshotIndex : safeIndex;
+        long index = LongStream.of(safeIndex, Math.min(group.copyIndex, snapshotIndex))
+                .filter(each -> group.bytesAfter(each) <= KEPT_BYTES + 2 * group.state.bytes())
+                .findFirst()
+                .orElse(snapshotIndex);
         return Arrays.stream(group.peers)
                 .filter(isDown)
                 .map(peer -> releaseIndexFor(group, peer))
@@ -214,7 +224,7 @@ final class Compactor {
 
             @Override
             public void stored() {
-                group.call(node -> group.storage.catchUp()); // Until then the log keeps the segments.
+                group.catchUp();
                 done.run();
             }
         };

@@ -22,15 +22,27 @@ public interface Environment extends Events {
     RaftConfig config(long member);
 
     /** Returns a new and empty state. It shares nothing with an earlier state of this group, which may still exist. */
-    StateMachine newMachine(long group);
+    default StateMachine newState(long group) {
+        return newMachine(group);
+    }
 
-    /** Returns the database that has all states. {@link #newMachine} is then never called. */
+    /** The form of {@link #newState} in release 0.9.0. Override one of the two. */
+    default Machine newMachine(long group) {
+        throw new UnsupportedOperationException("override newState");
+    }
+
+    /** Returns the database that has all states. {@link #newState} is then never called. */
     default Optional<Database> database() {
         return Optional.empty();
     }
 
     /** Runs a job that calls a state of the database. Any number of them may run at once. */
     default void onDatabase(Runnable job) {
+        onStates(job);
+    }
+
+    /** Runs a job that writes or loads the copy of a state of the database. It may take minutes, and should delay no other. */
+    default void onCopy(Runnable job) {
         onStates(job);
     }
 

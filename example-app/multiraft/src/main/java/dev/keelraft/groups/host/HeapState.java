@@ -16,7 +16,10 @@ import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Calls a {@link StateMachine} on the loop. Each snapshot is a file with the whole state. */
+/**
+ * Calls a {@link StateMachine} on the loop. Each snapshot is a file with the whole state. A state in another language can
+ * throw checked exceptions from any method.
+ */
 final class HeapState implements State {
     private final Group group;
     private final Wal wal;
@@ -59,7 +62,7 @@ final class HeapState implements State {
         byte[] result;
         try {
             result = State.isCommand(entry) ? machine().apply(entry.index(), entry.data()) : null;
-        } catch (RuntimeException e) {
+        } catch (Exception e) {
             fail(e);
             return;
         } catch (StackOverflowError e) {
@@ -96,7 +99,7 @@ final class HeapState implements State {
         Response outcome;
         try {
             outcome = group.failure == null ? Response.ofQuery(machine().query(read.query())) : group.refusal();
-        } catch (RuntimeException e) {
+        } catch (Exception e) {
             outcome = Response.ofFailedQuery(e);
         } catch (StackOverflowError | AssertionError | LinkageError e) {
             if (machine instanceof Machine) {
@@ -121,7 +124,7 @@ final class HeapState implements State {
     private StateMachine.Capture capture() {
         try {
             return machine().capture();
-        } catch (RuntimeException e) {
+        } catch (Exception e) {
             if (machine instanceof Machine) {
                 throw e;
             }
@@ -183,7 +186,7 @@ final class HeapState implements State {
     private void free(Runnable call) {
         try {
             call.run();
-        } catch (RuntimeException e) {
+        } catch (Exception e) {
             events.warn("cannot free a state of group " + group.id + ": " + e);
         }
     }
@@ -193,14 +196,14 @@ final class HeapState implements State {
             if (group.failure == null) {
                 call.run();
             }
-        } catch (RuntimeException e) {
+        } catch (Exception e) {
             fail(e);
         }
     }
 
-    private void fail(RuntimeException cause) {
+    private void fail(Exception cause) {
         if (machine instanceof Machine) {
-            throw cause;
+            throw cause instanceof RuntimeException unchecked ? unchecked : new IllegalStateException(cause);
         }
         group.fail(cause);
     }

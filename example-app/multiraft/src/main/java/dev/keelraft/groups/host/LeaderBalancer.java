@@ -86,6 +86,7 @@ public final class LeaderBalancer {
             if (!group.leads() || target == group.member) {
                 planned.remove(group);
             } else if (!isWilling(target)
+                    || hasLaggingState(target)
                     || !detector.wouldHaveQuorum(target, group.members)
                     || group.activity.deleted.contains(target)
                     || detector.upTicks(target) < steadyTicks
@@ -130,13 +131,25 @@ public final class LeaderBalancer {
                         voter != leader.member && isWilling(voter) && !leader.activity.heldBack.contains(voter))
                 .filter(voter -> !leader.activity.deleted.contains(voter) && isSuitable.test(voter))
                 .filter(voter -> detector.wouldHaveQuorum(voter, leader.members))
-                .max(Comparator.<Long>comparingLong(leader::match)
+                .max(Comparator.<Long, Boolean>comparing(voter -> !hasLaggingState(voter))
+                        .thenComparingLong(leader::match)
                         .thenComparingLong(voter -> Ids.mix(leader.id + voter)))
                 .orElse(0L);
         if (target != 0 && clock.now >= leader.transferEndTick) {
             transfer(leader, target);
         }
         return target != 0;
+    }
+
+    /** Gives away each group whose state hangs here, if the states of another voter's process keep up. */
+    void handOverHanging(Collection<Group> groups) {
+        groups.stream()
+                .filter(group -> group.leads() && group.lags(STEADY_TIMEOUTS))
+                .forEach(leader -> handOver(leader, voter -> !hasLaggingState(voter)));
+    }
+
+    private boolean hasLaggingState(long member) {
+        return detector.reportOf(member).lagging().contains(Ids.store(member));
     }
 
     private boolean isWilling(long member) {

@@ -4,14 +4,17 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import dev.keelraft.wal.Wal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -21,6 +24,7 @@ import java.util.function.Consumer;
  * key. It has 16 bytes for each such member that this store has ever started. A record that no key matches does no harm.
  */
 final class MemberFile {
+    private static final String NAME = "MEMBERS";
     private static final int RECORD_BYTES = 2 * Long.BYTES;
 
     record Name(long group, long member) {}
@@ -39,11 +43,27 @@ final class MemberFile {
         this.onDisk = onDisk;
         this.onLoop = onLoop;
         this.events = events;
-        file = directory.resolve("MEMBERS");
+        file = directory.resolve(NAME);
     }
 
-    /** Returns all names by their keys. */
-    Map<Long, Name> read() {
+    /** Returns the members that the log of a store has. */
+    static List<Name> membersOf(Wal wal, long store) {
+        Map<Long, Name> hashed = read(Founders.directoryOf(wal).resolve(NAME));
+        List<Name> members = new ArrayList<>();
+        for (long key : wal.groups()) {
+            if (!wal.storage(key).isNew()) { // The log always names group 0.
+                Name name = key >= 0 ? new Name(key, store) : hashed.get(key);
+                if (name == null) {
+                    throw new IllegalStateException(
+                            "the file MEMBERS is missing or damaged: treat this directory as lost");
+                }
+                members.add(name);
+            }
+        }
+        return members;
+    }
+
+    private static Map<Long, Name> read(Path file) {
         Map<Long, Name> names = new HashMap<>();
         try {
             ByteBuffer in = ByteBuffer.wrap(Files.exists(file) ? Files.readAllBytes(file) : new byte[0]);

@@ -49,7 +49,7 @@ final class Redundancy {
         fewestVoters = Report.NO_GROUP;
         for (Group group : groups) {
             fewestVoters = Math.min(fewestVoters, group.fewestVoters);
-            if (group.state instanceof DiskState state && !group.isRemoved && state.lags()) {
+            if (group.lags(1)) {
                 found.add(store);
                 noteWork();
             }

@@ -24,10 +24,18 @@ final class Requests {
 
     private static final byte[] NO_RESULT = {};
 
-    /** A read. {@code server} gets it when the state is new enough. */
-    record Read(byte[] query, Consumer<Read> server, long endTick, Consumer<Response> reply) {
+    /** What answers reads. */
+    interface Reader {
+        /** Returns the last entry that it has applied. The node may have handed out later ones. */
+        long index();
+
+        /** Answers a read whose index is applied. */
+        void serve(Read read);
+    }
+
+    record Read(byte[] query, Reader reader, long endTick, Consumer<Response> reply) {
         void serve() {
-            server.accept(this);
+            reader.serve(this);
         }
     }
 
@@ -42,7 +50,6 @@ final class Requests {
     private final Queue<Confirmed> confirmed = new ArrayDeque<>(0);
     private int reads;
     private long lastRead;
-    private long appliedIndex;
     private long ticks;
     private long ledTick;
 
@@ -79,7 +86,7 @@ final class Requests {
 
     /** Serves a read as soon as an index is applied. */
     void serveAt(long index, Read read) {
-        if (index <= appliedIndex) {
+        if (index <= read.reader().index()) {
             read.serve();
         } else {
             confirmed.add(new Confirmed(read, index));
@@ -97,7 +104,6 @@ final class Requests {
 
     /** Serves the reads that have waited for the state to reach an index. */
     void reached(long index) {
-        appliedIndex = index;
         while (reads > 0 && !confirmed.isEmpty() && confirmed.element().index() <= index) {
             reads--;
             confirmed.remove().read().serve();

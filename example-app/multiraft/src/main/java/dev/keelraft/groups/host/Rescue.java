@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -85,20 +84,9 @@ public final class Rescue {
     }
 
     private static List<Survey.Log> readLogs(Wal wal, long store) {
-        Map<Long, MemberFile.Name> hashed =
-                new MemberFile(Founders.directoryOf(wal), Runnable::run, Runnable::run, new Events() {}).read();
-        List<Survey.Log> logs = new ArrayList<>();
-        for (long key : wal.groups()) {
-            if (!wal.storage(key).isNew()) {
-                MemberFile.Name name = key >= 0 ? new MemberFile.Name(key, store) : hashed.get(key);
-                if (name == null) {
-                    throw new IllegalStateException(
-                            "the file MEMBERS is missing or damaged: treat this directory as lost");
-                }
-                logs.add(new StoppedMember(wal, name.group(), name.member()).survey());
-            }
-        }
-        return logs;
+        return MemberFile.membersOf(wal, store).stream()
+                .map(name -> new StoppedMember(wal, name.group(), name.member()).survey())
+                .toList();
     }
 
     /**

@@ -14,11 +14,11 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
@@ -27,6 +27,8 @@ import java.util.zip.CheckedOutputStream;
 /** Writes and decodes the files of snapshots on their own thread, in rounds. The files of a round share the sync of their names. */
 final class SnapshotFiles {
     private static final int BUFFER_BYTES = 16 << 10;
+    private static final String STORE = "store a snapshot";
+    private static final String DELETE = "delete an unused file in the snapshot directory";
 
     /** Completes a file on that thread, and describes it. */
     interface Content {
@@ -41,20 +43,20 @@ final class SnapshotFiles {
 
     private final Wal wal;
     private final Executor onStates;
+    private final Executor onCopy;
     private final Executor onLoop;
     private final Events events;
     private final List<Job> waiting = new ArrayList<>();
     private boolean isWriting;
     private boolean hasGarbage = true;
 
-    /* Only the thread of the files uses these. */
-    private final Set<String> failing = new HashSet<>();
-    private boolean hasWarned;
-    private boolean hasWarnedOfGarbage;
+    /** The purposes whose last attempt has failed, and was reported. */
+    private final Set<String> failing = ConcurrentHashMap.newKeySet();
 
-    SnapshotFiles(Wal wal, Executor onStates, Executor onLoop, Events events) {
+    SnapshotFiles(Wal wal, Executor onStates, Executor onCopy, Executor onLoop, Events events) {
         this.wal = wal;
         this.onStates = onStates;
+        this.onCopy = onCopy;
         this.onLoop = onLoop;
         this.events = events;
     }
@@ -84,7 +86,7 @@ final class SnapshotFiles {
         }
         try {
             read(path, decoder);
-        } catch (IOException | RuntimeException e) {
+        } catch (Exception e) {
             throw new IOException("unreadable snapshot of group " + offer.group() + ": " + e, e);
         }
         return file;
@@ -92,7 +94,16 @@ final class SnapshotFiles {
 
     /** Runs another job on the thread of the files. A failure is reported once, and {@code then} gets nothing. */
     <T> void run(String purpose, Callable<T> job, Consumer<Optional<T>> then) {
-        onStates.execute(() -> {
+        runOn(onStates, purpose, job, then);
+    }
+
+    /** The same for the copy of a state on disk, for which no flush may wait. The caller bounds the jobs. */
+    <T> void copy(String purpose, Callable<T> job, Consumer<Optional<T>> then) {
+        runOn(onCopy, purpose, job, then);
+    }
+
+    private <T> void runOn(Executor thread, String purpose, Callable<T> job, Consumer<Optional<T>> then) {
+        thread.execute(() -> {
             Optional<T> result = attempt(purpose, job);
             onLoop.execute(() -> then.accept(result));
         });
@@ -162,17 +173,19 @@ final class SnapshotFiles {
         for (Job job : round) {
             try {
                 files.add(job.content().complete(job.use().path()));
-            } catch (IOException | RuntimeException e) {
-                warn(e);
+            } catch (Exception e) {
+                warn(STORE, e.toString());
             }
         }
         deleteGarbage();
         try {
             List<PreparedSnapshot> prepared = files.isEmpty() ? List.of() : wal.prepareAll(files);
-            hasWarned &= prepared.isEmpty();
+            if (!prepared.isEmpty()) {
+                failing.remove(STORE);
+            }
             return prepared;
         } catch (IOException | WalAppendRefused e) {
-            warn(e);
+            warn(STORE, e.toString());
             return List.of();
         }
     }
@@ -180,20 +193,15 @@ final class SnapshotFiles {
     private void deleteGarbage() {
         try {
             wal.deleteUnusedSnapshots();
-            hasWarnedOfGarbage = false;
+            failing.remove(DELETE);
         } catch (IOException e) {
-            if (!hasWarnedOfGarbage) {
-                hasWarnedOfGarbage = true;
-                events.warn("cannot delete an unused file in the snapshot directory: " + e
-                        + ". It only takes space: move it away");
-            }
+            warn(DELETE, e + ". It only takes space: move it away");
         }
     }
 
-    private void warn(Exception cause) {
-        if (!hasWarned) {
-            hasWarned = true;
-            events.warn("cannot store a snapshot: " + cause);
+    private void warn(String purpose, String cause) {
+        if (failing.add(purpose)) {
+            events.warn("cannot " + purpose + ": " + cause);
         }
     }
 

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /** The user's state of one member, as the loop sees it. Each callback runs on the loop, and gets nothing after a failure. */
-sealed interface State permits HeapState, DiskState {
+sealed interface State extends Requests.Reader permits HeapState, DiskState {
     /** A snapshot that the log can store. {@code done} runs when the log has the file, or does not need it. */
     record Saved(Snapshot snapshot, PreparedSnapshot file, Runnable done) {}
 
@@ -30,17 +30,16 @@ sealed interface State permits HeapState, DiskState {
     /** Continues after the group's Readys. */
     void resume();
 
-    /** Returns the last entry that the state has applied. The node may have handed out later ones. */
-    long index();
-
     /** Returns whether so many entries wait that the member must take no more. */
     boolean isOverloaded();
 
+    /** Returns for how long an entry has waited for the state, counted from the first call that saw it. */
+    default long lagTicks() {
+        return 0;
+    }
+
     /** Returns about how many bytes a member gets if it needs a snapshot. */
     long bytes();
-
-    /** Answers a read whose index is applied. */
-    void serve(Requests.Read read);
 
     /** Makes the state durable, with all entries that it was given. */
     void save(Snapshot snapshot, Consumer<Optional<Saved>> then);

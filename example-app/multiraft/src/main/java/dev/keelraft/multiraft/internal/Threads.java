@@ -15,6 +15,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /** Runs the jobs of one process on its own threads or on the user's, reports their exceptions, and waits for their end. */
@@ -52,7 +53,7 @@ final class Threads {
         blocking = settings.blocking.orElseGet(() -> own.pool(name("calls"), Executors::newCachedThreadPool));
         database = settings.databaseExecutor.orElseGet(
                 () -> own.pool(name("database"), factory -> Executors.newFixedThreadPool(DATABASE_THREADS, factory)));
-        loop = new Worker(job -> submit(timer, job));
+        loop = new Worker(job -> submit(timer, job), this::isStopped);
         log = worker("log", settings);
         disk = worker("disk", settings);
         states = worker("states", settings);
@@ -92,7 +93,7 @@ final class Threads {
 
     private Worker worker(String name, Settings settings) {
         Executor thread = settings.blocking.orElseGet(() -> own.pool(name(name), Executors::newSingleThreadExecutor));
-        return new Worker(job -> submit(thread, job));
+        return new Worker(job -> submit(thread, job), this::isStopped);
     }
 
     void start() {
@@ -106,6 +107,10 @@ final class Threads {
 
     void onDatabase(Runnable job) {
         database.execute(() -> run(job));
+    }
+
+    void onOwnThread(Runnable job) {
+        submit(blocking, job);
     }
 
     void onNetwork(Runnable call) {
@@ -174,8 +179,16 @@ final class Threads {
         }
     }
 
+    void awaitLoop() {
+        await(() -> !loop.isRunning());
+    }
+
     void awaitJobs() {
-        while (!running.isEmpty()) {
+        await(running::isEmpty);
+    }
+
+    private static void await(BooleanSupplier isDone) {
+        while (!isDone.getAsBoolean()) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
         }
     }

@@ -6,6 +6,7 @@ import static dev.keelraft.groups.host.VirtualCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.multiraft.Status;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -198,5 +199,105 @@ class ApplierTest {
 
         assertThat(cluster.until(5 * TIMEOUT, cluster.member(2)::isSafeToStop)).isTrue();
         assertThat(cluster.read(target, 0)).endsWith("after 2 commands");
+    }
+
+    @Test
+    void a_saturated_state_refuses_writes_instead_of_letting_all_time_out() {
+        VirtualCluster cluster = cluster(1, true);
+        delaySpecial(cluster, 100);
+        List<Outcome.Kind> kinds = new ArrayList<>();
+        for (int i = 0; i < 600; i++, cluster.pass(50)) {
+            cluster.host(1).write(0, SPECIAL, outcome -> kinds.add(outcome.kind()));
+        }
+
+        assertThat(kinds).containsOnly(Outcome.Kind.OK, Outcome.Kind.REFUSED);
+        assertThat(Collections.frequency(kinds, Outcome.Kind.OK))
+                .as("of 300 that fit")
+                .isGreaterThan(250);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4, 1500, 3", "600, 10, 480"})
+    void slow_queries_are_answered_one_by_one_and_let_commands_pass(int queries, int millis, int answered) {
+        VirtualCluster cluster = cluster(1, true);
+        delaySpecial(cluster, millis);
+        List<Outcome.Kind> kinds = new ArrayList<>();
+        for (int i = 0; i < queries; i++) {
+            cluster.host(1).read(0, SPECIAL, outcome -> kinds.add(outcome.kind()));
+        }
+        cluster.pass(TICK);
+
+        assertThat(cluster.ask(reply -> cluster.host(1).write(0, COMMAND, reply)))
+                .isEqualTo("ok added");
+        cluster.pass(5 * TIMEOUT);
+        assertThat(kinds).hasSize(queries);
+        assertThat(Collections.frequency(kinds, Outcome.Kind.OK)).isGreaterThanOrEqualTo(answered);
+    }
+
+    @Test
+    void a_leader_whose_state_hangs_gives_that_group_away_and_does_not_get_it_back() {
+        VirtualCluster cluster = cluster(2, true);
+        beforeCall = bytes ->
+                cluster.current.spend(Arrays.equals(bytes, SPECIAL) && cluster.current.id == 1 ? 1_000_000 : 0);
+        long term = cluster.group(2, 0).node.term();
+        cluster.host(1).write(0, SPECIAL, outcome -> {});
+        for (int i = 0; i < 40; i++, cluster.pass(TIMEOUT)) {
+            cluster.leaderOf(1).host.write(1, COMMAND, outcome -> {}); // So the database as a whole is not slow.
+        }
+
+        assertThat(cluster.ask(reply -> cluster.leaderOf(0).host.write(0, COMMAND, reply)))
+                .isEqualTo("ok added");
+        assertThat(cluster.group(2, 0).node.term()).isEqualTo(term + 1);
+    }
+
+    @Test
+    void the_voters_can_change_while_all_states_hang() {
+        VirtualCluster cluster = cluster(1, true);
+        delaySpecial(cluster, 1_000_000);
+        cluster.host(1).write(0, SPECIAL, outcome -> {});
+        cluster.pass(TIMEOUT);
+
+        assertThat(cluster.setVoters(0, List.of(1L, 2L))).isEqualTo("ok moved");
+    }
+
+    /** Throws a checked exception that no signature declares, as Kotlin and Scala do. */
+    @SuppressWarnings("unchecked")
+    private static <E extends Exception> void throwUndeclared(Exception thrown) throws E {
+        throw (E) thrown;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void an_undeclared_checked_exception_costs_as_little_as_any_other(boolean isOnDisk) {
+        VirtualCluster cluster = cluster(2, isOnDisk);
+        beforeCall = bytes -> throwUndeclared(new IOException("malformed"));
+        assertThat(cluster.read(1, 0)).contains("the query has failed", "malformed");
+
+        cluster.ask(reply -> cluster.host(1).write(0, COMMAND, reply));
+
+        assertThat(cluster.host(1).status()).contains(" stopped=[0] ");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void a_member_that_stops_during_a_sync_does_not_keep_the_log_of_the_others(boolean isOnDisk) {
+        VirtualCluster cluster = new VirtualCluster(
+                2,
+                new Limits(VirtualCluster.BUDGET, 4, 10),
+                () -> new Tally(bytes -> beforeCall.accept(bytes)),
+                1,
+                isOnDisk);
+        cluster.member(3).afterSync = () -> {
+            cluster.member(3).afterSync = () -> {};
+            cluster.group(3, 0).fail(new IllegalStateException("a bug"));
+        };
+        cluster.host(1).write(0, COMMAND, outcome -> {});
+        cluster.pass(TIMEOUT);
+        for (int i = 0; i < 300; i++, cluster.pass(TICK)) {
+            cluster.writeAll(4000);
+        }
+
+        assertThat(cluster.host(3).status()).contains(" stopped=[0] ");
+        assertThat(cluster.member(3).wal.groupsHolding(30)).isEmpty();
     }
 }

@@ -12,6 +12,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -238,5 +239,64 @@ class DiskStateTest {
         assertThat(Members.of(stored).highestSerial()).isEqualTo(7);
         assertThat(checkpoint.addTo(Members.normalized(stored))).isEqualTo(stored);
         assertThat(SharedDatabase.directoryOf(new UUID(3, 1))).isEqualTo(0x5692161d100b05e6L);
+    }
+
+    @Test
+    void a_load_that_hangs_does_not_stop_the_compaction_of_other_groups() {
+        VirtualCluster cluster = onDisk(2, 1);
+        write(cluster, 12);
+        cluster.add();
+        cluster.move(1, 3, 4);
+        cluster.member(4).copyMillis = 1_000_000;
+        cluster.leaderOf(0).host.move(0, 3, 4, outcome -> {});
+        write(cluster, 40);
+
+        assertThat(cluster.member(4).streamsIn).isOne();
+        assertThat(cluster.group(4, 1).storage.firstIndex()).isGreaterThan(40);
+    }
+
+    @Test
+    void copies_that_keep_failing_take_a_fifth_of_the_time() {
+        VirtualCluster cluster = onDisk(1, 1);
+        write(cluster, 12);
+        cluster.add().streamMillis = 5 * TIMEOUT;
+        database(cluster, 4).refusesLoad = true;
+        cluster.host(1).move(0, 3, 4, outcome -> {});
+        cluster.pass(100 * TIMEOUT);
+        assertThat(database(cluster, 1).captures).isBetween(4, 5);
+
+        database(cluster, 4).refusesLoad = false;
+        cluster.pass(30 * TIMEOUT);
+
+        assertThat(cluster.voters(0)).containsExactly(1, 2, 4);
+    }
+
+    @Test
+    void a_copy_that_has_waited_for_its_turn_keeps_the_entries_after_it() {
+        VirtualCluster cluster = onDisk(6, 1);
+        cluster.kill(3);
+        write(cluster, 12);
+        cluster.start(3);
+        cluster.member(3).streamMillis = 10 * TIMEOUT;
+        for (int i = 0; i < 80; i++, cluster.pass(5 * TICK)) {
+            cluster.writeAll(9000); // The log keeps the entries of one stream, but not of two.
+        }
+
+        assertThat(database(cluster, 3).loads).isEqualTo(6);
+    }
+
+    @Test
+    void a_group_whose_checkpoints_fail_pauses_and_delays_no_other() {
+        VirtualCluster cluster = new VirtualCluster(2, new Limits(BUDGET, 2, 200), Tally::new, 1, true);
+        database(cluster, 1).unmeasurable = Set.of(0L);
+        for (int i = 0; i < 200; i++) {
+            cluster.host(1).write(0, VirtualCluster.COMMAND, outcome -> {});
+        }
+        for (int i = 0; i < 100; i++, cluster.pass(TICK / 2)) {
+            cluster.writeAll(4000);
+        }
+
+        assertThat(cluster.group(1, 1).snapshotIndex).isGreaterThan(50);
+        assertThat(database(cluster, 1).refusals).isBetween(1, 8);
     }
 }

@@ -29,6 +29,9 @@ final class VirtualDatabase implements Database {
 
     boolean refusesFlush;
     boolean refusesCapture;
+    boolean refusesLoad;
+    Set<Long> unmeasurable = Set.of();
+    int refusals;
     boolean storesIndex = true;
     long estimatedBytes;
     int flushes;
@@ -200,12 +203,19 @@ final class VirtualDatabase implements Database {
             require(lastIndex() == 0, "a state with data is loaded");
             loads++;
             write(name, PARTIAL);
+            if (refusesLoad) {
+                throw new IOException("No space left on device");
+            }
             machine.stage(capture).install();
             store(index);
         }
 
         @Override
         public long estimatedBytes() {
+            if (unmeasurable.contains(group)) {
+                refusals++;
+                throw new IllegalStateException("a bug");
+            }
             return estimatedBytes;
         }
     }
