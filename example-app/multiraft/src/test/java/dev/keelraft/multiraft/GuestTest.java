@@ -193,4 +193,33 @@ class GuestTest {
             blocking.shutdownNow();
         }
     }
+
+    @Test
+    void a_failure_ends_the_requests_although_a_snapshot_hangs() throws IOException {
+        CompletableFuture<Boolean> hangs = new CompletableFuture<>();
+        CompletableFuture<Boolean> mayContinue = new CompletableFuture<>();
+        try (LocalCluster cluster = new LocalCluster(directory, 1, false)) {
+            cluster.beforeSnapshot = () -> {
+                hangs.complete(true);
+                mayContinue.join();
+            };
+            MultiRaft raft = cluster.start(
+                    1, cluster.builder(1).electionTimeout(Duration.ofSeconds(5)).snapshotAfter(1, 16 << 20));
+            try {
+                cluster.create(1);
+                Await.that("a snapshot begins", hangs::isDone);
+                cluster.beforeCall = bytes -> {
+                    throw new OutOfMemoryError("planted");
+                };
+
+                Await.that("the write ends", raft.write(1, INCREMENT)::isDone);
+
+                assertThat(raft.status().join().problem().orElseThrow()).contains("has failed", "planted");
+                assertThat(raft.closed()).as("the state is still in use").isNotDone();
+            } finally {
+                mayContinue.complete(true);
+            }
+            assertThatThrownBy(raft.closed()::join).hasRootCauseMessage("planted");
+        }
+    }
 }

@@ -28,6 +28,7 @@ public final class LocalCluster implements AutoCloseable {
     final Map<Integer, MultiRaft> running = new ConcurrentHashMap<>();
     final Map<Integer, Network.Receiver> receivers = new ConcurrentHashMap<>();
     volatile Consumer<byte[]> beforeCall = bytes -> {};
+    volatile Runnable beforeSnapshot = () -> {};
     private final Path directory;
     private final boolean usesTcp;
 
@@ -149,7 +150,10 @@ public final class LocalCluster implements AutoCloseable {
         @Override
         public Capture capture() {
             long captured = count;
-            return out -> new DataOutputStream(out).writeLong(captured);
+            return out -> {
+                beforeSnapshot.run();
+                new DataOutputStream(out).writeLong(captured);
+            };
         }
 
         @Override

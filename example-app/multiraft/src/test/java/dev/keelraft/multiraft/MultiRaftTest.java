@@ -97,6 +97,7 @@ class MultiRaftTest {
             assertThat(Stream.of(
                             raft.write(1, new byte[0]),
                             raft.write(1, new byte[(4 << 20) + 1]),
+                            raft.read(1, new byte[(4 << 20) + 1]),
                             raft.create(-1),
                             raft.create(2, Map.of()),
                             raft.create(2, Map.of(2, 1L)),
@@ -173,7 +174,7 @@ class MultiRaftTest {
     }
 
     @Test
-    void requests_are_bounded_while_a_state_blocks_the_loop() throws IOException {
+    void requests_and_probes_have_separate_bounds_while_a_state_blocks_the_loop() throws IOException {
         try (LocalCluster cluster = new LocalCluster(directory, 1, false)) {
             MultiRaft raft = cluster.start(1, cluster.builder(1).maxOpenRequests(10));
             cluster.create(1);
@@ -191,10 +192,34 @@ class MultiRaftTest {
                     .limit(1000)
                     .filter(each -> !each.isDone())
                     .count();
+            List<CompletableFuture<Status>> probes = Stream.generate(raft::status)
+                    .limit(5000)
+                    .filter(each -> !each.isDone())
+                    .toList();
 
             mayContinue.complete(true);
+            assertThat(probes).hasSize(1000);
+            assertThat(probes.get(0).join().voters()).containsOnlyKeys(1L);
+            assertThat(probes.get(999).join())
+                    .as("one description for all")
+                    .isSameAs(probes.get(0).join());
             assertThat(open).isEqualTo(19);
             assertThat(first.join().kind()).isEqualTo(Kind.OK);
+        }
+    }
+
+    @Test
+    void on_the_network_of_the_user_a_process_joins_without_any_founder() throws IOException {
+        try (LocalCluster cluster = new LocalCluster(directory, 1, false)) {
+            MultiRaft old = cluster.start(2);
+            MultiRaft added = cluster.start(3);
+            assertThatThrownBy(() -> added.meet(1000, "")).hasMessageContaining("invalid process id 1000");
+            added.meet(3, "");
+
+            added.meet(2, "");
+
+            Await.that(
+                    "they know each other", () -> old.status().join().stores().containsKey(3));
         }
     }
 }

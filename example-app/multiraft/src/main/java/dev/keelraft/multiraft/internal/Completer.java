@@ -73,7 +73,8 @@ final class Completer {
         }
     }
 
-    private void drain() {
+    /** Runs the completions that no other thread has taken. */
+    void drain() {
         running.incrementAndGet();
         do {
             for (Batch batch = waiting.peek(); batch != null; batch = waiting.peek()) {
@@ -89,8 +90,8 @@ final class Completer {
         running.decrementAndGet();
     }
 
-    /** Waits until each completion has begun. The caller runs those that no other thread takes. */
-    void finish() {
+    /** Takes the place of the ticks after the end of the loop, for up to a second. */
+    void hasten() {
         try {
             for (int i = 0; i < 20 && !waiting.isEmpty(); i++) {
                 tick();
@@ -99,6 +100,5 @@ final class Completer {
         } catch (RejectedExecutionException shutDown) {
             // The user has ended the executor too early.
         }
-        drain();
     }
 }

@@ -21,6 +21,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.zip.CRC32C;
 
@@ -48,7 +50,7 @@ final class UserWire implements Wire, Network.Receiver {
     private final Warnings warnings;
     private final long cluster;
     private final int self;
-    private final List<Long> peers;
+    private final Set<Long> peers = new ConcurrentSkipListSet<>();
     private final AtomicLong waitingBytes = new AtomicLong();
     private volatile boolean isClosed;
 
@@ -58,9 +60,7 @@ final class UserWire implements Wire, Network.Receiver {
         warnings = new Warnings(arrivals::warn);
         cluster = settings.identity().clusterId();
         self = settings.process;
-        peers = settings.founderIds().stream()
-                .filter(founder -> founder != settings.process)
-                .toList();
+        settings.founderIds().forEach(founder -> meet(founder, ""));
     }
 
     @Override
@@ -70,12 +70,14 @@ final class UserWire implements Wire, Network.Receiver {
 
     @Override
     public List<Long> peers() {
-        return peers;
+        return List.copyOf(peers);
     }
 
     @Override
     public void meet(long process, String address) {
-        throw new IllegalStateException("your own network has the addresses");
+        if (Settings.checkId((int) process) != self) {
+            peers.add(process);
+        }
     }
 
     @Override
