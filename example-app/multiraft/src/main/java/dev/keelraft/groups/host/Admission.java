@@ -23,16 +23,30 @@ final class Admission {
         return account.units < maxUnits - units;
     }
 
-    /** Counts a request until its reply, which must be called exactly once. */
-    Consumer<Response> count(Account account, int bytes, Consumer<Response> reply) {
-        int cost = Limits.unitsOf(bytes);
-        account.units += cost;
-        units += cost;
-        return outcome -> {
+    /** Counts a request until its reply, which must be called exactly once. A read extends this, which saves an object. */
+    class Ticket implements Consumer<Response> {
+        private final Account account;
+        private final int cost;
+        private final Consumer<Response> reply;
+
+        Ticket(Account account, int bytes, Consumer<Response> reply) {
+            this.account = account;
+            this.reply = reply;
+            cost = Limits.unitsOf(bytes);
+            account.units += cost;
+            units += cost;
+        }
+
+        @Override
+        public final void accept(Response response) {
             account.units -= cost;
             units -= cost;
-            reply.accept(outcome);
-        };
+            reply.accept(response);
+        }
+    }
+
+    Ticket count(Account account, int bytes, Consumer<Response> reply) {
+        return new Ticket(account, bytes, reply);
     }
 
     boolean isIdle() {

@@ -98,7 +98,7 @@ final class HeapState implements State {
     public void serve(Requests.Read read) {
         Response outcome;
         try {
-            outcome = group.failure == null ? Response.ofQuery(machine().query(read.query())) : group.refusal();
+            outcome = group.failure == null ? Response.ofQuery(machine().query(read.query)) : group.refusal();
         } catch (Exception e) {
             outcome = Response.ofFailedQuery(e);
         } catch (StackOverflowError | AssertionError | LinkageError e) {
@@ -107,7 +107,7 @@ final class HeapState implements State {
             }
             outcome = Response.ofFailedQuery(e);
         }
-        read.reply().accept(outcome);
+        read.accept(outcome);
     }
 
     @Override

@@ -63,7 +63,7 @@ final class PeerFile {
 
     private static int checksumOf(ByteBuffer content) {
         CRC32C checksum = new CRC32C();
-        checksum.update(content.array(), 0, content.limit() - Integer.BYTES);
+        checksum.update(content.slice(0, content.limit() - Integer.BYTES));
         return (int) checksum.getValue();
     }
 

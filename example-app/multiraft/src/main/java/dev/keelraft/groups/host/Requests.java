@@ -33,7 +33,24 @@ final class Requests {
         void serve(Read read);
     }
 
-    record Read(byte[] query, Reader reader, long endTick, Consumer<Response> reply) {
+    static final class Read extends Admission.Ticket {
+        final byte[] query;
+        final Reader reader;
+        final long endTick;
+
+        Read(
+                Admission admission,
+                Admission.Account account,
+                byte[] query,
+                Reader reader,
+                long endTick,
+                Consumer<Response> reply) {
+            admission.super(account, query.length, reply);
+            this.query = query;
+            this.reader = reader;
+            this.endTick = endTick;
+        }
+
         void serve() {
             reader.serve(this);
         }
@@ -80,13 +97,13 @@ final class Requests {
             unconfirmed.put(lastRead, read);
             reads++;
         } else {
-            read.reply().accept(Response.unavailable("cannot read now: " + result));
+            read.accept(Response.unavailable("cannot read now: " + result));
         }
     }
 
     /** Serves a read as soon as an index is applied. */
     void serveAt(long index, Read read) {
-        if (index <= read.reader().index()) {
+        if (index <= read.reader.index()) {
             read.serve();
         } else {
             confirmed.add(new Confirmed(read, index));
@@ -114,8 +131,8 @@ final class Requests {
         if (reads > 0) {
             ready.failedReads()
                     .forEach(failed -> take(failed.context())
-                            .ifPresent(read ->
-                                    read.reply().accept(Response.unavailable("cannot read now: " + failed.reason()))));
+                            .ifPresent(
+                                    read -> read.accept(Response.unavailable("cannot read now: " + failed.reason()))));
             ready.readStates().forEach(state -> take(state.context()).ifPresent(read -> serveAt(state.index(), read)));
         }
     }
@@ -134,17 +151,16 @@ final class Requests {
         while (!writes.isEmpty() && writes.element().endTick() <= clock.now) {
             writes.remove().reply().accept(Response.unknown("the write has timed out"));
         }
-        while (!unconfirmed.isEmpty() && unconfirmed.firstEntry().getValue().endTick() <= clock.now) {
+        while (!unconfirmed.isEmpty() && unconfirmed.firstEntry().getValue().endTick <= clock.now) {
             reads--;
             unconfirmed
                     .pollFirstEntry()
                     .getValue()
-                    .reply()
                     .accept(Response.unavailable("cannot read now: no majority has confirmed the leader"));
         }
-        while (!confirmed.isEmpty() && confirmed.element().read().endTick() <= clock.now) {
+        while (!confirmed.isEmpty() && confirmed.element().read().endTick <= clock.now) {
             reads--;
-            confirmed.remove().read().reply().accept(Response.unavailable("this member lags: ask another one"));
+            confirmed.remove().read().accept(Response.unavailable("this member lags: ask another one"));
         }
     }
 
@@ -154,8 +170,8 @@ final class Requests {
 
     void end(Response refusal) {
         abandonWrites();
-        unconfirmed.values().forEach(read -> read.reply().accept(refusal));
-        confirmed.forEach(each -> each.read().reply().accept(refusal));
+        unconfirmed.values().forEach(read -> read.accept(refusal));
+        confirmed.forEach(each -> each.read().accept(refusal));
         unconfirmed.clear();
         confirmed.clear();
         reads = 0;

@@ -166,7 +166,7 @@ final class SharedReads {
     private static void fallBack(Batch batch) {
         for (Requests.Read read : batch.reads) {
             if (batch.group.isRemoved) {
-                read.reply().accept(batch.group.refusal());
+                read.accept(batch.group.refusal());
             } else {
                 batch.group.call(node -> batch.group.requests.read(read));
             }
