@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
+import java.util.stream.Stream;
 
 /**
  * Remembers which members of one process have missed messages, and bounds the bytes in flight when they catch up.
@@ -103,6 +104,38 @@ final class CatchUpBudget {
                 postpone(group, share);
             }
         });
+        if (sharedBytes >= budget && clock.isEvery(clock.timeout)) {
+            preferNeeded();
+        }
+    }
+
+    /** Lets the groups go first that cannot commit until their member has caught up. The others only lack a copy. */
+    private void preferNeeded() {
+        List<Laggard> patient = waiting.stream()
+                .filter(each -> !isNeeded(each.group(), each.member()))
+                .toList();
+        if (patient.size() < waiting.size()) {
+            patient.forEach(waiting::remove);
+            waiting.addAll(patient);
+            new LinkedHashMap<>(shares).forEach((group, share) -> {
+                if (!isNeeded(group, share.member())) {
+                    postpone(group, share);
+                }
+            });
+        }
+    }
+
+    private boolean isNeeded(Group group, long member) {
+        LongPredicate isAbsent = voter -> voter == member
+                || isDown.test(voter)
+                || group.activity.heldBack.contains(voter)
+                || group.activity.deleted.contains(voter);
+        return group.leads()
+                && Stream.of(
+                                group.members.state().voters(),
+                                group.members.state().votersOutgoing())
+                        .anyMatch(voters -> voters.contains(member)
+                                && 2 * voters.stream().filter(isAbsent::test).count() >= voters.size());
     }
 
     private void postpone(Group group, Share share) {

@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Counts the bytes that a process gets after its return. */
 class CatchUpBudgetTest {
@@ -139,5 +141,30 @@ class CatchUpBudgetTest {
         cluster.start(3);
         cluster.member(3).receiveMillis = 50;
         return cluster;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void a_group_that_needs_the_member_to_commit_goes_first(boolean hasDeadVoter) {
+        VirtualCluster cluster = new VirtualCluster(1, new Limits(1, Integer.MAX_VALUE, Integer.MAX_VALUE));
+        cluster.add();
+        cluster.create(2, hasDeadVoter ? List.of(1L, 3L, 4L) : List.of(1L, 3L));
+        cluster.pass(10 * TIMEOUT);
+        cluster.kill(3);
+        for (int i = 0; i < 200; i++) {
+            cluster.writeAll(100);
+        }
+        cluster.host(1).write(2, VirtualCluster.COMMAND, outcome -> {});
+        cluster.pass(TICK);
+        cluster.start(3);
+        cluster.member(3).receiveMillis = 100;
+        cluster.kill(4);
+        cluster.pass(3 * TIMEOUT);
+
+        assertThat(cluster.ask(reply -> cluster.leaderOf(2).host.write(2, VirtualCluster.COMMAND, reply)))
+                .isEqualTo("ok added");
+        assertThat(cluster.group(3, 0).appliedIndex)
+                .as("the other group still catches up")
+                .isLessThan(200);
     }
 }
