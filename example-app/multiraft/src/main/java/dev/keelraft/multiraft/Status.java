@@ -22,7 +22,7 @@ public interface Status {
         LACKING_VOTER,
         /** Its members are not yet as a request wants them. */
         MOVING,
-        /** A command has waited for its state in the database for over an election timeout. */
+        /** A command or a query has waited for its state in the database for over an election timeout. */
         LAGGING,
         /** The member has stopped until the next start, because its state has thrown an exception. */
         STOPPED

@@ -30,6 +30,7 @@ final class FailureDetector {
         long boot;
         Report report = Report.NONE;
         long reportTick;
+        long laggedTick = Long.MIN_VALUE;
         long receivedTick;
         long answeredTick;
         long upSinceTick;
@@ -97,6 +98,9 @@ final class FailureDetector {
         boolean isNews = !report.running().equals(peer.report.running());
         peer.report = report;
         peer.reportTick = clock.now;
+        if (report.lagging().contains(peer.store)) {
+            peer.laggedTick = clock.now;
+        }
         if (isNews) {
             report.running().forEach(this::know); // A network without addresses names no process.
             listener.viewChanged();
@@ -182,6 +186,11 @@ final class FailureDetector {
         return peers.stream()
                 .flatMap(peer -> reportOf(peer.process).running().stream())
                 .anyMatch(other -> Ids.process(other) == Ids.process(member) && other != Ids.store(member));
+    }
+
+    /** Returns when the process of a member has last reported that one of its states lags. */
+    long laggedTick(long member) {
+        return peerOf(member).laggedTick;
     }
 
     long reportTick(long member) {

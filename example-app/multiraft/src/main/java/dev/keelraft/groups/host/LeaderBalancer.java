@@ -144,12 +144,13 @@ public final class LeaderBalancer {
     /** Gives away each group whose state hangs here, if the states of another voter's process keep up. */
     void handOverHanging(Collection<Group> groups) {
         groups.stream()
-                .filter(group -> group.leads() && group.lags(STEADY_TIMEOUTS))
+                .filter(group -> group.leads() && group.state.lagTicks() >= steadyTicks)
                 .forEach(leader -> handOver(leader, voter -> !hasLaggingState(voter)));
     }
 
+    /** One report is no proof of health: a saturated state seems to keep up after each batch. */
     private boolean hasLaggingState(long member) {
-        return detector.reportOf(member).lagging().contains(Ids.store(member));
+        return detector.laggedTick(member) > clock.now - steadyTicks;
     }
 
     private boolean isWilling(long member) {

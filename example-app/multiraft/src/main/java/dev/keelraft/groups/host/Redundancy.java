@@ -49,7 +49,7 @@ final class Redundancy {
         fewestVoters = Report.NO_GROUP;
         for (Group group : groups) {
             fewestVoters = Math.min(fewestVoters, group.fewestVoters);
-            if (group.lags(1)) {
+            if (group.lags()) {
                 found.add(store);
                 noteWork();
             }

@@ -164,6 +164,10 @@ final class Requests {
         }
     }
 
+    int openWrites() {
+        return writes.size();
+    }
+
     boolean isWaiting() {
         return reads > 0 || !writes.isEmpty();
     }

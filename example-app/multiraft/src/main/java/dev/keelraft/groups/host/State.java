@@ -38,6 +38,16 @@ sealed interface State extends Requests.Reader permits HeapState, DiskState {
         return 0;
     }
 
+    /** Returns whether an entry or a call has waited for an election timeout. */
+    default boolean isStalled() {
+        return false;
+    }
+
+    /** Decides whether its leader takes a further write. */
+    default boolean admitsWrite() {
+        return true;
+    }
+
     /** Returns about how many bytes a member gets if it needs a snapshot. */
     long bytes();
 

@@ -153,6 +153,8 @@ class ApplierTest {
 
         assertThat(cluster.ask(reply -> cluster.host(1).read(0, SPECIAL, reply)))
                 .isEqualTo("refused the query has timed out");
+        assertThat(cluster.host(1).describe().groups(Status.Condition.LAGGING)).containsExactly(0L);
+        assertThat(cluster.member(2).isSafeToStop()).isFalse();
         assertThat(cluster.read(1, 0)).startsWith("ok");
     }
 
@@ -201,19 +203,29 @@ class ApplierTest {
         assertThat(cluster.read(target, 0)).endsWith("after 2 commands");
     }
 
-    @Test
-    void a_saturated_state_refuses_writes_instead_of_letting_all_time_out() {
+    @ParameterizedTest
+    @ValueSource(ints = {2, 4, 10})
+    void a_saturated_state_refuses_writes_instead_of_letting_all_time_out(int overload) {
         VirtualCluster cluster = cluster(1, true);
         delaySpecial(cluster, 100);
-        List<Outcome.Kind> kinds = new ArrayList<>();
-        for (int i = 0; i < 600; i++, cluster.pass(50)) {
-            cluster.host(1).write(0, SPECIAL, outcome -> kinds.add(outcome.kind()));
-        }
+        offerWrites(cluster, 30, overload);
+        List<Outcome.Kind> saturated = offerWrites(cluster, 30, overload);
+        delaySpecial(cluster, 0);
+        offerWrites(cluster, 3, 50);
 
-        assertThat(kinds).containsOnly(Outcome.Kind.OK, Outcome.Kind.REFUSED);
-        assertThat(Collections.frequency(kinds, Outcome.Kind.OK))
+        assertThat(offerWrites(cluster, 1, 50)).containsOnly(Outcome.Kind.OK);
+        assertThat(saturated).containsOnly(Outcome.Kind.OK, Outcome.Kind.REFUSED);
+        assertThat(Collections.frequency(saturated, Outcome.Kind.OK))
                 .as("of 300 that fit")
                 .isGreaterThan(250);
+    }
+
+    private static List<Outcome.Kind> offerWrites(VirtualCluster cluster, int timeouts, int perTick) {
+        List<Outcome.Kind> kinds = new ArrayList<>();
+        for (long end = cluster.now + (long) timeouts * TIMEOUT; cluster.now < end; cluster.pass(TICK / perTick)) {
+            cluster.leaderOf(0).host.write(0, SPECIAL, outcome -> kinds.add(outcome.kind()));
+        }
+        return kinds;
     }
 
     @ParameterizedTest
