@@ -71,7 +71,7 @@ class ReadmeChartTest {
                 typicalAndWorst(raftRs(), List.of()));
         chart.add(
                 "Log and raft-engine.",
-                "Steady throughput, and the largest loss of any kind.",
+                "Steady throughput, and the largest loss that is no tie.",
                 typicalAndWorst(throughputs("| steady load |"), losses()));
         return chart.draw(
                 "How many times as fast Keel is, on two processors",
