@@ -2,6 +2,9 @@ package dev.keelraft.map;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.OutputStream;
+import java.io.PrintStream;
+
 /** Ends a process that has failed, and prints the cause. A supervisor can restart a process, but not one of its threads. */
 public final class Exit {
     private static final byte[] FAILED = "the process ends after a failure: ".getBytes(UTF_8);
@@ -16,7 +19,9 @@ public final class Exit {
     public static void onUncaught() {
         RESERVE[0] = new byte
                 [(int) Math.min(32 << 20, (1 << 20) + Runtime.getRuntime().maxMemory() / 1024)];
-        // These two calls only load the classes that print and halt, which is impossible once the heap is full.
+        // These three calls only initialize the classes that print and halt. If that meets a full heap, they never
+        // work.
+        new Throwable().printStackTrace(new PrintStream(OutputStream.nullOutputStream()));
         System.err.write(FAILED, 0, 0);
         Runtime.getRuntime().removeShutdownHook(Thread.currentThread());
         Thread.setDefaultUncaughtExceptionHandler((thread, cause) -> fail(cause));

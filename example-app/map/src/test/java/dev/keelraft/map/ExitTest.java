@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -28,12 +29,32 @@ class ExitTest {
     })
     void a_failure_ends_the_process_with_its_cause(
             String failure, String collector, String cause, @TempDir Path directory) throws IOException {
-        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        List<String> command = new ArrayList<>(List.of(java, "-Xmx24m", "-XX:+Use" + collector + "GC"));
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), Failing.class.getName()));
+        List<String> program =
+                new ArrayList<>(List.of("-Xmx24m", "-XX:+Use" + collector + "GC", Failing.class.getName()));
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            command.addAll(List.of(failure, directory.resolve("data").toString(), "1=" + free.getLocalPort()));
+            program.addAll(List.of(failure, directory.resolve("data").toString(), "1=" + free.getLocalPort()));
         }
+        assertEnds(program, cause, directory);
+    }
+
+    @Test
+    void the_cause_is_printed_although_the_first_print_has_met_a_full_heap(@TempDir Path directory) throws IOException {
+        // With these options, the heap has exactly the space that the program frees.
+        assertEnds(
+                List.of(
+                        "-Xmx8m",
+                        "-XX:+UseSerialGC",
+                        "-XX:MarkSweepDeadRatio=0",
+                        "-XX:-UseTLAB",
+                        PrintsWithoutHeap.class.getName()),
+                "after a failure: java.lang.",
+                directory);
+    }
+
+    private static void assertEnds(List<String> program, String cause, Path directory) throws IOException {
+        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        List<String> command = new ArrayList<>(List.of(java, "-cp", System.getProperty("java.class.path")));
+        command.addAll(program);
         Path log = directory.resolve("log");
         Process process =
                 new ProcessBuilder(command).redirectError(log.toFile()).start();
@@ -80,6 +101,38 @@ class ExitTest {
         @Override
         public String getMessage() {
             return Failing.fillHeap();
+        }
+    }
+
+    /** Tries to print with ever more heap, so that each allocation fails once. */
+    static final class PrintsWithoutHeap {
+        private static Object[] leak = {};
+
+        public static void main(String[] args) {
+            Exit.onUncaught();
+            RuntimeException cause = new IllegalStateException("planned failure");
+            for (int round = 0; round < 8; round++) { // A failed allocation frees what is only weakly held.
+                try {
+                    while (true) {
+                        leak = new Object[] {leak};
+                    }
+                } catch (OutOfMemoryError expected) {
+                    // The next round takes the rest.
+                }
+            }
+            while (!tryPrint(cause)) {
+                leak = (Object[]) leak[0];
+            }
+            throw cause;
+        }
+
+        private static boolean tryPrint(Throwable cause) {
+            try {
+                cause.printStackTrace();
+                return true;
+            } catch (OutOfMemoryError full) {
+                return false;
+            }
         }
     }
 }
