@@ -12,7 +12,7 @@ final class Backlog {
     private long toIndex;
     private long sinceTick;
 
-    private long maxWrites;
+    private long maxWrites = 1;
     private long limitEndTick;
 
     Backlog(Clock clock) {
