@@ -23,6 +23,7 @@ final class Threads {
     private static final int DATABASE_THREADS = 4;
     private static final int MIN_BLOCKING_THREADS = 4;
     private static final int MAX_BEGIN_SECONDS = 10;
+    private static final int QUIET_CLOSE_TIMEOUTS = 5;
 
     final Worker loop;
     final Worker log;
@@ -33,6 +34,8 @@ final class Threads {
     final Executor blocking;
 
     private final int process;
+    private final Settings.Log lines;
+    private final long quietNanos;
     private final ScheduledExecutorService timer;
     private final Executor database;
     private final Consumer<Throwable> failed;
@@ -48,6 +51,8 @@ final class Threads {
         settings.blocking.ifPresent(Threads::checkRunsAtOnce);
         this.failed = failed;
         process = settings.process;
+        lines = settings.log;
+        quietNanos = QUIET_CLOSE_TIMEOUTS * settings.electionTimeout.toNanos();
         own = new OwnThreads(failed);
         timer = settings.loop.orElseGet(() -> own.pool(name("kernels"), Threads::newTimer));
         blocking = settings.blocking.orElseGet(() -> own.pool(name("calls"), Executors::newCachedThreadPool));
@@ -187,7 +192,22 @@ final class Threads {
         await(running::isEmpty);
     }
 
-    private static void await(BooleanSupplier isDone) {
+    private void await(BooleanSupplier isDone) {
+        long begin = System.nanoTime();
+        parkUntil(() -> isDone.getAsBoolean() || System.nanoTime() - begin > quietNanos);
+        if (!isDone.getAsBoolean()) {
+            running.forEach(this::warnOfWait);
+            parkUntil(isDone);
+        }
+    }
+
+    private void warnOfWait(Thread thread) {
+        Throwable place = new Throwable("the call that has not returned");
+        place.setStackTrace(thread.getStackTrace());
+        lines.write(System.Logger.Level.WARNING, "the close waits for the thread '" + thread.getName() + "'", place);
+    }
+
+    private static void parkUntil(BooleanSupplier isDone) {
         while (!isDone.getAsBoolean()) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
         }
