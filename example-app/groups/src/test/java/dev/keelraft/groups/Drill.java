@@ -55,7 +55,7 @@ final class Drill {
         System.out.println("| --- | --- | --- | --- | --- | --- | --- |");
         for (String part : PARTS) {
             if (parts.contains(part)) {
-                Path directory = Files.createTempDirectory(Path.of(args[0]), "drill");
+                Path directory = Files.createTempDirectory(Files.createDirectories(Path.of(args[0])), "drill");
                 List<String> program = List.of(
                         "-XX:+UseParallelGC", "-XX:TieredStopAtLevel=1", "-Dpart=" + part, Member.class.getName());
                 try (Processes processes = new Processes(directory, 4, program)) {
