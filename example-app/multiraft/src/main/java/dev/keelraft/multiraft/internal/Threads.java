@@ -196,7 +196,11 @@ final class Threads {
         long begin = System.nanoTime();
         parkUntil(() -> isDone.getAsBoolean() || System.nanoTime() - begin > quietNanos);
         if (!isDone.getAsBoolean()) {
-            running.forEach(this::warnOfWait);
+            try {
+                running.forEach(this::warnOfWait);
+            } catch (RuntimeException | OutOfMemoryError unreported) {
+                // The files must close even if the user's logger throws, or the heap is full.
+            }
             parkUntil(isDone);
         }
     }
