@@ -19,8 +19,8 @@ public final class Exit {
     public static void onUncaught() {
         RESERVE[0] = new byte
                 [(int) Math.min(32 << 20, (1 << 20) + Runtime.getRuntime().maxMemory() / 1024)];
-        // These three calls only initialize the classes that print and halt. If that meets a full heap, they never
-        // work.
+        // These three calls only initialize the classes that print and halt.
+        // A class whose initializer fails on a full heap stays unusable.
         new Throwable().printStackTrace(new PrintStream(OutputStream.nullOutputStream()));
         System.err.write(FAILED, 0, 0);
         Runtime.getRuntime().removeShutdownHook(Thread.currentThread());

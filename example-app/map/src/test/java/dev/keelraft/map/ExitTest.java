@@ -47,7 +47,7 @@ class ExitTest {
                         "-XX:MarkSweepDeadRatio=0",
                         "-XX:-UseTLAB",
                         PrintsWithoutHeap.class.getName()),
-                "after a failure: java.lang.",
+                "after a failure: java.lang.IllegalStateException: planned failure",
                 directory);
     }
 
@@ -106,22 +106,19 @@ class ExitTest {
 
     /** Tries to print with ever more heap, so that each allocation fails once. */
     static final class PrintsWithoutHeap {
-        private static Object[] leak = {};
-
         public static void main(String[] args) {
             Exit.onUncaught();
             RuntimeException cause = new IllegalStateException("planned failure");
+            Failing.leak = new Object[0]; // links the field while there is heap
             for (int round = 0; round < 8; round++) { // A failed allocation frees what is only weakly held.
                 try {
-                    while (true) {
-                        leak = new Object[] {leak};
-                    }
+                    Failing.fillHeap();
                 } catch (OutOfMemoryError expected) {
                     // The next round takes the rest.
                 }
             }
             while (!tryPrint(cause)) {
-                leak = (Object[]) leak[0];
+                Failing.leak = (Object[]) Failing.leak[0];
             }
             throw cause;
         }
