@@ -38,7 +38,7 @@ final class RandomMoves {
         clients = new RandomClients(cluster, truth);
         faults = new RandomFaults(cluster, truth);
         operators = new RandomOperators(cluster, truth, faults);
-        programs = new RandomPrograms(cluster, truth);
+        programs = new RandomPrograms(cluster, truth, operators);
     }
 
     void run() {
@@ -65,6 +65,7 @@ final class RandomMoves {
                 case 0 ->
                     faults.cutAllLinksButOne(cluster.any().id, cluster.any().id); // No client wakes the groups now.
                 case 1 -> operators.loseTargetAndDisk();
+                case 2 -> faults.crashAheadOfLog(dice.nextInt(GROUPS), clients::writeAtLeaders);
                 default -> {}
             }
             cluster.pass(6 * TIMEOUT);
@@ -81,6 +82,11 @@ final class RandomMoves {
                 }
                 case 3 -> operators.repairAfterRestart();
                 case 4 -> faults.restartAll();
+                case 5 -> {
+                    faults.end();
+                    programs.removeFurtherGroups();
+                    operators.replaceBesideBadState();
+                }
                 default -> {}
             }
         }

@@ -30,6 +30,7 @@ final class RandomPrograms {
 
     private final VirtualCluster cluster;
     private final Truth truth;
+    private final RandomOperators operators;
     private final Dice dice;
     private final Queue<Runnable> reactions = new ArrayDeque<>();
 
@@ -42,9 +43,10 @@ final class RandomPrograms {
     private final Set<Long> removed = new HashSet<>();
     private long firstFurther = RandomMoves.GROUPS;
 
-    RandomPrograms(VirtualCluster cluster, Truth truth) {
+    RandomPrograms(VirtualCluster cluster, Truth truth, RandomOperators operators) {
         this.cluster = cluster;
         this.truth = truth;
+        this.operators = operators;
         dice = cluster.dice;
         truth.onMembers = this::checkMembers;
         cluster.onStart = process -> process.host.afterFirstContact(() -> reactions.add(() -> createAtStart(process)));
@@ -156,7 +158,9 @@ final class RandomPrograms {
     }
 
     private void move(VirtualCluster.Member leader, long group) {
-        leader.gateway().voters(group, drawProcesses(), truth.expect(leader, "voters " + group, outcome -> {}));
+        List<Long> voters = drawProcesses();
+        operators.allowRevival(voters);
+        leader.gateway().voters(group, voters, truth.expect(leader, "voters " + group, outcome -> {}));
     }
 
     private void create(VirtualCluster.Member process, long group, Consumer<Response> then) {

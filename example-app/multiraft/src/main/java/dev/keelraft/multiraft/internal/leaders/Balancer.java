@@ -37,6 +37,9 @@ public final class Balancer {
         long endTick;
     }
 
+    /** A voter has given a group to this process although that was slow, when the group had applied an index. */
+    private record Duty(long giver, long index) {}
+
     private record Attempt(Group group, long tick) {}
 
     private final Clock clock;
@@ -50,6 +53,7 @@ public final class Balancer {
     private final Set<Group> planned = new HashSet<>();
 
     private final Map<Group, Timing> timings = new HashMap<>();
+    private final Map<Group, Duty> duties = new HashMap<>();
 
     private long transfers;
 
@@ -87,6 +91,7 @@ public final class Balancer {
 
     public void remove(Group group) {
         timings.remove(group);
+        duties.remove(group);
     }
 
     public long transfers() {
@@ -97,7 +102,9 @@ public final class Balancer {
         return planned.stream().filter(Group::leads).count();
     }
 
+    /** Begins some transfers to preferred voters, while this process is healthy. */
     public void tick(Collection<Group> groups) {
+        duties.clear();
         if (preference.isTheUsers() && clock.isEvery(steadyTicks)) {
             groups.stream()
                     .filter(group -> group.leads() && !planned.contains(group))
@@ -128,10 +135,31 @@ public final class Balancer {
 
     /** A transfer would begin the copy again, and the preferred voter may be unable to give it. */
     private boolean owesCopy(Group leader) {
+        return owes(leader, leader.storage.firstIndex() - 1);
+    }
+
+    private boolean owes(Group leader, long index) {
         return Arrays.stream(leader.others.ids())
-                .anyMatch(peer -> !detector.isDown(peer)
-                        && !leader.others.isDeleted(peer)
-                        && leader.lacks(peer, leader.storage.firstIndex() - 1));
+                .anyMatch(
+                        peer -> !detector.isDown(peer) && !leader.others.isDeleted(peer) && leader.lacks(peer, index));
+    }
+
+    /** Notes that a leader transfers a group to this slow process. It does so only if it cannot serve the group itself. */
+    public void takeAsLastResort(Group group, long giver) {
+        duties.put(group, new Duty(giver, group.appliedIndex()));
+    }
+
+    /** All members get an election timeout to learn of the last change, which the next leader may be unable to tell them. */
+    private boolean isOnDuty(Group leader) {
+        Duty duty = duties.get(leader);
+        if (duty != null
+                && clock.now() - leader.changedTick() >= clock.timeout
+                && !leader.members().isMoving()
+                && !owes(leader, duty.index())
+                && !hasLaggingState(duty.giver())) {
+            duties.remove(leader);
+        }
+        return duties.containsKey(leader);
     }
 
     private void plan(Group group, long pauseTicks) {
@@ -140,7 +168,7 @@ public final class Balancer {
     }
 
     /** Gives away some of the groups that this process leads. Returns whether it leads none that another could take. */
-    public boolean handOver(Collection<Group> groups) {
+    public boolean handOver(Collection<Group> groups, boolean isStopping) {
         long limit = transfers + MAX_HANDOVERS_PER_TICK;
         if (planned.removeIf(group -> !group.leads())) {
             attempts.removeIf(
@@ -148,7 +176,10 @@ public final class Balancer {
         }
         boolean isDone = true;
         for (Group group : groups) {
-            if (transfers < limit && group.leads() && handOver(group, voter -> true)) {
+            if (transfers < limit
+                    && group.leads()
+                    && (isStopping || !isOnDuty(group))
+                    && handOver(group, this::isWilling)) {
                 isDone = false;
             } else if (group.leader() == 0 && clock.now() < timingOf(group).endTick) {
                 isDone = false; // The successor may need this vote.
@@ -157,13 +188,16 @@ public final class Balancer {
         return isDone;
     }
 
-    /** Transfers a group to the suitable and willing voter with the longest log. Returns false if there is none. */
+    /** Transfers a group to the suitable voter with the longest log; to a slow one only as a last resort. Returns false if there is none. */
     public boolean handOver(Group leader, LongPredicate isSuitable) {
         long target = leader.members().state().voters().stream()
-                .filter(voter -> voter != leader.member && isWilling(voter) && !leader.others.isHeldBack(voter))
+                .filter(voter -> voter != leader.member
+                        && (isWilling(voter) || isSlow(voter))
+                        && !leader.others.isHeldBack(voter))
                 .filter(voter -> !leader.others.isDeleted(voter) && isSuitable.test(voter))
                 .filter(voter -> detector.wouldHaveQuorum(voter, leader.members()))
-                .max(Comparator.<Long, Boolean>comparing(voter -> !hasLaggingState(voter))
+                .max(Comparator.comparing(this::isWilling)
+                        .thenComparing(voter -> !hasLaggingState(voter))
                         .thenComparingLong(leader::match)
                         .thenComparingLong(voter -> Ids.mix(leader.id + voter)))
                 .orElse(0L);
@@ -178,16 +212,16 @@ public final class Balancer {
      * returns how long a command waits at a voter, or {@link Report#UNKNOWN} if its release does not tell.
      */
     public void relieve(Group leader, long waitMicros, LongUnaryOperator waits) {
-
         long ledTicks = clock.now() - leader.changedTick();
         // Later its own limit keeps it from falling behind, and a transfer under load would only fail writes.
         boolean beginsBehind = ledTicks < clock.timeout && waitMicros >= 2 * clock.timeoutMicros();
         if (ledTicks >= REPORT_TICKS && (beginsBehind || leader.state.hangs())) {
             handOver(
                     leader,
-                    voter -> waits.applyAsLong(voter) == Report.UNKNOWN
-                            ? !hasLaggingState(voter)
-                            : 2 * waits.applyAsLong(voter) < waitMicros);
+                    voter -> (isWilling(voter) || leader.state.hangs())
+                            && (waits.applyAsLong(voter) == Report.UNKNOWN
+                                    ? !hasLaggingState(voter)
+                                    : 2 * waits.applyAsLong(voter) < waitMicros));
         }
     }
 
@@ -198,6 +232,10 @@ public final class Balancer {
 
     private boolean isWilling(long member) {
         return !detector.isDown(member) && detector.reportOf(member).stance() == Report.Stance.WILLING;
+    }
+
+    private boolean isSlow(long member) {
+        return !detector.isDown(member) && detector.reportOf(member).stance() == Report.Stance.SLOW;
     }
 
     private void transfer(Group leader, long target) {

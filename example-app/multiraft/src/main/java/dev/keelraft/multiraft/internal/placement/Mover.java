@@ -109,7 +109,7 @@ final class Mover {
         }
         long learner = members.learnerAt(seat.target());
         if (!detector.answers(seat.target())) {
-            return detector.isLongDown(seat.target()) && transfer(leader); // Only this link may be cut.
+            return detector.isLongDown(seat.target()) && transfer(leader, voter -> true); // Only this link may be cut.
         } else if (learner == 0) {
             return addLearner(leader, seat);
         } else if (detector.isReplaced(learner)) {
@@ -144,7 +144,8 @@ final class Mover {
             return false;
         }
         // A leader that removed itself could not tell its clients what has become of their writes.
-        return (seat.voter() == leader.member && transfer(leader))
+        return (seat.voter() == leader.member
+                        && transfer(leader, voter -> detector.reportOf(voter).stance() == Report.Stance.WILLING))
                 || propose(leader, leader.members().goal(), changes);
     }
 
@@ -157,13 +158,14 @@ final class Mover {
                         && !leader.lacks(member, index));
     }
 
-    /** Transfers a leadership to a voter that reaches all targets. */
-    private boolean transfer(Group leader) {
+    /** Transfers a leadership to a suitable voter that reaches all targets. */
+    private boolean transfer(Group leader, LongPredicate isSuitable) {
         return handOver.test(
                 leader,
-                voter -> targetsOf(leader)
-                        .allMatch(target -> detector.reportOf(voter).running().stream()
-                                .anyMatch(store -> Ids.process(store) == target)));
+                voter -> isSuitable.test(voter)
+                        && targetsOf(leader)
+                                .allMatch(target -> detector.reportOf(voter).running().stream()
+                                        .anyMatch(store -> Ids.process(store) == target)));
     }
 
     private static IntStream targetsOf(Group group) {

@@ -72,13 +72,15 @@ public final class CopyFailures {
         }
     }
 
-    /** Transfers a group. Each attempt begins with another voter, so that two that fail do not pass it between them. */
+    /** Transfers a group, first to the best voter. Each later attempt begins with another, so that two that fail do not pass it between them. */
     public boolean transfer(Group leader, int attempt) {
+        LongPredicate hasLog = voter -> !leader.lacks(voter, leader.storage.firstIndex() - 1);
+        if (attempt == 0) {
+            return handOver.test(leader, hasLog);
+        }
         List<Long> voters = new ArrayList<>(leader.members().state().voters());
         Collections.rotate(voters, -voters.indexOf(leader.member) - attempt);
-        return voters.stream()
-                .filter(voter -> !leader.lacks(voter, leader.storage.firstIndex() - 1))
-                .anyMatch(voter -> handOver.test(leader, each -> each == voter));
+        return voters.stream().filter(hasLog::test).anyMatch(voter -> handOver.test(leader, each -> each == voter));
     }
 
     public Optional<Exception> damageOf(Group group) {
