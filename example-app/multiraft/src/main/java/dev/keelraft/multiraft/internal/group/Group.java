@@ -337,6 +337,7 @@ public final class Group {
         if (!committed.isEmpty()) {
             apply(committed);
             node.applied(ready);
+            storage.trim(node.safeCompactIndex()); // Each cached entry makes the collector's pauses longer.
             state.resume();
         }
         if (leads() && !led) {
