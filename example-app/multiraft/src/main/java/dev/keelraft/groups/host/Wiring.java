@@ -245,6 +245,11 @@ final class Wiring
     }
 
     @Override
+    public void contradicted(Group group, long leader) {
+        duplicates.yieldTo(group, Ids.process(leader));
+    }
+
+    @Override
     public void queryFailed(Group group, Throwable cause) {
         if (clock.now() >= nextQueryWarningTick) {
             nextQueryWarningTick = clock.now() + 10L * clock.timeout;

@@ -2,8 +2,10 @@ package dev.keelraft.multiraft.internal.group;
 
 import dev.keelraft.Applied;
 import dev.keelraft.ConfChangeResult;
+import dev.keelraft.FailureCause;
 import dev.keelraft.ProposalResult;
 import dev.keelraft.RaftConfig;
+import dev.keelraft.RaftFailedException;
 import dev.keelraft.RawNode;
 import dev.keelraft.Ready;
 import dev.keelraft.groups.host.Events;
@@ -61,13 +63,21 @@ public final class Group {
 
         /** Commands wait for the state, or queries for a call that hangs. This is repeated at each tick. */
         void lagged(Group group, State.Backlog backlog);
+
+        /** The leader of another group with this id has ended the node, which had no command. The member must end at once. */
+        void contradicted(Group group, long leader);
     }
 
     /** What all groups of a process share. */
     public record Shared(Wal wal, LogWriter log, Clock clock, Delay commands, Events events, Listener listener) {}
 
     /** A leader's snapshot whose file is durable. {@code done} runs when the log has the file, or does not need it. */
-    public record Received(PreparedSnapshot file, StateMachine.Staged state, Runnable done) {}
+    public record Received(PreparedSnapshot file, StateMachine.Staged state, Runnable done) {
+        private void discard() {
+            state.discard();
+            done.run();
+        }
+    }
 
     public final long id;
     public final long member;
@@ -259,7 +269,7 @@ public final class Group {
         long next = isReady ? known : 0;
         boolean isNews = next != namedLeader || (next != 0 && node.term() != namedTerm);
         namedLeader = next;
-        namedTerm = node.term();
+        namedTerm = hasEnded ? namedTerm : node.term();
         if (isNews) {
             shared.events()
                     .leaderChanged(
@@ -304,14 +314,33 @@ public final class Group {
                         : "the member of group " + id + " has stopped: " + failure);
     }
 
+    /** Passes a message to the node. Returns false if the member has ended by that. */
+    boolean step(Message message) {
+        try {
+            node.step(message);
+            return true;
+        } catch (RaftFailedException e) {
+            // Two groups with one id can have one lineage. A log with more than a bootstrap and an election shows
+            // damage.
+            if (e.failure() != FailureCause.LOG_CONFLICT
+                    || storage.lastIndex() > knownMembers().voters().size() + 1) {
+                throw e;
+            }
+            shared.listener().contradicted(this, message.from());
+            return false;
+        }
+    }
+
     /** Steps a snapshot. Takes the Ready at once, so that its snapshot belongs to this file. */
     public void install(Message message, Received received) {
-        node.step(message);
+        if (!step(message)) {
+            received.discard();
+            return;
+        }
         Ready ready = node.ready();
         if (ready.snapshot().isNone()) {
             handle(ready, null);
-            received.state().discard();
-            received.done().run();
+            received.discard();
         } else {
             tail.noteReceived(ready.snapshot().index());
             handle(ready, received);

@@ -357,7 +357,9 @@ public final class Quiescence {
             alert(group);
         }
         group.others.noteSign(message.from());
-        group.node.step(message);
+        if (!group.step(message)) {
+            return;
+        }
         if ((type == MessageType.APPEND || type == MessageType.HEARTBEAT) && group.node.leader() == message.from()) {
             heardLeader(group);
         } else if (type == MessageType.TRANSFER_LEADER) {

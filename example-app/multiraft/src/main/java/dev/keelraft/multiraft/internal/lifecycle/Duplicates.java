@@ -82,9 +82,14 @@ public final class Duplicates {
                 rivals.remove(own);
             }
         } else if (theirs.hasHadLeader() && !own.hasHadLeader()) {
-            events.warn("the member of group " + own.id + " has never had a leader, and yields to the group of process "
-                    + process);
-            groups.delete(own);
+            yieldTo(own, process);
         }
+    }
+
+    /** Deletes a member that has no data. */
+    public void yieldTo(Group own, int process) {
+        events.warn("the member of group " + own.id
+                + " has no data, and yields to another group with this id, on process " + process);
+        groups.delete(own);
     }
 }

@@ -11,11 +11,15 @@ import static dev.keelraft.multiraft.Outcome.Kind.OK;
 import static dev.keelraft.multiraft.Outcome.Kind.UNAVAILABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.groups.host.Ids;
 import dev.keelraft.groups.host.Packet;
 import dev.keelraft.groups.host.VirtualCluster;
 import dev.keelraft.multiraft.Outcome;
 import dev.keelraft.multiraft.Status;
 import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -176,6 +180,55 @@ class CreationsTest {
         assertThat(cluster.running())
                 .allMatch(each -> each.host.describe().faults().isEmpty());
         assertThat(cluster.move(0, 3, 4)).is(ok());
+    }
+
+    /** Returns two lists of processes whose stores have one lineage. They begin with the only process that they share. */
+    private List<List<Integer>> twoWithOneLineage() {
+        Map<Long, List<List<Integer>>> byLineage = new HashMap<>();
+        for (int bits = 1; ; bits++) {
+            List<Integer> processes = Stream.concat(
+                            Stream.of(1),
+                            BitSet.valueOf(new long[] {bits}).stream().mapToObj(bit -> bit + 2))
+                    .toList();
+            while (cluster.members.size() < Collections.max(processes)) {
+                cluster.add();
+            }
+            List<List<Integer>> earlier = byLineage.computeIfAbsent(
+                    Ids.lineageOf(processes.stream()
+                            .map(each -> cluster.member(each).store)
+                            .sorted()
+                            .toList()),
+                    lineage -> new ArrayList<>());
+            for (List<Integer> other : earlier) {
+                if (processes.size() > other.size()
+                        && other.stream().filter(processes::contains).count() == 1) {
+                    return List.of(other, processes);
+                }
+            }
+            earlier.add(processes);
+        }
+    }
+
+    @Test
+    void a_member_without_data_also_yields_to_a_group_with_its_lineage_and_its_process_continues() {
+        List<List<Integer>> pair = twoWithOneLineage();
+        cluster.pass(2 * TIMEOUT);
+        cluster.isCut = (from, to) -> from == 1 || to == 1;
+        cluster.pass(2 * TIMEOUT);
+        assertThat(create(1, 7, pair.get(0).toArray(Integer[]::new))).is(ok());
+        Integer[] others = pair.get(1).toArray(Integer[]::new);
+        Stream.of(others)
+                .skip(1)
+                .forEach(process -> assertThat(create(process, 7, others)).is(ok()));
+        assertThat(cluster.write(7)).is(ok());
+
+        cluster.isCut = (from, to) -> false;
+        cluster.pass(5 * TIMEOUT);
+
+        assertThat(cluster.member(1).warnings).anyMatch(warning -> warning.contains("yields to another group"));
+        assertThat(cluster.read(1, 0)).is(ok());
+        assertThat(cluster.insist(reply -> cluster.gateway(2).repair(1, reply))).is(ok());
+        assertThat(cluster.read(1, 7)).is(ok("all below 1"));
     }
 
     @Test
