@@ -15,6 +15,10 @@ public final class Clock {
 
     private long now;
 
+    /* The real time of the last tick, and the tick until which a pause counts. */
+    private long tickedMicros;
+    private long pauseEndTick;
+
     private final LongSupplier micros;
 
     public Clock(int timeout, long tickMicros, LongSupplier micros) {
@@ -24,7 +28,23 @@ public final class Clock {
     }
 
     public void tick() {
+        if (isTickLate()) {
+            pauseEndTick = now + timeout;
+        }
         now++;
+        tickedMicros = micros();
+    }
+
+    private boolean isTickLate() {
+        return now > 0 && micros() - tickedMicros >= timeoutMicros() - pingTicks() * tickMicros;
+    }
+
+    /**
+     * Returns whether the loop has just stood still for so long that the other processes may have acted without this one.
+     * Their last reports then seem fresh, but are not.
+     */
+    public boolean hasPaused() {
+        return now < pauseEndTick || isTickLate();
     }
 
     /** Returns the ticks since the start. */
@@ -52,6 +72,10 @@ public final class Clock {
     }
 
     public boolean isTimeToPing() {
-        return isEvery(Math.max(1, timeout / 5));
+        return isEvery(pingTicks());
+    }
+
+    private int pingTicks() {
+        return Math.max(1, timeout / 5);
     }
 }

@@ -90,6 +90,7 @@ final class Census {
             return orders.refusalOfRetired(List.of(order.to()));
         }
         boolean isDone = orders.hasEmptied(from)
+                && !clock.hasPaused()
                 && order.kind() != Order.Kind.KEEP
                 && detector.reportOf(from).fewestVoters() == Report.NO_GROUP
                 && groups.stream().noneMatch(group -> involves(group, from));

@@ -120,7 +120,7 @@ public final class Redundancy {
             }
             last = kind;
         }
-        return !own.isDamaged();
+        return !own.isDamaged() && !clock.hasPaused();
     }
 
     /** Most groups are alike. Returns a hash of the stores of a group's leader and voters, or 0 if it moves. */

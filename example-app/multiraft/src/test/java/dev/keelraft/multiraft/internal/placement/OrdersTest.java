@@ -182,6 +182,19 @@ class OrdersTest {
     }
 
     @Test
+    void a_process_is_not_safe_to_stop_by_the_reports_from_before_its_pause() {
+        VirtualCluster cluster = new VirtualCluster(1);
+        VirtualCluster.Member paused = cluster.member(2);
+        paused.pausedUntil = cluster.now + 3 * TIMEOUT;
+        cluster.pass(TIMEOUT);
+        cluster.kill(3);
+
+        assertThat(cluster.until(5 * TIMEOUT, paused::isSafeToStop)).isFalse();
+        cluster.start(3);
+        assertThat(cluster.until(3 * TIMEOUT, paused::isSafeToStop)).isTrue();
+    }
+
+    @Test
     void transfers_do_not_keep_a_process_from_stopping_but_a_member_that_lags_does() {
         VirtualCluster cluster = new VirtualCluster(1);
         cluster.host(1).call(0, node -> node.transferLeadership(2));

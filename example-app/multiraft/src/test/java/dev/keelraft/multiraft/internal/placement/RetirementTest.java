@@ -177,6 +177,23 @@ class RetirementTest {
                 .is(ofKind(INCOMPLETE, "[4]"));
     }
 
+    @Test
+    void a_process_that_was_paused_during_a_revival_does_not_repeat_the_old_ok() {
+        VirtualCluster cluster = new VirtualCluster(1);
+        cluster.add();
+        assertThat(order(cluster, 2, 4, 0)).is(ok());
+        cluster.member(2).pausedUntil = cluster.now + 5 * TIMEOUT;
+        cluster.pass(2 * TIMEOUT);
+        order(cluster, 1, 4, 4);
+        assertThat(cluster.ask(reply -> cluster.gateway(1).createOn(7, List.of(4L), reply)))
+                .is(ok());
+
+        // The request is the first job after the pause.
+        assertThat(order(cluster, 2, 4, 0)).is(ok());
+
+        assertThat(cluster.voters(7)).doesNotContain(4);
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void a_process_that_has_missed_a_revival_does_not_repeat_the_old_ok(boolean staysCut) {
