@@ -41,9 +41,12 @@ final class Probe {
         return group.isMember()
                 && hasState(group)
                 && !group.requests.failsReads(group.state.index())
-                && (group.leads()
-                        ? detector.hasQuorum(group.members())
-                        : group.leader() != 0 && !detector.isDown(group.leader()));
+                && (group.leads() ? detector.hasQuorum(group.members()) : hasLeader(group));
+    }
+
+    /** A member that has missed its removal can win elections again and again, but confirms no read. */
+    private boolean hasLeader(Group follower) {
+        return follower.members().contains(follower.leader()) && !detector.isDown(follower.leader());
     }
 
     private boolean hasState(Group group) {

@@ -33,4 +33,9 @@ class PlacementPropertyTest {
     void a_removed_member_that_has_asked_a_former_leader_asks_again() {
         new RandomMoves(485).run();
     }
+
+    @Example
+    void a_process_that_follows_only_a_removed_member_has_a_problem() {
+        new RandomMoves(25920).run();
+    }
 }
