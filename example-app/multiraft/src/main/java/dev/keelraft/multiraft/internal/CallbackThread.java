@@ -8,9 +8,13 @@ final class CallbackThread {
     private static final ThreadLocal<@Nullable CallbackThread> CURRENT = new ThreadLocal<>();
 
     private final boolean isSpare;
-    private @Nullable Waiter outer;
 
-    /** The present callback, once it has submitted a request. */
+    /** Stands for each callback that nobody waits for. */
+    private final Waiter usual = new Waiter(null, 0);
+
+    private Waiter.@Nullable Wait outer;
+
+    /** The present callback, if somebody waits for it, and it has submitted a request. */
     private @Nullable Waiter callback;
 
     private CallbackThread(boolean isSpare) {
@@ -28,10 +32,11 @@ final class CallbackThread {
         }
     }
 
-    /** Runs a job that may run callbacks, for which {@code waiter} may wait. */
-    void run(Runnable job, @Nullable Waiter waiter) {
-        outer = waiter;
+    /** Runs a job that may run callbacks, for which {@code wait} may wait. */
+    void run(Runnable job, Waiter.@Nullable Wait wait) {
+        outer = wait;
         job.run();
+        usual.reuse();
         if (callback != null) {
             callback.end();
             callback = null;
@@ -41,10 +46,14 @@ final class CallbackThread {
     /** Returns the callback in which the caller is, or null. */
     static @Nullable Waiter callback() {
         CallbackThread thread = CURRENT.get();
-        if (thread != null && thread.callback == null) {
-            thread.callback = new Waiter(thread.outer);
+        if (thread == null) {
+            return null;
+        } else if (thread.outer == null) {
+            return thread.usual;
+        } else if (thread.callback == null) {
+            thread.callback = new Waiter(thread.outer, 0);
         }
-        return thread == null ? null : thread.callback;
+        return thread.callback;
     }
 
     static boolean isSpare() {

@@ -45,7 +45,7 @@ final class Completer {
                 if (i < 0) {
                     thread.run(first, null);
                 } else {
-                    thread.run(completions.get(i), completions.get(i).waiter());
+                    thread.run(completions.get(i), completions.get(i).runningWait());
                 }
             }
         }
@@ -56,7 +56,7 @@ final class Completer {
     private final Warnings warnings;
 
     /** Stands for each thread that polls a future without a callback, or waits for it with {@code allOf}. */
-    private final Waiter unknown = new Waiter(null);
+    private final Waiter.Wait unknown = new Waiter.Wait(new Waiter(null, 0), 0);
 
     /** A batch stays here until all its completions have begun, so that another thread can continue it. */
     private final Queue<Batch> waiting = new ConcurrentLinkedQueue<>();
@@ -97,10 +97,10 @@ final class Completer {
 
     private void offerToSpare(Batch batch) {
         for (Completion<?> request : batch.completions) {
-            Waiter waiter = Waiter.firstRunning(request.waiter());
-            if (!request.isDone() && (waiter != null || !request.hasCallback())) {
+            Waiter.Wait wait = request.runningWait();
+            if (!request.isDone() && (wait != null || !request.hasCallback())) {
                 spare.offer(
-                        waiter == null ? unknown : waiter,
+                        wait == null ? unknown : wait,
                         request,
                         batch.completions.size() == 1 ? batch : completing(request));
             }
@@ -108,7 +108,7 @@ final class Completer {
     }
 
     private static Consumer<CallbackThread> completing(Completion<?> request) {
-        return thread -> thread.run(request, request.waiter());
+        return thread -> thread.run(request, request.runningWait());
     }
 
     /** Notes that the caller waits for a request, and returns what ends that wait. Any thread may call this. */
@@ -121,12 +121,12 @@ final class Completer {
             warnings.warn(problem);
             throw new IllegalStateException(problem);
         }
-        Waiter waiter = request.addWaiter();
+        Waiter.Wait wait = request.addWait();
         if (isExhausted() && request.hasValue() && !request.isDone()) {
-            spare.offer(waiter, request, completing(request));
+            spare.offer(wait, request, completing(request));
         }
         return () -> {
-            waiter.end();
+            wait.waiter().end();
             if (isNested) {
                 nestedWaits.decrementAndGet();
             }

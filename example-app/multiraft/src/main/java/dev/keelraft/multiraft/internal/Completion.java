@@ -13,8 +13,10 @@ abstract class Completion<T> extends Awaitable<T> implements Runnable {
 
     private @Nullable T value;
 
-    @SuppressWarnings("UnusedVariable") // Its handle reads it.
     private @Nullable Waiter waiter = CallbackThread.callback();
+
+    /** Of each waiter that this request has had. */
+    private final int turn = waiter == null ? 0 : waiter.turn();
 
     private boolean hasCallback;
 
@@ -34,18 +36,17 @@ abstract class Completion<T> extends Awaitable<T> implements Runnable {
         return VALUE.getAcquire(this) != null;
     }
 
-    /** Returns the newest waiter, which may have ended. */
-    @Nullable
-    Waiter waiter() {
-        return (Waiter) WAITER.getAcquire(this);
+    /** Returns the newest waiter that has not ended. */
+    Waiter.@Nullable Wait runningWait() {
+        return Waiter.firstRunning((Waiter) WAITER.getAcquire(this), turn);
     }
 
-    Waiter addWaiter() {
+    Waiter.Wait addWait() {
         while (true) {
-            Waiter before = waiter();
-            Waiter added = new Waiter(before);
+            Waiter before = (Waiter) WAITER.getAcquire(this);
+            Waiter added = new Waiter(Waiter.firstRunning(before, turn), turn);
             if (WAITER.compareAndSet(this, before, added)) {
-                return added;
+                return new Waiter.Wait(added, turn);
             }
         }
     }

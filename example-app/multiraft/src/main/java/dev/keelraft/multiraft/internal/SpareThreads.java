@@ -19,14 +19,14 @@ final class SpareThreads {
     private final Executor threads;
 
     /** The waiters that have a thread, with their jobs. The lock guards this. */
-    private final Map<Waiter, Map<Completion<?>, Consumer<CallbackThread>>> served = new HashMap<>();
+    private final Map<Waiter.Wait, Map<Completion<?>, Consumer<CallbackThread>>> served = new HashMap<>();
 
     SpareThreads(Executor threads) {
         this.threads = threads;
     }
 
     /** Runs the job that completes a request, unless no thread is left. A repetition does no harm. */
-    void offer(Waiter waiter, Completion<?> request, Consumer<CallbackThread> job) {
+    void offer(Waiter.Wait waiter, Completion<?> request, Consumer<CallbackThread> job) {
         if (needsThread(waiter, request, job)) {
             try {
                 threads.execute(() -> CallbackThread.enter(true, thread -> serve(waiter, thread)));
@@ -38,7 +38,7 @@ final class SpareThreads {
         }
     }
 
-    private synchronized boolean needsThread(Waiter waiter, Completion<?> request, Consumer<CallbackThread> job) {
+    private synchronized boolean needsThread(Waiter.Wait waiter, Completion<?> request, Consumer<CallbackThread> job) {
         boolean isNew = !served.containsKey(waiter);
         if (isNew && served.size() == MAX_THREADS) {
             return false;
@@ -47,13 +47,13 @@ final class SpareThreads {
         return isNew;
     }
 
-    private void serve(Waiter waiter, CallbackThread thread) {
+    private void serve(Waiter.Wait waiter, CallbackThread thread) {
         for (Consumer<CallbackThread> job = next(waiter); job != null; job = next(waiter)) {
             job.accept(thread);
         }
     }
 
-    private synchronized @Nullable Consumer<CallbackThread> next(Waiter waiter) {
+    private synchronized @Nullable Consumer<CallbackThread> next(Waiter.Wait waiter) {
         Map<Completion<?>, Consumer<CallbackThread>> jobs = Objects.requireNonNull(served.get(waiter));
         if (jobs.isEmpty()) {
             served.remove(waiter);

@@ -6,27 +6,51 @@ import org.jspecify.annotations.Nullable;
  * Code that may wait for a request: the callback that has submitted it, or a call of {@code join} or {@code get}. It may
  * also wait for the requests that the callbacks of that request submit.
  *
+ * <p>An object for each callback would slow reads down. So one object stands for one callback after the other, and a
+ * reference to it counts only together with its <i>turn</i>.
+ *
  * <p>Other threads read the fields without a lock. A stale value only lets a spare thread do the work of another thread.
  */
 final class Waiter {
-    private @Nullable Waiter outer;
+    /** One callback or call. */
+    record Wait(Waiter waiter, int turn) {}
+
+    private @Nullable Wait outer;
+    private int turn;
     private boolean hasEnded;
 
     /** Creates a waiter that passes its requests to another one when it ends. */
-    Waiter(@Nullable Waiter outer) {
+    Waiter(@Nullable Wait outer, int turn) {
         this.outer = outer;
+        this.turn = turn;
+    }
+
+    int turn() {
+        return turn;
+    }
+
+    /** Stands for the next callback from now on. Only a waiter without an outer one can: it passes nothing on. */
+    void reuse() {
+        turn++;
     }
 
     void end() {
-        outer = firstRunning(outer); // An endless chain of callbacks must not stay on the heap.
+        // An endless chain of callbacks must not stay on the heap.
+        outer = outer == null ? null : firstRunning(outer.waiter(), outer.turn());
         hasEnded = true;
     }
 
-    static @Nullable Waiter firstRunning(@Nullable Waiter first) {
+    static @Nullable Wait firstRunning(@Nullable Waiter first, int firstTurn) {
         Waiter waiter = first;
-        while (waiter != null && waiter.hasEnded) {
-            waiter = waiter.outer;
+        int turn = firstTurn;
+        while (waiter != null && waiter.turn == turn) {
+            if (!waiter.hasEnded) {
+                return new Wait(waiter, turn);
+            }
+            Wait next = waiter.outer;
+            waiter = next == null ? null : next.waiter();
+            turn = next == null ? 0 : next.turn();
         }
-        return waiter;
+        return null;
     }
 }
