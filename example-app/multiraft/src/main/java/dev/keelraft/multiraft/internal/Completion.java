@@ -15,7 +15,7 @@ abstract class Completion<T> extends Awaitable<T> implements Runnable {
 
     private @Nullable Waiter waiter = CallbackThread.callback();
 
-    /** Of each waiter that this request has had. */
+    /** The turn in which the request was submitted. A waiter that is added later gets the same turn. */
     private final int turn = waiter == null ? 0 : waiter.turn();
 
     private boolean hasCallback;

@@ -29,7 +29,7 @@ final class Waiter {
         return turn;
     }
 
-    /** Stands for the next callback from now on. Only a waiter without an outer one can: it passes nothing on. */
+    /** Ends the present turn, and begins the next. The waiter must have no outer one, which would lose the requests. */
     void reuse() {
         turn++;
     }

@@ -320,8 +320,8 @@ public final class Group {
             node.step(message);
             return true;
         } catch (RaftFailedException e) {
-            // Two groups with one id can have one lineage. A log with more than a bootstrap and an election shows
-            // damage.
+            // Two groups with one id can have the same lineage. If the log has only the first voters and a leader's
+            // empty entry, the member loses nothing. With a longer log, the conflict shows damage.
             if (e.failure() != FailureCause.LOG_CONFLICT
                     || storage.lastIndex() > knownMembers().voters().size() + 1) {
                 throw e;

@@ -37,7 +37,7 @@ public final class Balancer {
         long endTick;
     }
 
-    /** A voter has given a group to this process although that was slow, when the group had applied an index. */
+    /** A transfer to this process while it was slow: the former leader, and the applied index at that time. */
     private record Duty(long giver, long index) {}
 
     private record Attempt(Group group, long tick) {}
@@ -149,7 +149,10 @@ public final class Balancer {
         duties.put(group, new Duty(giver, group.appliedIndex()));
     }
 
-    /** All members get an election timeout to learn of the last change, which the next leader may be unable to tell them. */
+    /**
+     * Returns whether this slow process must keep a group. It also waits an election timeout after the last change of the
+     * members, because the next leader may not reach all of them.
+     */
     private boolean isOnDuty(Group leader) {
         Duty duty = duties.get(leader);
         if (duty != null
