@@ -53,6 +53,10 @@ public final class Compactor {
     /** The groups that have given up their kept entries since the log became full. */
     private final Set<Group> released = new HashSet<>();
 
+    /* What the present round has captured on the heap. A state counts with an estimate until its file is written. */
+    private int roundGroups;
+    private long roundBytes;
+
     /** False if no group has had work since the log was last asked for its holders. */
     private boolean hasNews;
 
@@ -106,21 +110,23 @@ public final class Compactor {
                 released.clear();
             }
         }
+        if (running.isEmpty()) {
+            roundGroups = 0;
+            roundBytes = 0;
+        }
         if (!due.isEmpty() && (due.iterator().next().isOnDisk || running.isEmpty())) {
-            beginRound();
+            fillRound();
         }
     }
 
     /** Captures a state only when its file can be written at once. A checkpoint needs no file, and waits for no other. */
-    private void beginRound() {
-        long bytes = 0;
+    private void fillRound() {
         while (!due.isEmpty()) {
             Group group = due.iterator().next();
-            if (!group.isOnDisk && (running.size() >= MAX_PER_ROUND || bytes >= MAX_ROUND_BYTES)) {
+            if (!group.isOnDisk && (roundGroups >= MAX_PER_ROUND || roundBytes >= MAX_ROUND_BYTES)) {
                 return;
             }
             due.remove(group);
-            bytes += group.tail.snapshotBytes() + group.tail.bytes();
             Runnable renewed = renewals.remove(group);
             // The reserve of a full log is for snapshots that advance.
             long minIndex = group.tail.snapshotIndex() + (renewed == null || log.isFull() ? 1 : 0);
@@ -156,6 +162,11 @@ public final class Compactor {
     private void capture(Group group, Snapshot snapshot, @Nullable Runnable renewed) {
         running.add(group);
         long tailBytes = group.tail.bytes();
+        long estimatedBytes = group.tail.snapshotBytes() + tailBytes;
+        if (!group.isOnDisk) {
+            roundGroups++;
+            roundBytes += estimatedBytes;
+        }
         group.state.save(snapshot, saved -> {
             Runnable done = () -> {
                 running.remove(group);
@@ -181,6 +192,12 @@ public final class Compactor {
                     renewed.run();
                 }
             });
+            if (!group.isOnDisk) {
+                // Most commands do not stay in a state. If the next states waited for a busy log, it would keep
+                // growing.
+                roundBytes += stateBytes - estimatedBytes;
+                fillRound();
+            }
         });
     }
 

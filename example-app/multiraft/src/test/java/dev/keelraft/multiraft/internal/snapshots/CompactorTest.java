@@ -93,6 +93,32 @@ class CompactorTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"0, 1", "4194304, 3"})
+    void a_round_is_as_large_as_its_states_and_not_as_their_commands(int stateBytes, int rounds) {
+        int groups = 9;
+        VirtualCluster cluster = new VirtualCluster(
+                0, new Limits(BUDGET, Integer.MAX_VALUE, 10), () -> new Ballast(stateBytes, new Ballast.Counts()), 1);
+        byte[] large = NumberSet.add(0, "x".repeat(Limits.MAX_COMMAND_BYTES - Long.BYTES));
+        for (long group = 0; group < groups; group++) {
+            long id = group;
+            cluster.create(id, List.of(1L));
+            cluster.pass(3 * TIMEOUT);
+            cluster.ask(reply -> cluster.gateway(1).write(id, large, reply));
+        }
+        for (int i = 0; i < 10 * groups; i++) {
+            cluster.gateway(1).write(i % groups, VirtualCluster.COMMAND, reply -> {});
+        }
+        cluster.pass(TIMEOUT);
+
+        List<Long> times = cluster.member(1).saveTimes;
+        assertThat(times).hasSize(groups);
+        assertThat(times.stream()
+                        .map(time -> (time - times.get(0) + TICK / 2) / TICK)
+                        .distinct())
+                .hasSize(rounds);
+    }
+
+    @ParameterizedTest
     @ValueSource(ints = {20_000, 200_000})
     void one_large_value_does_not_make_later_writes_count_more(int bytes) {
         VirtualCluster cluster = new VirtualCluster(1, new Limits(BUDGET, 1, Integer.MAX_VALUE));
