@@ -16,6 +16,7 @@ import dev.keelraft.multiraft.internal.group.Groups;
 import dev.keelraft.multiraft.internal.group.Inventory;
 import dev.keelraft.multiraft.internal.group.Quiescence;
 import dev.keelraft.multiraft.internal.group.State;
+import dev.keelraft.multiraft.internal.group.WriteWindow;
 import dev.keelraft.multiraft.internal.leaders.Balancer;
 import dev.keelraft.multiraft.internal.leaders.Preference;
 import dev.keelraft.multiraft.internal.leaders.Reporter;
@@ -153,7 +154,7 @@ final class Wiring
         Delay commands = new Delay();
         reporter = new Reporter(clock, detector, outbox, log.syncs, commands);
         names = new MemberFile(Founders.directoryOf(wal), environment::onDisk, loop::post, environment);
-        Group.Shared shared = new Group.Shared(wal, log, clock, commands, environment, this);
+        Group.Shared shared = new Group.Shared(wal, log, clock, new WriteWindow(), commands, environment, this);
         jobs = new StateJobs(clock, commands, environment::onDatabase, loop::post, environment);
         database = environment.database().map(users -> new SharedDatabase(users, wal, files, jobs, watchdog));
         Optional<DiskState.Shared> onDisk =

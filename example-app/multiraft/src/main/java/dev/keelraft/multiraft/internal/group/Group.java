@@ -69,7 +69,14 @@ public final class Group {
     }
 
     /** What all groups of a process share. */
-    public record Shared(Wal wal, LogWriter log, Clock clock, Delay commands, Events events, Listener listener) {}
+    public record Shared(
+            Wal wal,
+            LogWriter log,
+            Clock clock,
+            WriteWindow window,
+            Delay commands,
+            Events events,
+            Listener listener) {}
 
     /** A leader's snapshot whose file is durable. {@code done} runs when the log has the file, or does not need it. */
     public record Received(PreparedSnapshot file, StateMachine.Staged state, Runnable done) {
@@ -164,11 +171,16 @@ public final class Group {
         }
         this.firstVoters = storage.isNew() ? firstVoters : List.of();
         hasHadLeader = this.firstVoters.isEmpty() && (storage.isNew() || storage.term(storage.lastIndex()) != 1);
-        requests = new Requests(node, shared.clock());
+        requests = new Requests(node, shared.clock(), shared.window(), this::usesWindow);
         storedCommit = storage.hardState().commit();
         state = states.apply(this);
         isOnDisk = state.isOnDisk();
         answersForState = isOnDisk;
+    }
+
+    /** A follower refuses each write at once. A state on disk bounds its writes by the time that they take. */
+    private boolean usesWindow() {
+        return leads() && !isOnDisk;
     }
 
     /** Calls the node. The host handles its Readys at the end of the turn. */
@@ -231,9 +243,11 @@ public final class Group {
     }
 
     public void handleReadys() {
-        while (node.hasReady()) {
-            handle(node.ready(), null);
-        }
+        do {
+            while (node.hasReady()) {
+                handle(node.ready(), null);
+            }
+        } while (requests.proposeQueued());
         if (isOnDisk) { // Its entries may have been fetched.
             state.resume();
             sendHeld();

@@ -13,6 +13,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -58,15 +59,22 @@ public final class Requests {
         }
     }
 
-    private record Write(long term, long index, long endTick, Consumer<Response> reply) {}
+    private record Write(long term, long index, long endTick, int largeBytes, Consumer<Response> reply) {}
+
+    /** A write that waits for the window, or behind one that does. */
+    private record Queued(byte[] command, long endTick, Consumer<Response> reply) {}
 
     private record Confirmed(Read read, long index) {}
 
     private final RawNode node;
     private final Clock clock;
+    private final WriteWindow window;
+    private final BooleanSupplier usesWindow;
     private final Queue<Write> writes = new ArrayDeque<>(0);
+    private final Queue<Queued> queued = new ArrayDeque<>(0);
     private final NavigableMap<Long, Read> unconfirmed = new TreeMap<>();
     private final Queue<Confirmed> confirmed = new ArrayDeque<>(0);
+    private long largeBytes;
     private int reads;
     private long lastRead;
     private long ticks;
@@ -77,23 +85,63 @@ public final class Requests {
     private long failedIndex;
     private long failureEndTick;
 
-    Requests(RawNode node, Clock clock) {
+    Requests(RawNode node, Clock clock, WriteWindow window, BooleanSupplier usesWindow) {
         this.clock = clock;
         this.node = node;
+        this.window = window;
+        this.usesWindow = usesWindow;
     }
 
     public void write(byte[] command, Consumer<Response> reply) {
+        if (queued.isEmpty() && fits(command)) {
+            propose(command, clock.deadline(), reply);
+        } else {
+            queued.add(new Queued(command, clock.deadline(), reply));
+        }
+    }
+
+    /** Proposes the writes that fit now. Returns whether there were any. */
+    boolean proposeQueued() {
+        boolean hasProposed = false;
+        while (!queued.isEmpty() && fits(queued.element().command())) {
+            Queued next = queued.remove();
+            propose(next.command(), next.endTick(), next.reply());
+            hasProposed = true;
+        }
+        return hasProposed;
+    }
+
+    private boolean fits(byte[] command) {
+        return command.length < WriteWindow.LARGE_BYTES || window.admits(largeBytes) || !usesWindow.getAsBoolean();
+    }
+
+    private void propose(byte[] command, long endTick, Consumer<Response> reply) {
         ProposalResult result = node.propose(command);
         if (result.isAccepted()) {
             if (!writes.isEmpty() && writes.element().term() != result.term()) {
                 abandonWrites(); // Their indexes may be used again.
             }
             ledTick = ticks;
-            writes.add(new Write(result.term(), result.index(), clock.deadline(), reply));
+            int counted = command.length < WriteWindow.LARGE_BYTES ? 0 : command.length;
+            writes.add(new Write(result.term(), result.index(), endTick, counted, reply));
+            count(counted);
         } else if (result.outcome() == ProposalResult.Outcome.NOT_LEADER) {
             reply.accept(Response.redirect(result.leader()));
         } else {
             reply.accept(Response.unavailable("cannot write now: " + result.outcome()));
+        }
+    }
+
+    private Write removeWrite() {
+        Write write = writes.remove();
+        count(-write.largeBytes());
+        return write;
+    }
+
+    private void count(int bytes) {
+        if (bytes != 0) {
+            window.change(largeBytes, largeBytes + bytes);
+            largeBytes += bytes;
         }
     }
 
@@ -121,7 +169,7 @@ public final class Requests {
 
     public void applied(Entry entry, byte @Nullable [] result) {
         while (!writes.isEmpty() && writes.element().index() <= entry.index()) {
-            Write write = writes.remove();
+            Write write = removeWrite();
             boolean isOwn = write.index() == entry.index() && write.term() == entry.term();
             write.reply().accept(isOwn ? Response.ok(result == null ? NO_RESULT : result) : noLongerLeads());
         }
@@ -156,7 +204,10 @@ public final class Requests {
     /** Ends the requests whose deadline has passed. A leader may keep leading although it cannot commit. */
     void expire() {
         while (!writes.isEmpty() && writes.element().endTick() <= clock.now()) {
-            writes.remove().reply().accept(Response.unknown("the write has timed out"));
+            removeWrite().reply().accept(Response.unknown("the write has timed out"));
+        }
+        while (!queued.isEmpty() && queued.element().endTick() <= clock.now()) {
+            queued.remove().reply().accept(Response.unavailable("cannot write now: earlier writes have timed out"));
         }
         while (!unconfirmed.isEmpty() && unconfirmed.firstEntry().getValue().endTick <= clock.now()) {
             reads--;
@@ -181,7 +232,7 @@ public final class Requests {
     }
 
     public int openWrites() {
-        return writes.size();
+        return writes.size() + queued.size();
     }
 
     /** Returns for how long the oldest open write has waited. */
@@ -190,13 +241,15 @@ public final class Requests {
     }
 
     boolean isWaiting() {
-        return reads > 0 || !writes.isEmpty();
+        return reads > 0 || openWrites() > 0;
     }
 
     void end(Response refusal) {
         while (!writes.isEmpty()) {
-            writes.remove().reply().accept(Response.unknown(refusal.text()));
+            removeWrite().reply().accept(Response.unknown(refusal.text()));
         }
+        queued.forEach(write -> write.reply().accept(refusal));
+        queued.clear();
         unconfirmed.values().forEach(read -> read.accept(refusal));
         confirmed.forEach(each -> each.read().accept(refusal));
         unconfirmed.clear();
@@ -206,7 +259,7 @@ public final class Requests {
 
     private void abandonWrites() {
         while (!writes.isEmpty()) {
-            writes.remove().reply().accept(noLongerLeads());
+            removeWrite().reply().accept(noLongerLeads());
         }
     }
 
