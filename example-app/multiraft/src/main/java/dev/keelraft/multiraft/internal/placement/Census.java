@@ -34,8 +34,13 @@ final class Census {
 
     private record Answer(Request request, Response response) {}
 
-    /** An order is counted while it is open, and until this tick: so long a request may wait for the count. */
-    private record Own(Count count, long endTick) {}
+    /**
+     * The last count of an order.
+     *
+     * @param store the store that has answered for the order's process then, or 0. The count holds for no other
+     * @param endTick an order is counted while it is open, and until this tick: so long a request may wait for the count
+     */
+    private record Own(Count count, long store, long endTick) {}
 
     private final int self;
     private final Clock clock;
@@ -131,11 +136,15 @@ final class Census {
 
     private Count ownCount(Order order) {
         Own last = own.get(order.from());
-        if (last == null || !last.count().order().repeats(order)) {
+        if (last == null || !last.count().order().repeats(order) || last.store() != answeringStore(order.from())) {
             return Count.unknown(order);
         }
         Count count = last.count();
         return new Count(order, count.unwritten(), count.left(), count.example(), count.fewestVoters());
+    }
+
+    private long answeringStore(int process) {
+        return detector.answers(process) ? detector.storeOf(process) : 0;
     }
 
     /** Counts, and answers. Returns whether an operator may wait for a member here. */
@@ -149,7 +158,7 @@ final class Census {
             boolean isOpen = order.stage() == Order.Stage.OPEN;
             Count count =
                     (isOpen || clock.now() < endTick) && isStored(order) ? count(order, groups) : Count.unknown(order);
-            own.put(order.from(), new Own(count, endTick));
+            own.put(order.from(), new Own(count, answeringStore(order.from()), endTick));
             isAwaited |= count.left() > 0 && clock.now() < endTick;
             if (isOpen && isZero(order, Count::unwritten) && unheard(order).isEmpty()) {
                 orders.learn(order.at(Order.Stage.WRITTEN));
@@ -292,9 +301,8 @@ final class Census {
     /** Returns whether all processes have had the time to notice which store a process has, if it answers. */
     private boolean isNoticed(int process) {
         long store = detector.storeOf(process);
-        return process == self
-                || !detector.answers(process)
-                || detector.upTicks(store) >= clock.timeout
+        return !detector.answers(process)
+                || (process == self ? clock.now() >= detector.contactTicks() : detector.upTicks(store) >= clock.timeout)
                 || detector.running().stream().allMatch(peer -> peer == store || detector.reaches(peer, store));
     }
 
