@@ -57,8 +57,13 @@ class ReadmeChartTest {
     private static String draw() throws IOException {
         Chart chart = new Chart();
         chart.add(
+                "keel-multiraft and SOFAJRaft.",
+                "Up to three groups in three processes, with sockets and syncs.",
+                typicalAndWorst(javaLibrary(5), List.of()));
+        chart.add("keel-multiraft and Ratis.", "The same loads.", typicalAndWorst(javaLibrary(6), List.of()));
+        chart.add(
                 "keel-multiraft and dragonboat.",
-                "Requests a second: three processes, with sockets and syncs.",
+                "The same method, with up to 1,000 groups.",
                 typicalAndWorst(dragonboat(), List.of()));
         chart.add(
                 "Kernel with codec, and etcd's library 3.6.",
@@ -98,6 +103,15 @@ class ReadmeChartTest {
         return table(GROUPS, "| keel / dragonboat |").stream()
                 .filter(row -> !row.get(0).equals("10,000"))
                 .map(row -> Bar.of(row.get(0) + " groups, " + row.get(1), row.get(4)))
+                .toList();
+    }
+
+    /* With 100 groups, these libraries run hundreds of threads on this small machine. */
+    private static List<Bar> javaLibrary(int column) throws IOException {
+        return table(GROUPS, "| keel / SOFAJRaft | keel / Ratis |").stream()
+                .filter(row -> !row.get(0).equals("100"))
+                .map(row -> Bar.of(
+                        row.get(0) + (row.get(0).equals("1") ? " group, " : " groups, ") + row.get(1), row.get(column)))
                 .toList();
     }
 
