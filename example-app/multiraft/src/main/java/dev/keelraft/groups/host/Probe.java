@@ -41,7 +41,12 @@ final class Probe {
         return group.isMember()
                 && hasState(group)
                 && !group.requests.failsReads(group.state.index())
-                && (group.leads() ? detector.hasQuorum(group.members()) : hasLeader(group));
+                && (group.leads() ? leadsMajority(group) : hasLeader(group));
+    }
+
+    /** A leader that waits to apply its own removal can win elections again and again, but applies nothing. */
+    private boolean leadsMajority(Group leader) {
+        return leader.hasAppliedItsTerm() && detector.hasQuorum(leader.members());
     }
 
     /** A member that has missed its removal can win elections again and again, but confirms no read. */

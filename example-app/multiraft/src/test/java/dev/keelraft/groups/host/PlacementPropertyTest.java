@@ -38,4 +38,9 @@ class PlacementPropertyTest {
     void a_process_that_follows_only_a_removed_member_has_a_problem() {
         new RandomMoves(25920).run();
     }
+
+    @Example
+    void so_has_one_whose_only_leader_cannot_apply_its_own_removal() {
+        new RandomMoves(29283).run();
+    }
 }

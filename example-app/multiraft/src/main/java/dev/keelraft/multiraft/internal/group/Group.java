@@ -278,7 +278,7 @@ public final class Group {
     public boolean nameLeader(LongPredicate isDown) {
         long known = hasEnded ? 0 : node.leader();
         boolean isReady = known == member
-                ? appliedTerm == node.term() && state.index() >= termIndex && failure == null
+                ? hasAppliedItsTerm() && state.index() >= termIndex && failure == null
                 : !isDown.test(known);
         long next = isReady ? known : 0;
         boolean isNews = next != namedLeader || (next != 0 && node.term() != namedTerm);
@@ -629,9 +629,13 @@ public final class Group {
     /** Returns whether this member leads, and knows that no change of the members is under way. */
     public boolean leadsSettled() {
         return leads()
-                && appliedTerm == node.term()
+                && hasAppliedItsTerm()
                 && appliedIndex >= changeIndex
                 && !members.state().isJoint();
+    }
+
+    public boolean hasAppliedItsTerm() {
+        return appliedTerm == node.term();
     }
 
     /** Returns the last index that a peer has acknowledged, or the highest number if this node does not lead it. */
