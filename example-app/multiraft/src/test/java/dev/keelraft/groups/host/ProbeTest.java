@@ -66,6 +66,24 @@ class ProbeTest {
     }
 
     @Test
+    void elections_of_a_leader_that_cannot_apply_its_removal_hide_no_problem() {
+        VirtualCluster moving = new VirtualCluster(1);
+        moving.gateway(1).voters(0, List.of(3L), outcome -> {});
+        moving.pass(10);
+        moving.losePower(3);
+        moving.pass(15 * TIMEOUT); // The idle member first has to notice that its leader is gone.
+        long terms = moving.member(2).sumOfTerms();
+
+        assertThat(moving.until(
+                        5 * TIMEOUT,
+                        () -> moving.running()
+                                .anyMatch(each -> each.host.problem().isEmpty())))
+                .isFalse();
+        assertThat(moving.member(2).sumOfTerms()).isGreaterThan(terms);
+        assertThat(List.of(moving.read(1, 0), moving.read(2, 0))).areNot(ok());
+    }
+
+    @Test
     void it_is_a_problem_when_the_last_member_has_stopped() {
         fails = true;
         cluster.write(0);

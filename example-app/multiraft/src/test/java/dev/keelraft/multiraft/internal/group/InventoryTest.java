@@ -45,6 +45,17 @@ class InventoryTest {
     }
 
     @Test
+    void a_member_asks_again_soon_if_its_leader_could_not_tell() {
+        VirtualCluster cluster = new VirtualCluster(1);
+        cluster.takeItems();
+
+        cluster.member(1).outbox.add(3, new Packet.Wake(0));
+        cluster.pass(4 * TIMEOUT);
+
+        assertThat(cluster.takeItems()).contains(new Packet.Doubt(0, cluster.group(3, 0).member, true));
+    }
+
+    @Test
     void an_inventory_wakes_no_group_and_deletes_no_member() {
         VirtualCluster cluster = new VirtualCluster(10);
         cluster.takeItems();

@@ -155,6 +155,22 @@ class MoverTest {
     }
 
     @Test
+    void a_learner_starts_although_its_disk_was_full_when_the_leader_changed() {
+        VirtualCluster cluster = new VirtualCluster(1);
+        cluster.add().fill(true);
+        cluster.gateway(1).voters(0, List.of(1L, 2L, 4L), outcome -> {});
+        cluster.pass(2 * TIMEOUT);
+        cluster.kill(1);
+        cluster.start(1);
+        cluster.pass(10 * TIMEOUT);
+
+        cluster.member(4).fill(false);
+        cluster.pass(5 * TIMEOUT);
+
+        assertThat(voters(cluster)).containsExactly(1, 2, 4);
+    }
+
+    @Test
     void a_learner_that_lags_gets_no_vote() {
         VirtualCluster cluster = beginMove();
         cluster.member(4).loses = packet -> packet.items().stream()

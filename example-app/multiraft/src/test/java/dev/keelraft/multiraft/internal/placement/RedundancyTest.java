@@ -9,9 +9,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.groups.host.BitRot;
 import dev.keelraft.groups.host.Limits;
+import dev.keelraft.groups.host.Packet;
+import dev.keelraft.groups.host.Report;
 import dev.keelraft.groups.host.VirtualCluster;
 import dev.keelraft.multiraft.internal.group.Group;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -35,6 +38,23 @@ class RedundancyTest {
         cluster.pass(2);
 
         assertThat(cluster.until(5 * TIMEOUT, cluster.member(2)::isSafeToStop)).isFalse();
+    }
+
+    @Test
+    void the_report_of_a_stop_counts_although_a_packet_has_overtaken_it() {
+        VirtualCluster cluster = new VirtualCluster(1);
+        List<Packet> late = new ArrayList<>();
+        cluster.member(3).loses =
+                packet -> packet.to() == 1 && packet.report().stance() == Report.Stance.STOPPING && late.add(packet);
+        cluster.host(3).handOver(() -> {});
+        cluster.pass(2);
+        cluster.write(0);
+        cluster.pass(10);
+        assertThat(cluster.member(1).isSafeToStop()).isTrue();
+
+        cluster.host(1).receive(late.get(0));
+
+        assertThat(cluster.member(1).isSafeToStop()).isFalse();
     }
 
     @ParameterizedTest
