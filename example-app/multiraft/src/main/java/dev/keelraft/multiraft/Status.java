@@ -56,7 +56,10 @@ public interface Status {
     /** Returns whether this process gives up its leaderships, because it is much slower than the others. */
     boolean isSlow();
 
-    /** Returns whether each of its groups has a majority without this process, which runs and has caught up. */
+    /**
+     * Returns whether each of its groups has a majority without this process, which runs and has caught up. A process
+     * that has lost its power or filled its disk can still count for one election timeout.
+     */
     boolean isSafeToStop();
 
     /**
