@@ -29,10 +29,10 @@ final class Damage {
                         .map(cause -> "its state cannot be copied: " + cause + ". Repair this process, or empty it");
     }
 
-    /** Stops each damaged member that its group can spare, so that its leader replaces it. */
-    void stop(Predicate<Group> isSpare) {
+    /** Stops each damaged member that a repair will replace, if its group can spare it. */
+    void stop(Predicate<Group> isRepaired, Predicate<Group> isSpare) {
         for (Group group : groups.all()) {
-            if (group.hasEnded() || of(group).isEmpty()) {
+            if (group.hasEnded() || of(group).isEmpty() || !isRepaired.test(group)) {
                 continue;
             }
             if (group.leads()) {

@@ -93,6 +93,13 @@ public final class Orders {
                 .isPresent();
     }
 
+    /** Returns whether the order of a process may still change its seat: no later request has done so. */
+    public boolean appliesTo(int process, Goal goal) {
+        return of(process)
+                .flatMap(order -> goal.seatAt(process).filter(seat -> seat.stamp() < order.stamp()))
+                .isPresent();
+    }
+
     public List<Integer> retired() {
         return sorted.stream().map(Order::from).filter(this::retires).sorted().toList();
     }

@@ -170,6 +170,39 @@ class BadStatesTest {
         assertThat(cluster.status(1).faults()).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void an_open_repair_stops_only_a_member_that_it_replaces(boolean hasJoinedLater) {
+        VirtualCluster cluster = cluster(1);
+        cluster.add();
+        cluster.add();
+        cluster.pass(3 * TIMEOUT);
+        cluster.gateway(5).repair(1, outcome -> {});
+        cluster.member(5).sent.clear();
+        cluster.until(
+                TIMEOUT,
+                () -> cluster.member(5).sent.stream()
+                        .anyMatch(packet -> !packet.report().counts().isEmpty()));
+        cluster.kill(5); // The repair stays open for the groups that only this process may have.
+        if (hasJoinedLater) {
+            assertThat(cluster.move(0, 1, 4)).is(ok());
+            assertThat(cluster.move(0, 4, 1)).is(ok());
+        }
+        cluster.pass(20 * TIMEOUT);
+        assertThat(cluster.leaderOf(0).id).isEqualTo(1);
+        database(cluster, 1).uncapturable.addAll(database(cluster, 1).namesOf(0));
+
+        assertThat(cluster.move(0, 3, 4)).is(ok());
+        cluster.pass(10 * TIMEOUT);
+
+        assertThat(cluster.status(1).groups(STOPPED)).isEmpty();
+        assertThat(cluster.status(1).faults()).hasSize(hasJoinedLater ? 1 : 0);
+        assertThat(cluster.insist(reply -> cluster.gateway(2).repair(1, reply)).kind())
+                .isEqualTo(Outcome.Kind.INCOMPLETE);
+        assertThat(cluster.status(1).faults()).isEmpty();
+        assertThat(cluster.hasAll(1)).isTrue();
+    }
+
     @Test
     void voters_that_all_cannot_copy_keep_serving_and_pass_the_group_on_ever_more_rarely() {
         VirtualCluster cluster = cluster(1);
