@@ -41,6 +41,10 @@ final class RandomPrograms {
     private final Map<Long, Map<Long, Long>> stores = new HashMap<>();
 
     private final Set<Long> removed = new HashSet<>();
+
+    /** The groups that a silent process may still have, or create. */
+    private final Set<Long> removedInPart = new HashSet<>();
+
     private long firstFurther = RandomMoves.GROUPS;
 
     RandomPrograms(VirtualCluster cluster, Truth truth, RandomOperators operators) {
@@ -201,7 +205,10 @@ final class RandomPrograms {
                 process,
                 "a repetition",
                 outcome -> truth.check(
-                        outcome.kind() != OK || refusal.toString().contains("retired") || lineagesOf(group) > 0,
+                        outcome.kind() != OK
+                                || refusal.toString().contains("retired")
+                                || lineagesOf(group) > 0
+                                || removedInPart.contains(group),
                         "the repetition of an invalid creation is OK: " + refusal)));
         if (refusal.toString().contains("no process has the store")) {
             create(process, group, outcome -> {});
@@ -216,6 +223,8 @@ final class RandomPrograms {
                     // The removal of an id that no group has had stands for its first group.
                     lineages.computeIfAbsent(group, key -> new HashSet<>(Set.of(-1L)));
                     stores.computeIfAbsent(group, key -> new HashMap<>()).putIfAbsent(process.store, cluster.now);
+                } else if (outcome.kind() == INCOMPLETE) {
+                    removedInPart.add(group);
                 }
             }));
         }
