@@ -7,8 +7,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.keelraft.testsupport.Checkout.Block;
 import java.io.File;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -147,21 +145,12 @@ public final class UserShell implements AutoCloseable {
 
     private static String withFreePorts(String commands) throws IOException {
         Map<String, String> ports = new HashMap<>();
-        List<ServerSocket> taken = new ArrayList<>();
-        try {
-            for (String port : PORT.matcher(commands)
-                    .results()
-                    .map(MatchResult::group)
-                    .distinct()
-                    .toList()) {
-                ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                taken.add(socket);
-                ports.put(port, Integer.toString(socket.getLocalPort()));
-            }
-        } finally {
-            for (ServerSocket socket : taken) {
-                socket.close();
-            }
+        for (String port : PORT.matcher(commands)
+                .results()
+                .map(MatchResult::group)
+                .distinct()
+                .toList()) {
+            ports.put(port, Integer.toString(Ports.reserve()));
         }
         return PORT.matcher(commands).replaceAll(port -> ports.getOrDefault(port.group(), ""));
     }

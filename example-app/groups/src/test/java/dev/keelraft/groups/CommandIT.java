@@ -64,7 +64,7 @@ class CommandIT {
                 run(0, "sh", "-c", "command -v bash && command -v curl || true").contains("curl"),
                 "this system has no bash or no curl");
         String commands = Files.readString(Path.of("README.md")).replaceAll("(?s).*```sh\\R(data=.*?)```.*", "$1");
-        List<String> addresses = Processes.freeAddresses(4);
+        List<String> addresses = LocalServers.reserveAddresses(4);
         commands = Pattern.compile("700([1-4])")
                 .matcher(commands)
                 .replaceAll(port ->

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.keelraft.groups.transport.Transport;
 import dev.keelraft.map.Flags;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.Ports;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -26,8 +27,16 @@ final class LocalServers implements AutoCloseable {
 
     LocalServers(Path directory, int count) throws IOException {
         this.directory = directory;
-        addresses = new ArrayList<>(Processes.freeAddresses(count));
+        addresses = reserveAddresses(count);
         founders = Client.founders(addresses);
+    }
+
+    static List<String> reserveAddresses(int count) throws IOException {
+        List<String> addresses = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            addresses.add(Ports.reserveAddress());
+        }
+        return addresses;
     }
 
     Path data(int id) {

@@ -65,7 +65,7 @@ class StartTest {
     @ValueSource(ints = {2, 3})
     void an_empty_directory_fails_its_probe_until_it_meets_a_founder(int founders) throws IOException {
         try (LocalServers servers = new LocalServers(directory, founders)) {
-            servers.addresses.addAll(0, Processes.freeAddresses(2));
+            servers.addresses.addAll(0, LocalServers.reserveAddresses(2));
             servers.start(1, 2);
             assertThat(servers.ask(1, "GET /", "")).startsWith("503 this directory is empty");
 

@@ -5,14 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.testsupport.Needs;
+import dev.keelraft.testsupport.Ports;
 import java.io.File;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -62,17 +59,10 @@ class CommandIT {
     }
 
     private static String withFreePorts(String commands) throws IOException {
-        List<ServerSocket> sockets = new ArrayList<>();
-        for (int i = 0; i < 4; i++) {
-            sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-        }
-        for (ServerSocket socket : sockets) {
-            socket.close();
-        }
+        int[] ports = {Ports.reserve(), Ports.reserve(), Ports.reserve(), Ports.reserve()};
         return Pattern.compile("700([1-4])")
                 .matcher(commands)
-                .replaceAll(port ->
-                        "" + sockets.get(Integer.parseInt(port.group(1)) - 1).getLocalPort());
+                .replaceAll(port -> "" + ports[Integer.parseInt(port.group(1)) - 1]);
     }
 
     private String run(ProcessBuilder command, int exitCode) throws IOException {

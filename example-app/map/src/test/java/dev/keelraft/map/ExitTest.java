@@ -4,9 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
+import dev.keelraft.testsupport.Ports;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,9 +30,7 @@ class ExitTest {
             String failure, String collector, String cause, @TempDir Path directory) throws IOException {
         List<String> program =
                 new ArrayList<>(List.of("-Xmx24m", "-XX:+Use" + collector + "GC", Failing.class.getName()));
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            program.addAll(List.of(failure, directory.resolve("data").toString(), "1=" + free.getLocalPort()));
-        }
+        program.addAll(List.of(failure, directory.resolve("data").toString(), "1=" + Ports.reserve()));
         assertEnds(program, cause, directory);
     }
 

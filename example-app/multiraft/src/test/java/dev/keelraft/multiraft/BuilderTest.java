@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.Ports;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -61,7 +62,7 @@ class BuilderTest {
     @Test
     void a_founder_is_reached_at_its_new_address() throws IOException {
         try (LocalCluster cluster = new LocalCluster(directory, 2, true)) {
-            String moved = cluster.freeAddress();
+            String moved = Ports.reserveAddress();
             cluster.start(1, cluster.builder(1).address(moved));
             cluster.start(2);
             cluster.create(1);
@@ -75,7 +76,7 @@ class BuilderTest {
     void a_process_binds_one_address_and_announces_another() throws IOException {
         try (LocalCluster cluster = new LocalCluster(directory, 1, true);
                 ServerSocket announced = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            String bound = cluster.freeAddress();
+            String bound = Ports.reserveAddress();
             cluster.start(1);
             cluster.start(
                     2,
@@ -92,7 +93,7 @@ class BuilderTest {
     @Test
     void a_process_serves_while_its_own_name_does_not_resolve() throws IOException {
         try (LocalCluster cluster = new LocalCluster(directory, 1, true)) {
-            String bound = cluster.freeAddress();
+            String bound = Ports.reserveAddress();
             cluster.founders.put(1, "not-yet.invalid:7001");
             cluster.start(1, cluster.builder(1).listen(bound));
             cluster.create(1);

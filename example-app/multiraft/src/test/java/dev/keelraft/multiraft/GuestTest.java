@@ -53,6 +53,7 @@ class GuestTest {
     @Test
     void a_hundred_opens_and_as_many_failed_ones_leave_no_thread_and_no_descriptor() throws IOException {
         LocalCluster cluster = new LocalCluster(directory, 2, true);
+        MultiRaft.Builder atTakenPort = cluster.builder(3).address(cluster.founders.getOrDefault(1, ""));
         Set<Thread> threads = Set.of();
         long files = 0;
         for (int round = 0; round <= 50; round++) {
@@ -62,8 +63,7 @@ class GuestTest {
             cluster.create(1);
             assertThat(cluster.increment(1)).isGreaterThan(round);
             assertThatThrownBy(() -> cluster.start(1)).isInstanceOf(IOException.class);
-            assertThatThrownBy(() -> cluster.start(3, cluster.builder(3).address(cluster.founders.getOrDefault(1, ""))))
-                    .hasMessageContaining("cannot listen");
+            assertThatThrownBy(() -> cluster.start(3, atTakenPort)).hasMessageContaining("cannot listen");
             cluster.close();
             if (round == 0) {
                 threads = Thread.getAllStackTraces().keySet();

@@ -1,12 +1,11 @@
 package dev.keelraft.multiraft;
 
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.Ports;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,14 +38,7 @@ public final class LocalCluster implements AutoCloseable {
         this.directory = directory;
         this.usesTcp = usesTcp;
         for (int id = 1; id <= founderCount; id++) {
-            founders.put(id, usesTcp ? freeAddress() : "founder");
-        }
-    }
-
-    String freeAddress() throws IOException {
-        try (ServerSocket port = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            String address = "127.0.0.1:" + port.getLocalPort();
-            return founders.containsValue(address) ? freeAddress() : address;
+            founders.put(id, usesTcp ? Ports.reserveAddress() : "founder");
         }
     }
 
@@ -54,7 +46,7 @@ public final class LocalCluster implements AutoCloseable {
         MultiRaft.Builder builder = MultiRaft.builder(id, directory.resolve("process " + id), founders)
                 .electionTimeout(Duration.ofMillis(400));
         if (usesTcp) {
-            return founders.containsKey(id) ? builder : builder.address(freeAddress());
+            return founders.containsKey(id) ? builder : builder.address(Ports.reserveAddress());
         }
         return builder.network(new Direct(id));
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.testsupport.LongRun;
+import dev.keelraft.testsupport.Ports;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -88,7 +89,7 @@ class LostProcessTest {
         Path file = directory.resolve("process 1").resolve("ADDRESSES");
         assertThatThrownBy(() -> plan(usesTls)).hasMessageContainingAll(RUNS, "2=HOST:PORT", file.toString());
 
-        Files.writeString(file, "2=" + cluster.freeAddress());
+        Files.writeString(file, "2=" + Ports.reserveAddress());
 
         assertRescues(usesTls);
     }

@@ -5,11 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.multiraft.Outcome.Kind;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.Ports;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.BindException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,10 +39,6 @@ final class MixedCluster implements AutoCloseable {
     private static final Logger LOGGER = Logger.getLogger("dev.keelraft.multiraft");
     private static final Pattern REFUSAL = Pattern.compile("refused a (packet|connection)|malformed packet|of a frame");
 
-    /** Below the ephemeral ports: an outgoing connection could take such a port while its process restarts. */
-    private static final AtomicInteger NEXT_PORT =
-            new AtomicInteger(10_000 + 50 * (int) (ProcessHandle.current().pid() % 190));
-
     /** The warnings about bytes that a process could not decode. */
     final List<String> refusals = new CopyOnWriteArrayList<>();
 
@@ -67,17 +61,9 @@ final class MixedCluster implements AutoCloseable {
         this.directory = directory;
         this.usesTcp = usesTcp;
         for (int id = 1; id <= founderCount; id++) {
-            founders.put(id, usesTcp ? freeAddress() : "founder");
+            founders.put(id, usesTcp ? Ports.reserveAddress() : "founder");
         }
         LOGGER.addHandler(listener);
-    }
-
-    private static String freeAddress() throws IOException {
-        try (ServerSocket port = new ServerSocket(NEXT_PORT.getAndIncrement(), 1, InetAddress.getLoopbackAddress())) {
-            return "127.0.0.1:" + port.getLocalPort();
-        } catch (BindException taken) {
-            return freeAddress();
-        }
     }
 
     Path directoryOf(int id) {
@@ -91,7 +77,7 @@ final class MixedCluster implements AutoCloseable {
         if (!usesTcp) {
             builder.network(networks.of(id));
         } else if (!founders.containsKey(id)) {
-            joiners.putIfAbsent(id, freeAddress());
+            joiners.putIfAbsent(id, Ports.reserveAddress());
             builder.address(joiners.get(id));
         }
         Object raft = builder.open(group -> new Numbers(id));

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
+import dev.keelraft.testsupport.Ports;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -32,7 +33,7 @@ class RecipesTest {
     @Test
     void the_first_steps_work_at_each_start() throws IOException {
         try (LocalCluster cluster = new LocalCluster(directory, 1, true)) {
-            String address = cluster.freeAddress();
+            String address = Ports.reserveAddress();
             for (long start = 1; start <= 2; start++) {
                 byte[] result = Recipes.firstSteps(
                         directory.resolve("data"), address, group -> cluster.new Counter(), INCREMENT, INCREMENT);

@@ -1,8 +1,7 @@
 package dev.keelraft.groups.compare;
 
+import dev.keelraft.testsupport.Ports;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -87,12 +86,7 @@ final class Cluster {
     }
 
     private static String freePorts() throws IOException {
-        InetAddress loopback = InetAddress.getByAddress(new byte[] {127, 0, 0, 1});
-        try (ServerSocket one = new ServerSocket(0, 1, loopback);
-                ServerSocket two = new ServerSocket(0, 1, loopback);
-                ServerSocket three = new ServerSocket(0, 1, loopback)) {
-            return " " + one.getLocalPort() + " " + two.getLocalPort() + " " + three.getLocalPort();
-        }
+        return " " + Ports.reserve() + " " + Ports.reserve() + " " + Ports.reserve();
     }
 
     /** Waits until each group has a leader, and if {@code mustBePlaced} until the library wants to move none. */

@@ -7,9 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.keelraft.map.Endpoint.Answer;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
+import dev.keelraft.testsupport.Ports;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,8 +19,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -89,16 +86,11 @@ class MemberTest {
     }
 
     private void choosePorts(int count) throws IOException {
-        List<ServerSocket> sockets = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
+        List<String> members = new ArrayList<>();
+        for (int id = 1; id <= count; id++) {
+            members.add(id + "=" + Ports.reserve());
         }
-        founders = IntStream.range(0, count)
-                .mapToObj(i -> (i + 1) + "=" + sockets.get(i).getLocalPort())
-                .collect(Collectors.joining(","));
-        for (ServerSocket socket : sockets) {
-            socket.close();
-        }
+        founders = String.join(",", members);
     }
 
     private Member start(int id, String... more) {

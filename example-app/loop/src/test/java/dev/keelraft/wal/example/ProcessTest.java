@@ -7,9 +7,8 @@ import dev.keelraft.map.Endpoint.Answer;
 import dev.keelraft.map.Exit;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
+import dev.keelraft.testsupport.Ports;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -91,11 +90,8 @@ class ProcessTest {
     }
 
     private void choosePorts(int count) throws IOException {
-        if (count > 0) {
-            try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-                ports.add(socket.getLocalPort());
-                choosePorts(count - 1);
-            }
+        for (int i = 0; i < count; i++) {
+            ports.add(Ports.reserve());
         }
     }
 

@@ -9,6 +9,7 @@ import dev.keelraft.multiraft.Network;
 import dev.keelraft.multiraft.Outcome.Kind;
 import dev.keelraft.multiraft.StateMachine;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.Ports;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -115,10 +116,7 @@ class WireBytesTest {
         InetAddress loopback = InetAddress.getLoopbackAddress();
         try (ServerSocket first = new ServerSocket(0, 50, loopback)) {
             String one = "127.0.0.1:" + first.getLocalPort();
-            String two;
-            try (ServerSocket free = new ServerSocket(0, 1, loopback)) {
-                two = "127.0.0.1:" + free.getLocalPort();
-            }
+            String two = Ports.reserveAddress();
             first.setSoTimeout((int) Await.PATIENCE.toMillis());
             MultiRaft raft = MultiRaft.builder(2, directory.resolve("2"), Map.of(1, one, 2, two))
                     .open(group -> new Text());
