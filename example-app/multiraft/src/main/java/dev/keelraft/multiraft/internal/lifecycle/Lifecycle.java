@@ -35,10 +35,23 @@ public final class Lifecycle {
     /** A creation that has lost a race, or has failed, begins again for so long. */
     private static final int RACE_TIMEOUTS = 3;
 
-    private record Creation(long id, List<Long> processes, long endTick, Consumer<Response> reply) {}
+    /** {@code mayHaveEffect} is true once a process has created its member, or has not said that it did not. */
+    private record Creation(
+            long id, List<Long> processes, long endTick, boolean mayHaveEffect, Consumer<Response> reply) {
+        Creation withEffect() {
+            return new Creation(id, processes, endTick, true, reply);
+        }
+
+        /** A refusal promises that the call has had no effect. */
+        void fail(Response cause) {
+            reply.accept(
+                    mayHaveEffect
+                            ? Response.unknown("the call may still create the group, but " + cause.text())
+                            : cause);
+        }
+    }
 
     private final Clock clock;
-
     private final Messenger messenger;
     private final Roster roster;
     private final FirstVoters firstVoters;
@@ -49,7 +62,6 @@ public final class Lifecycle {
 
     public Lifecycle(Clock clock, Messenger messenger, Roster roster, FirstVoters firstVoters) {
         this.clock = clock;
-
         this.messenger = messenger;
         this.roster = roster;
         this.firstVoters = firstVoters;
@@ -57,7 +69,7 @@ public final class Lifecycle {
 
     /** Lets each of these processes create its member, unless the group exists. */
     public void create(long id, List<Long> processes, Consumer<Response> reply) {
-        ask(new Creation(id, processes, clock.now() + (long) RACE_TIMEOUTS * clock.timeout, reply));
+        ask(new Creation(id, processes, clock.now() + (long) RACE_TIMEOUTS * clock.timeout, false, reply));
     }
 
     private void ask(Creation creation) {
@@ -68,19 +80,17 @@ public final class Lifecycle {
     }
 
     private void decide(Creation creation, Map<Integer, Holding> holdings, int asked) {
-        Consumer<Response> reply = creation.reply();
         Optional<Response> used = Creations.refusalOfUsedId(creation.id(), holdings, roster);
         List<Holding> members =
                 holdings.values().stream().filter(Holding::hasMember).toList();
-        if (used.isPresent()) {
-            reply.accept(
-                    used.get().kind() == Kind.INVALID
-                            ? used.get()
-                            : Response.unavailable(used.get().text()));
+        if (used.isPresent() && used.get().kind() == Kind.INVALID) {
+            creation.reply().accept(used.get()); // The removal ends what this call has begun.
+        } else if (used.isPresent()) {
+            creation.fail(Response.unavailable(used.get().text()));
         } else if (members.stream().anyMatch(Holding::hasHadLeader)) {
-            reply.accept(CREATED);
+            creation.reply().accept(CREATED);
         } else if (!messenger.outdated().isEmpty()) {
-            reply.accept(Messenger.needsUpgrade(messenger.outdated()));
+            creation.fail(Messenger.needsUpgrade(messenger.outdated()));
         } else if (!members.isEmpty()) { // An earlier request has not ended.
             createIn(creation, storesOf(members.get(0).members()));
         } else if (holdings.values().stream().anyMatch(each -> each.trace() == Holding.Trace.CLAIM)) {
@@ -99,7 +109,7 @@ public final class Lifecycle {
         if (clock.now() < creation.endTick()) {
             repeated.add(creation);
         } else {
-            creation.reply().accept(failure);
+            creation.fail(failure);
         }
     }
 
@@ -123,7 +133,7 @@ public final class Lifecycle {
                         .flatMap(process -> refusalOf(Ids.process(process), holdings).stream())
                         .findFirst());
         refusal.ifPresentOrElse(
-                creation.reply(),
+                creation::fail,
                 () -> createIn(
                         creation,
                         processes.stream().map(firstVoters::storeOf).sorted().toList()));
@@ -149,7 +159,7 @@ public final class Lifecycle {
         List<Integer> processes = Ids.processesOf(stores);
         List<Integer> running = processes.stream().filter(messenger::reaches).toList();
         if (2 * running.size() <= processes.size()) {
-            creation.reply().accept(Response.unavailable("no majority of the processes " + processes + " answers"));
+            creation.fail(Response.unavailable("no majority of the processes " + processes + " answers"));
             return;
         }
         messenger.askAll(
@@ -163,10 +173,12 @@ public final class Lifecycle {
                     if (2 * (running.size() - failures.size()) > processes.size()) {
                         creation.reply().accept(CREATED);
                     } else {
+                        boolean hasEffect = replies.values().stream()
+                                .anyMatch(each -> each.kind() == Kind.OK || each.kind() == Kind.UNKNOWN);
                         repeat(
-                                creation,
-                                Response.unknown("no majority has created group " + id + " yet: "
-                                        + String.join("; ", failures)));
+                                hasEffect ? creation.withEffect() : creation,
+                                Response.unavailable(
+                                        "no majority has group " + id + " yet: " + String.join("; ", failures)));
                     }
                 });
     }

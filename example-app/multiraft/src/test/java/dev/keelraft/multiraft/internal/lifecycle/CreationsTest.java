@@ -9,6 +9,7 @@ import static dev.keelraft.multiraft.Outcome.Kind.INVALID;
 import static dev.keelraft.multiraft.Outcome.Kind.NO_MEMBER;
 import static dev.keelraft.multiraft.Outcome.Kind.OK;
 import static dev.keelraft.multiraft.Outcome.Kind.UNAVAILABLE;
+import static dev.keelraft.multiraft.Outcome.Kind.UNKNOWN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.groups.host.Ids;
@@ -177,6 +178,26 @@ class CreationsTest {
 
         assertThat(cluster.holders(9)).containsExactly(2, 3, 4);
         assertThat(cluster.write(9)).is(ok());
+    }
+
+    /** A later round of the call meets a reason to refuse: the process is silent, or has been retired meanwhile. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_creation_whose_answer_is_lost_is_unknown_and_no_refusal(boolean isRetired) {
+        cluster.add();
+        cluster.isCut =
+                (from, to) -> (from == 4 || to == 4) && cluster.member(4).groups.has(9);
+        List<Outcome> outcomes = new ArrayList<>();
+
+        cluster.gateway(1).createOn(9, List.of(4L), outcomes::add);
+        cluster.pass(TICK);
+        if (isRetired) {
+            cluster.gateway(1).empty(4, outcome -> {});
+        }
+        cluster.pass(5 * TIMEOUT);
+
+        assertThat(cluster.holders(9)).containsExactly(4);
+        assertThat(outcomes).singleElement().is(ofKind(UNKNOWN, "may still create the group"));
     }
 
     @LongRun
