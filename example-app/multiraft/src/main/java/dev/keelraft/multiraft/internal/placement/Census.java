@@ -313,6 +313,7 @@ final class Census {
         if (silent.contains(from) && (mayBeMistyped || roster.canBeAllVoters(from, silent.size()))) {
             return silent;
         }
+        // No group of that process is hidden. But any other silent one has missed the order, and may give it a member.
         return silent.stream()
                 .filter(process -> process != order.from() && !orders.retiresAt(process, Order.Stage.ANSWERED_IN_PART))
                 .toList();
