@@ -44,9 +44,13 @@ final class RandomPrograms {
 
     private final FurtherGroups further;
     private final RandomFaults faults;
+    private final Refusals refusals;
 
     /** When a process that could not know of a group has last been asked to create it. */
     private final Map<Long, Long> blindCalls = new HashMap<>();
+
+    /** Id and lineage. A full disk delays the first entry of a member without limit, so it is judged when it starts. */
+    private final Set<List<Long>> foundedOnFullDisk = new HashSet<>();
 
     private final Set<Long> removed = new HashSet<>();
 
@@ -58,6 +62,7 @@ final class RandomPrograms {
     RandomPrograms(VirtualCluster cluster, Truth truth, RandomFaults faults, RandomOperators operators) {
         this.faults = faults;
         further = truth.further;
+        refusals = new Refusals(truth);
         this.cluster = cluster;
         this.truth = truth;
         this.operators = operators;
@@ -71,13 +76,8 @@ final class RandomPrograms {
         VirtualCluster.Member process = cluster.current;
         long lineage = Ids.lineage(members.voters().get(0));
         if (further.isNew(group, lineage)) {
-            // One of these has founded it, and the others may have adopted it.
-            boolean isDeaf = truth.running(group)
-                    .filter(each -> Ids.lineage(each.member) == lineage)
-                    .anyMatch(each -> !knowsOf(cluster.member(Ids.process(each.member)), further.storesOf(group)));
-            boolean isBlind = blindCalls.getOrDefault(group, -MAX_CALL) > cluster.now - MAX_CALL;
             truth.check(
-                    further.lineages(group) == 0 || UNANNOUNCED_GROUP.applies(isDeaf && isBlind),
+                    mayFound(group, lineage) || foundedOnFullDisk.contains(List.of(group, lineage)),
                     "a second group has the id " + group + ", although its founder knows of the first");
             truth.check(
                     !truth.isEmptied(process.id)
@@ -85,7 +85,30 @@ final class RandomPrograms {
                                     .noneMatch(other ->
                                             !other.equals(process) && cluster.arrivals.talk(process, other, TIMEOUT))),
                     "an emptied process founds group " + group);
+            process.groups
+                    .find(group) // After a restart, a member no longer knows the first voters before it applies them.
+                    .filter(own -> group >= RandomMoves.GROUPS
+                            && !own.knownMembers().equals(own.members().state()))
+                    .ifPresent(own -> refusals.founded(group, own.knownMembers().voters()));
         }
+    }
+
+    private boolean mayFound(long group, long lineage) {
+        // One of these has founded it, and the others may have adopted it.
+        boolean isDeaf = truth.running(group)
+                .filter(each -> Ids.lineage(each.member) == lineage)
+                .anyMatch(each -> !knowsOf(cluster.member(Ids.process(each.member)), further.storesOf(group)));
+        boolean isBlind = blindCalls.getOrDefault(group, -MAX_CALL) > cluster.now - MAX_CALL;
+        return further.lineages(group) == 0 || UNANNOUNCED_GROUP.applies(isDeaf && isBlind);
+    }
+
+    private void judgeFoundersOnFullDisks() {
+        cluster.running()
+                .filter(process -> process.isFull)
+                .flatMap(process -> process.groups.all().stream())
+                .filter(each ->
+                        further.isNew(each.id, Ids.lineage(each.member)) && mayFound(each.id, Ids.lineage(each.member)))
+                .forEach(each -> foundedOnFullDisk.add(List.of(each.id, Ids.lineage(each.member))));
     }
 
     /** Behind a cut, a store may have answered the inquiry just before it got its member. */
@@ -145,6 +168,7 @@ final class RandomPrograms {
     }
 
     void act() {
+        judgeFoundersOnFullDisks();
         for (int count = reactions.size(); count > 0; count--) {
             reactions.remove().run();
         }
@@ -234,13 +258,11 @@ final class RandomPrograms {
                     group,
                     FOUNDERS_FORM.applies(view.isEmpty() || view.equals(VirtualCluster.FOUNDERS))
                             || EARLIER_RELEASE.applies(process.isOutdated));
-            process.gateway().create(group, view, reply);
+            process.gateway()
+                    .create(group, view, refusals.call(group, view.isEmpty() ? VirtualCluster.FOUNDERS : view, reply));
         };
         submit(process, group, name, request, outcome -> {
             boolean isThere = process.groups.has(group);
-            if (outcome.kind() == Outcome.Kind.UNKNOWN && isThere && FOUNDERS_FORM.applies(view.isEmpty())) {
-                blindCalls.put(group, Long.MAX_VALUE); // Its member becomes durable when its disk has space.
-            }
             truth.check(outcome.kind() != OK || isThere, name + " is OK without a member");
             truth.check(
                     !hasMember || !isThere || outcome.kind() != INVALID,
@@ -254,7 +276,7 @@ final class RandomPrograms {
         String name = "createOn " + processes + " " + group;
         Consumer<Consumer<Response>> request = reply -> {
             noteCall(process, group, false);
-            process.gateway().createOn(group, processes, reply);
+            process.gateway().createOn(group, processes, refusals.call(group, processes, reply));
         };
         submit(process, group, name, request, outcome -> {
             truth.check(
@@ -267,7 +289,7 @@ final class RandomPrograms {
 
     private void noteCall(VirtualCluster.Member process, long group, boolean asksNoQuestion) {
         if (asksNoQuestion || !further.isAnnounced(group, process)) {
-            blindCalls.merge(group, cluster.now, Math::max);
+            blindCalls.put(group, cluster.now);
         }
     }
 
