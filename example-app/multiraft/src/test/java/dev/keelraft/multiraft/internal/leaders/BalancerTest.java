@@ -199,8 +199,11 @@ class BalancerTest {
         cluster.isCut = (from, to) -> (from == one && to == other) || (from == other && to == one && isBothWays);
         cluster.pass(2 * TIMEOUT + 5 * VirtualCluster.TICK);
         load.reset();
-        cluster.pass(20 * TIMEOUT);
+        cluster.pass(10 * TIMEOUT);
+        long terms = cluster.member(1).sumOfTerms();
+        cluster.pass(10 * TIMEOUT);
 
+        assertThat(cluster.member(1).sumOfTerms()).as("the leaders stay").isEqualTo(terms);
         assertThat(load.failures()).as("%s", load).isZero();
         assertThat(load.millis(OK, 99)).isLessThan(20);
 

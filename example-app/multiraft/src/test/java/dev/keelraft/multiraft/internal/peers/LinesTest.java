@@ -408,6 +408,27 @@ class LinesTest {
         assertThat(bulk.count(OK)).as("after the catch-up").isGreaterThan(200);
     }
 
+    /** Its line is free, so only the leader's node knows that it is behind. */
+    @Test
+    void so_they_are_while_that_follower_waits_for_a_copy() {
+        found(1);
+        cluster.kill(3);
+        VirtualLoad load = writes(1, 1, 100, 1000);
+        cluster.pass(2 * TIMEOUT);
+        cluster.ask(reply -> cluster.gateway(1).snapshot(0, reply)).result();
+        cluster.start(3);
+        cluster.members.forEach(member -> member.streamMillis = 8 * TIMEOUT);
+        cluster.pass(TIMEOUT);
+        cluster.kill(2);
+        cluster.pass(TICK);
+
+        measure(12, load);
+
+        assertThat(load.count(UNKNOWN)).as("%s", load).isZero();
+        assertThat(load.count(UNAVAILABLE)).as("%s", load).isPositive();
+        assertThat(load.count(OK)).as("after the copy").isGreaterThan(1000);
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {0, 50})
     void each_read_of_a_burst_gets_its_result_or_an_early_refusal(int megabits) {

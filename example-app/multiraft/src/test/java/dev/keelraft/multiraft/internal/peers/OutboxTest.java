@@ -164,6 +164,21 @@ class OutboxTest {
     }
 
     @Test
+    void a_line_still_carries_after_it_has_lost_more_than_the_largest_window() {
+        nameAbilities();
+        int count = (int) (2 * Window.MAX_BYTES / (1 << 20));
+        for (int number = 0; number < count; number++) {
+            one.request(0, number, new byte[1 << 20]);
+            one.flush();
+            two.receive(one.ping());
+            one.receive(two.ping());
+            exchange();
+        }
+
+        assertThat(two.requests().size()).isEqualTo(count);
+    }
+
+    @Test
     void a_packet_that_never_arrives_is_given_up_and_the_later_ones_pass() {
         nameAbilities();
         one.request(0, 1, new byte[1]);
