@@ -37,8 +37,11 @@ public final class Creations {
         /** Empty for the founders. */
         final List<Long> stores;
 
-        /** True if another process has found that no silent one can have the group. */
-        final boolean isChecked;
+        /**
+         * True if this process has the call. Only that one asks again without a process that has fallen silent: the voters
+         * beyond a new cut would otherwise found the group of a rival call.
+         */
+        final boolean isCaller;
 
         final long endTick;
         final List<Consumer<Response>> replies = new ArrayList<>(1);
@@ -46,10 +49,10 @@ public final class Creations {
         /** The first voters that it claims. */
         List<Long> voters = List.of();
 
-        Creation(long id, List<Long> stores, boolean isChecked, long endTick) {
-            this.isChecked = isChecked;
+        Creation(long id, List<Long> stores, boolean isCaller, long endTick) {
             this.id = id;
             this.stores = stores;
+            this.isCaller = isCaller;
             this.endTick = endTick;
         }
     }
@@ -98,12 +101,12 @@ public final class Creations {
                 .orElse(0L);
     }
 
-    public void create(long id, List<Long> stores, boolean isChecked, Consumer<Response> reply) {
+    public void create(long id, List<Long> stores, boolean isCaller, Consumer<Response> reply) {
         Creation earlier = open.get(id);
         if (groups.has(id)) {
             groups.confirm(id, reply);
         } else if (earlier == null) {
-            Creation creation = new Creation(id, stores, isChecked, clock.deadline() - clock.timeout);
+            Creation creation = new Creation(id, stores, isCaller, clock.deadline() - clock.timeout);
             creation.replies.add(reply);
             open.put(id, creation);
             roster.afterFirstContact(() -> ask(creation));
@@ -133,10 +136,12 @@ public final class Creations {
                     Map<Integer, Holding> holdings = Holding.in(replies);
                     if (groups.has(creation.id)) {
                         groups.confirm(creation.id, outcome -> end(creation, outcome));
-                    } else if (holdings.size() < replies.size()) {
+                    } else if (holdings.size() == replies.size()) {
+                        decide(creation, holdings);
+                    } else if (creation.isCaller) {
                         repeat(creation);
                     } else {
-                        decide(creation, holdings);
+                        end(creation, unanswered(creation.id));
                     }
                 });
     }
@@ -235,7 +240,7 @@ public final class Creations {
         List<Long> stores = creation.voters.stream().map(Ids::store).toList();
         Set<Integer> running = new HashSet<>(answered);
         running.addAll(messenger.outdated()); // This call works beside release 0.10.0, which cannot be asked.
-        List<Integer> hiding = creation.isChecked || firstVoters.areOfFounders(stores)
+        List<Integer> hiding = firstVoters.areOfFounders(stores)
                 ? List.of()
                 : roster.mayHideGroup(creation.id, running, Ids.processesOf(stores));
         Supplier<Optional<Response>> refusal =

@@ -162,6 +162,43 @@ class CreationsTest {
                 .allMatch(group -> cluster.holders(group).size() == 3);
     }
 
+    /** The cluster has no group yet, so no process takes the silent ones for all voters of one. */
+    @ParameterizedTest
+    @ValueSource(ints = {30, 70, 110, 150, 190, 230, 270})
+    void a_cut_during_two_calls_on_one_process_gives_one_group(int afterMillis) {
+        VirtualCluster empty = new VirtualCluster(0);
+        empty.add();
+        empty.add();
+        empty.lines.shape(0, 80);
+        empty.pass(TIMEOUT);
+        List<Outcome> outcomes = new ArrayList<>();
+
+        empty.gateway(1).createOn(9, List.of(1L, 2L, 3L), outcomes::add);
+        empty.gateway(1).createOn(9, List.of(3L, 4L, 5L), outcomes::add);
+        empty.pass(afterMillis);
+        empty.isCut = (from, to) -> from > 3 != to > 3;
+        empty.pass(6 * TIMEOUT);
+
+        assertThat(empty.holders(9)).containsExactly(1, 2, 3);
+        assertThat(outcomes).hasSize(2).haveAtLeastOne(ok());
+    }
+
+    @Test
+    void voters_that_cannot_hear_a_rival_creation_found_nothing_although_their_caller_hears_all() {
+        IntStream.range(0, 4).forEach(i -> cluster.add());
+        cluster.pass(TIMEOUT);
+        cluster.isCut = (from, to) -> from != 7 && to != 7 && from > 3 != to > 3;
+        cluster.pass(2 * TIMEOUT);
+        List<Outcome> outcomes = new ArrayList<>();
+
+        cluster.gateway(7).createOn(9, List.of(1L, 2L, 3L), outcomes::add);
+        cluster.gateway(7).createOn(9, List.of(4L, 5L, 6L), outcomes::add);
+        cluster.pass(6 * TIMEOUT);
+
+        assertThat(cluster.holders(9)).containsExactly(1, 2, 3);
+        assertThat(outcomes).hasSize(2).are(ok());
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void a_creation_that_has_reached_one_process_ends_by_itself(boolean restartsAll) {
