@@ -8,7 +8,6 @@ import dev.keelraft.multiraft.internal.model.Clock;
 import dev.keelraft.multiraft.internal.model.Holding;
 import dev.keelraft.multiraft.internal.peers.Messenger;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -46,7 +45,7 @@ public final class Duplicates {
 
     private String describe(Group own) {
         return "at least the processes " + rivals.get(own) + " have another group with this id, and other data."
-                + " Choose one of the two, and call remove on each process of the other";
+                + " Choose one of the two groups. To keep the one of this process, call remove on those";
     }
 
     public void addFaults(Map<Long, String> faults) {
@@ -59,30 +58,37 @@ public final class Duplicates {
 
     public void tick() {
         if (clock.isEvery(clock.timeout)) {
-            rivals.forEach((own, processes) -> processes.stream()
-                    .filter(messenger::reaches)
-                    .forEach(process -> messenger.askAll(
-                            List.of(process),
-                            Messenger.Operation.INQUIRE,
-                            own.id,
-                            Messenger.NOTHING,
-                            clock.now() + clock.timeout,
-                            replies -> Holding.in(replies).values().forEach(theirs -> compare(own, process, theirs)))));
+            for (Group own : rivals.keySet()) {
+                messenger.askAll(
+                        messenger.reached(),
+                        Messenger.Operation.INQUIRE,
+                        own.id,
+                        Messenger.NOTHING,
+                        clock.now() + clock.timeout,
+                        replies -> compare(own, Holding.in(replies)));
+            }
         }
     }
 
-    private void compare(Group own, int process, Holding theirs) {
+    /** The voters of the two groups can be on the same processes, so only their members tell an operator which has which. */
+    private void compare(Group own, Map<Integer, Holding> holdings) {
         Set<Integer> processes = rivals.get(own);
         if (processes == null) {
             return;
         }
-        if (!theirs.hasMember() || Ids.lineage(theirs.member()) == Ids.lineage(own.member)) {
-            processes.remove(process);
-            if (processes.isEmpty()) {
-                rivals.remove(own);
+        for (Map.Entry<Integer, Holding> each : holdings.entrySet()) {
+            Holding theirs = each.getValue();
+            if (!theirs.hasMember() || Ids.lineage(theirs.member()) == Ids.lineage(own.member)) {
+                processes.remove(each.getKey());
+            } else if (theirs.hasHadLeader() && !own.hasHadLeader()) {
+                yieldTo(own, each.getKey());
+                return;
+            } else {
+                processes.add(each.getKey());
             }
-        } else if (theirs.hasHadLeader() && !own.hasHadLeader()) {
-            yieldTo(own, process);
+        }
+        if (processes.isEmpty()) {
+            rivals.remove(own);
         }
     }
 

@@ -296,7 +296,7 @@ class CreationsTest {
         cluster.pass(8 * TIMEOUT);
 
         if (hasData) {
-            assertThat(cluster.status(4).faults().get(0L)).contains("[1] have another group");
+            assertThat(cluster.status(4).faults().get(0L)).contains("[1, 2, 3] have another group");
             assertThat(cluster.status(2).faults().get(0L)).contains("[4] have another group");
             assertThat(cluster.member(2).warnings).singleElement().asString().contains("another group");
             cluster.ask(reply -> cluster.gateway(4).remove(0, reply));
@@ -306,6 +306,29 @@ class CreationsTest {
         assertThat(cluster.running())
                 .allMatch(each -> each.host.describe().faults().isEmpty());
         assertThat(cluster.move(0, 3, 4)).is(ok());
+    }
+
+    @Test
+    void a_fault_names_exactly_the_processes_to_remove_although_both_groups_have_voters_on_one() {
+        cluster.add();
+        cluster.add();
+        cluster.isCut = (from, to) -> from > 3 != to > 3;
+        cluster.pass(2 * TIMEOUT);
+        List.of(4, 5).forEach(id -> cluster.createUnchecked(id, 0, List.of(3, 4, 5)));
+        cluster.pass(3 * TIMEOUT);
+        assertThat(cluster.ask(reply -> cluster.gateway(4).forwardWrite(0, COMMAND, reply)))
+                .is(ok());
+        cluster.isCut = (from, to) -> false;
+        cluster.pass(8 * TIMEOUT);
+
+        assertThat(cluster.status(1).faults().get(0L)).contains("[4, 5] have another group");
+        assertThat(cluster.status(5).faults().get(0L)).contains("[1, 2, 3] have another group");
+        List.of(1, 2, 3).forEach(id -> cluster.ask(reply -> cluster.gateway(id).remove(0, reply)));
+        assertThat(cluster.insist(reply -> cluster.gateway(4).repair(3, reply))).is(ok());
+        cluster.pass(2 * TIMEOUT);
+
+        assertThat(cluster.read(3, 0)).is(ok("all below 1"));
+        assertThat(cluster.status(5).faults()).isEmpty();
     }
 
     /** Returns two lists of processes whose stores have one lineage. They begin with the only process that they share. */
