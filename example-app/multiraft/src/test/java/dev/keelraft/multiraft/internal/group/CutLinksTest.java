@@ -10,7 +10,6 @@ import dev.keelraft.groups.host.VirtualCluster;
 import dev.keelraft.testsupport.LongRun;
 import java.util.List;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -42,13 +41,15 @@ class CutLinksTest {
                 .is(ok("added"));
     }
 
-    @Test
-    void the_only_process_that_reaches_the_others_learns_that_its_leader_has_stepped_down() {
-        VirtualCluster cluster = withVoters(5);
+    /** A leader that also reaches three processes without a member sees no reason for a transfer. */
+    @ParameterizedTest
+    @ValueSource(ints = {5, 8})
+    void the_only_voter_that_reaches_the_others_learns_that_its_leader_has_stepped_down(int processes) {
+        VirtualCluster cluster = withVoters(processes);
         cluster.create(0, List.of(1L, 2L, 3L, 4L, 5L));
         cluster.pass(5 * TIMEOUT);
 
-        cluster.isCut = (from, to) -> from != 2 && to != 2;
+        cluster.isCut = (from, to) -> Math.max(from, to) > 5 ? Math.min(from, to) != 1 : from != 2 && to != 2;
 
         assertThat(cluster.until(6 * TIMEOUT, () -> cluster.host(2).leads(0))).isTrue();
     }

@@ -329,6 +329,23 @@ class QuiescenceTest {
     }
 
     @Test
+    void they_also_become_quiescent_if_no_voter_reaches_all() {
+        VirtualCluster cluster = new VirtualCluster(0);
+        cluster.add();
+        cluster.create(0, List.of(1L, 2L, 3L, 4L));
+        cluster.pass(8 * TIMEOUT);
+        long terms = cluster.member(1).sumOfTerms();
+
+        cluster.isCut = (from, to) -> from + to == 5;
+        cluster.pass(10 * TIMEOUT);
+        cluster.takeItems();
+        cluster.pass(10 * TIMEOUT);
+
+        assertThat(cluster.takeItems()).isEmpty();
+        assertThat(cluster.member(1).sumOfTerms()).isEqualTo(terms);
+    }
+
+    @Test
     void a_restarted_process_learns_who_leads_without_a_campaign() {
         VirtualCluster cluster = new VirtualCluster(GROUPS);
         Set<Long> followed = followedBy(cluster, 3);
