@@ -113,7 +113,7 @@ public record Goal(List<Seat> seats) {
     public Goal givenUp() {
         Goal goal = this;
         for (Seat seat : seats) {
-            goal = goal.givenUp(seat, seat.stamp());
+            goal = seat.plan() == Seat.Plan.STAYS ? goal : goal.givenUp(seat, seat.stamp());
         }
         return goal;
     }

@@ -89,7 +89,11 @@ public record Holding(
     }
 
     private static List<Long> readList(ByteBuffer in) {
-        return Stream.generate(in::getLong).limit(in.getLong()).toList();
+        List<Long> list = new ArrayList<>();
+        for (long left = in.getLong(); left != 0; left--) {
+            list.add(in.getLong());
+        }
+        return list;
     }
 
     public Response encode() {

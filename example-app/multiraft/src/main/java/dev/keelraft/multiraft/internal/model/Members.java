@@ -100,7 +100,9 @@ public record Members(ConfState state, long highestSerial, Goal goal) {
     }
 
     public boolean contains(long member) {
-        return all().anyMatch(each -> each == member);
+        return state.voters().contains(member)
+                || state.votersOutgoing().contains(member)
+                || state.learners().contains(member);
     }
 
     /** Returns the voter of a process, or 0. */
