@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
@@ -328,33 +329,68 @@ class ServiceReportTest {
 
     @Test
     void a_host_may_drop_the_packets_of_a_process_that_has_restarted_since() {
-
         List<Message> sent = new ArrayList<>();
         Map<Long, Integer> firstOfProcess = new HashMap<>();
         Host.Factory hosts = site -> {
             firstOfProcess.put(site.config().id(), sent.size());
-            return new Wrapper(replacing(Site.class, site, "send", arguments -> {
-                Message message = (Message) arguments[0];
-                sent.add(message);
-                site.sendPacket(message.to(), bytes(sent.size() - 1), List.of(message), arrived -> {});
-                return true;
-            })) {
-                @Override
-                public void receivePacket(long from, byte[] packet) {
-                    int number = Integer.parseInt(text(packet));
-                    if (number >= firstOfProcess.getOrDefault(from, 0)) {
-                        step(sent.get(number));
-                    }
-                }
-            };
+            return choosyHost(site, sent, (from, number) -> number >= firstOfProcess.getOrDefault(from, 0));
         };
-        SimulationOptions options = SimulationOptions.defaults()
-                .withMembers(2)
-                .withKinds(Set.of(Fault.Kind.REPLAY, Fault.Kind.CRASH, Fault.Kind.ONE_WAY))
-                .withFaultsPerMinute(200)
-                .withHosts(hosts);
 
-        assertThat(Simulation.run(options, 286).violation()).isEmpty();
+        assertThat(runOfPair(hosts, 37095, Fault.Kind.DELAY, Fault.Kind.CRASH, Fault.Kind.ONE_WAY)
+                        .violation())
+                .isEmpty();
+    }
+
+    @Test
+    void a_host_may_drop_a_repeated_packet() {
+        List<Message> sent = new ArrayList<>();
+        Set<Integer> arrived = new HashSet<>();
+        Host.Factory hosts = site -> choosyHost(site, sent, (from, number) -> arrived.add(number));
+
+        assertThat(runOfPair(hosts, 4644, Fault.Kind.DUPLICATION, Fault.Kind.ONE_WAY)
+                        .violation())
+                .isEmpty();
+    }
+
+    @Test
+    void a_host_may_drop_an_overtaken_packet() {
+        List<Message> sent = new ArrayList<>();
+        Map<Long, Integer> newest = new HashMap<>();
+        Host.Factory hosts = site -> choosyHost(
+                site,
+                sent,
+                (from, number) -> newest.merge(from, number, Math::max).equals(number));
+
+        assertThat(runOfPair(hosts, 3, Fault.Kind.REPLAY, Fault.Kind.ONE_WAY).violation())
+                .isEmpty();
+    }
+
+    private static Report runOfPair(Host.Factory hosts, long seed, Fault.Kind... kinds) {
+        return Simulation.run(
+                SimulationOptions.defaults()
+                        .withMembers(2)
+                        .withKinds(Set.of(kinds))
+                        .withFaultsPerMinute(200)
+                        .withHosts(hosts),
+                seed);
+    }
+
+    /** Returns a host that numbers its packets, and drops those that it does not accept. */
+    private static Host choosyHost(Site site, List<Message> sent, BiPredicate<Long, Integer> accepts) {
+        return new Wrapper(replacing(Site.class, site, "send", arguments -> {
+            Message message = (Message) arguments[0];
+            sent.add(message);
+            site.sendPacket(message.to(), bytes(sent.size() - 1), List.of(message), arrived -> {});
+            return true;
+        })) {
+            @Override
+            public void receivePacket(long from, byte[] packet) {
+                int number = Integer.parseInt(text(packet));
+                if (accepts.test(from, number)) {
+                    step(sent.get(number));
+                }
+            }
+        };
     }
 
     /** Returns a host that sends a peer no heartbeat while an earlier one is on its way, and forgets that a lost one is not. */

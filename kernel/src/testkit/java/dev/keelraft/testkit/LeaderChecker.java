@@ -39,8 +39,8 @@ final class LeaderChecker {
         /** The tick at which each member was added. */
         private final Map<Long, Long> joined = new HashMap<>();
 
-        /** The tick of the last packet whose sender had restarted since, or -1. */
-        private long earlierProcessAt = -1;
+        /** The tick of the last packet that the host was allowed to drop, or -1. */
+        private long oldPacketAt = -1;
 
         private long configuredAt;
         private long lookedAt;
@@ -107,9 +107,9 @@ final class LeaderChecker {
         seen(member).heardWhileResting.put(other, member.ticks());
     }
 
-    /** Records a packet whose sender has restarted since. A host may drop it, so its answers prove nothing. */
-    void hearsEarlierProcess(SimulatedMember member) {
-        seen(member).earlierProcessAt = member.ticks();
+    /** Records a packet that {@link Site#sendPacket} allows the host to drop. Its answers prove nothing. */
+    void hearsOldPacket(SimulatedMember member) {
+        seen(member).oldPacketAt = member.ticks();
     }
 
     /** Checks the node after it has handled a message. */
@@ -298,7 +298,7 @@ final class LeaderChecker {
         long now = member.ticks();
         // Answers since the last check may have arrived after the node stepped down.
         long last = quorum(status, id -> of.lastOf(id, of.heardThen), now);
-        if (member.maxTicksSince(last) < config.electionTicks() && of.earlierProcessAt < last) {
+        if (member.maxTicksSince(last) < config.electionTicks() && of.oldPacketAt < last) {
             throw new Violation(
                     Rule.LIVENESS,
                     "node " + member.id() + " has stepped down although a majority of " + status.confState()

@@ -3,7 +3,9 @@ package dev.keelraft.testkit;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -12,11 +14,19 @@ import java.util.function.Consumer;
 final class Packets {
     private static final int REMEMBERED = 400;
 
-    private record Packet(long from, long senderStartedAt, long to, byte[] bytes, List<Message> messages) {}
+    private record Packet(
+            long number, long from, long senderStartedAt, long to, byte[] bytes, List<Message> messages) {}
+
+    private record Link(long from, long to) {}
 
     private final SimulatedCluster cluster;
     private final Dice dice;
     private final ArrayDeque<Packet> old = new ArrayDeque<>();
+
+    /** The highest number of a packet that each link has delivered. */
+    private final Map<Link, Long> delivered = new HashMap<>();
+
+    private long sent;
     private boolean areUsed;
     private long transferTerm;
 
@@ -50,7 +60,7 @@ final class Packets {
     }
 
     void send(long from, long to, byte[] bytes, List<Message> messages, Consumer<Boolean> arrived) {
-        Packet packet = new Packet(from, startedAt(from), to, bytes.clone(), List.copyOf(messages));
+        Packet packet = new Packet(++sent, from, startedAt(from), to, bytes.clone(), List.copyOf(messages));
         if (old.size() == REMEMBERED) {
             old.remove();
         }
@@ -128,9 +138,12 @@ final class Packets {
         receiver.call(host -> {
             if (areUsed) {
                 cluster.leaderChecker().heardWhileResting(receiver, packet.from());
-                if (packet.senderStartedAt() != startedAt(packet.from())) {
-                    cluster.leaderChecker().hearsEarlierProcess(receiver);
+                Link link = new Link(packet.from(), packet.to());
+                if (packet.senderStartedAt() != startedAt(packet.from())
+                        || packet.number() <= delivered.getOrDefault(link, 0L)) {
+                    cluster.leaderChecker().hearsOldPacket(receiver);
                 }
+                delivered.merge(link, packet.number(), Math::max);
             }
             packet.messages().forEach(message -> cluster.network().announce(receiver, message));
             host.receivePacket(packet.from(), packet.bytes().clone());

@@ -74,7 +74,8 @@ public interface Site {
     /**
      * Sends a packet in the host's own format, for hosts that run several groups. The network loses, repeats, delays and
      * reorders it as a whole, and passes it to {@link Host#receivePacket}. Each packet that arrives counts as {@link
-     * #heardWhileResting}. The receiver may drop a packet whose sender has restarted since.
+     * #heardWhileResting}. The receiver may drop a packet that is repeated or overtaken, or whose sender has restarted
+     * since.
      *
      * @param messages the messages of the checked group in the packet, which the simulator judges
      * @param arrived is told once whether the packet has arrived. The host must report snapshots to its nodes itself
