@@ -365,6 +365,26 @@ class ServiceReportTest {
                 .isEmpty();
     }
 
+    @Test
+    void a_host_may_repeat_a_message_in_a_later_packet() {
+        List<Message> sent = new ArrayList<>();
+        Host.Factory hosts = site -> {
+            Site repeating = replacing(Site.class, site, "sendPacket", arguments -> {
+                byte[] packet = (byte[]) arguments[1];
+                Message message = sent.get(Integer.parseInt(text(packet)));
+                Runnable send = () -> site.sendPacket(message.to(), packet, List.of(message), arrived -> {});
+                send.run();
+                site.later(2_000, send);
+                return true;
+            });
+            return choosyHost(repeating, sent, (from, number) -> true);
+        };
+
+        assertThat(runOfPair(hosts, 1, Fault.Kind.JOINT_CHANGE, Fault.Kind.ONE_WAY)
+                        .violation())
+                .isEmpty();
+    }
+
     private static Report runOfPair(Host.Factory hosts, long seed, Fault.Kind... kinds) {
         return Simulation.run(
                 SimulationOptions.defaults()

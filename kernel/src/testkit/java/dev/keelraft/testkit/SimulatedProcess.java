@@ -11,7 +11,10 @@ import dev.keelraft.model.Message;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.testkit.Violation.Rule;
 import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +31,10 @@ final class SimulatedProcess implements Site {
     private final RaftConfig config;
     private final FlowChecker flowChecker;
     private final Omissions omissions;
+
+    /** The messages that have left in packets. A repetition says nothing about the present state of the node. */
+    private final Set<Message> packed = Collections.newSetFromMap(new IdentityHashMap<>());
+
     private @Nullable Host host;
     private @Nullable RawNode lastNode;
     private boolean hasMachine;
@@ -210,7 +217,11 @@ final class SimulatedProcess implements Site {
     public void sendPacket(long to, byte[] packet, List<Message> messages, Consumer<Boolean> arrived) {
         if (!isOver()) {
             cluster.packets().note(to, messages);
-            messages.forEach(this::leaves);
+            for (Message message : messages) {
+                if (packed.add(message)) {
+                    leaves(message);
+                }
+            }
             cluster.packets()
                     .send(
                             member.id(),
