@@ -6,9 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.model.RaftRole;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what hosts with many groups need: ticks that may be left out, and groups that rest. */
 class RestTest {
@@ -41,6 +44,29 @@ class RestTest {
         leader.limitInflightBytes(2, Long.MAX_VALUE);
 
         assertThat(leader.hasReady()).isFalse();
+        assertThat(leader.rest()).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void a_probe_that_ends_before_the_commit_index_does_not_count_as_telling_it(boolean announcesCommits) {
+        TestCluster probed = new TestCluster(3, config -> config.announceCommits(announcesCommits));
+        List<Message> late = new ArrayList<>();
+        probed.lose(
+                message -> message.from() == 3 && message.type() == MessageType.APPEND_RESPONSE && late.add(message));
+        RawNode leader = probed.elect(1).raw;
+        probed.tick(1);
+        assertThat(late)
+                .as("the answers to the first probe, and to an empty one")
+                .hasSize(2);
+        assertThat(probed.node(3).raw.status().hardState().commit()).isZero();
+
+        probed.loseNothing();
+        late.forEach(leader::step);
+        leader.announceCommit(1);
+        probed.settle();
+
+        assertThat(probed.node(3).raw.status().hardState().commit()).isEqualTo(1);
         assertThat(leader.rest()).isTrue();
     }
 
