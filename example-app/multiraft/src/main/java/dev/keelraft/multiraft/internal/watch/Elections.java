@@ -49,7 +49,11 @@ public final class Elections {
     }
 
     public long count() {
-        return starts + transfers + failovers;
+        return countWithoutTransfers() + transfers;
+    }
+
+    public long countWithoutTransfers() {
+        return starts + failovers;
     }
 
     void check(Samples samples) {
