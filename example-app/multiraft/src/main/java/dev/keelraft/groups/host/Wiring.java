@@ -465,6 +465,9 @@ final class Wiring
     @Override
     public void returned(int process, boolean hasRestarted) {
         nameLeadersOn(process);
+        if (!hasRestarted) {
+            findLaggards(process);
+        }
         for (Group group : hasRestarted ? groups.all() : List.<Group>of()) {
             group.others.noteRestart(process);
             if (group.leads()
@@ -484,6 +487,20 @@ final class Wiring
         inventory.tellWhatIsLeft();
         inventory.hasten();
         loop.planPing();
+    }
+
+    /** A member can lag although no packet was lost: its process may have dropped an append before it fell silent. */
+    private void findLaggards(int process) {
+        for (Group group : groups.all()) {
+            for (long peer : group.others.ids()) {
+                if (Ids.process(peer) == process
+                        && group.leads()
+                        && !group.others.isDeleted(peer)
+                        && group.lacks(peer, group.appliedIndex())) {
+                    laggards.add(group, peer);
+                }
+            }
+        }
     }
 
     private void nameLeadersOn(int process) {

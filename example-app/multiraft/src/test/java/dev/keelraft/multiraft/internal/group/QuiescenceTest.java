@@ -381,4 +381,31 @@ class QuiescenceTest {
 
         assertThat(moving.until(4 * TIMEOUT, () -> moving.host(1).leads(9))).isTrue();
     }
+
+    @Test
+    void a_move_continues_when_a_process_returns_that_had_dropped_the_first_append() {
+        VirtualCluster moving = new VirtualCluster(0);
+        moving.create(9, List.of(1L, 2L));
+        moving.pass(5 * TIMEOUT);
+        Member first = moving.leaderOf(9);
+        int next = first.id == 1 ? 2 : 1;
+        moving.preferences.put(1L, (group, voters) -> next);
+        moving.preferences.put(2L, (group, voters) -> next);
+        moving.member(3).fill(true);
+        first.gateway().voters(9, List.of(1L, 2L, 3L), outcome -> {});
+        moving.pass(2 * TICK);
+        // The next leader has not added the learner, and all its packets are acknowledged. So it expects nothing.
+        first.host.call(9, node -> node.transferLeadership(moving.group(next, 9).member));
+        moving.pass(5 * TICK);
+        moving.isCut = (from, to) -> from == 3 || to == 3;
+        moving.pass(5 * TIMEOUT);
+        assertThat(moving.member(3).groups.has(9)).isFalse();
+        assertThat(moving.member(next).quiescence.awakeCount()).isZero();
+
+        moving.member(3).fill(false);
+        moving.isCut = (from, to) -> false;
+        moving.pass(5 * TIMEOUT);
+
+        assertThat(moving.voters(9)).containsExactly(1, 2, 3);
+    }
 }
