@@ -465,17 +465,10 @@ final class Wiring
     @Override
     public void returned(int process, boolean hasRestarted) {
         nameLeadersOn(process);
-        if (!hasRestarted) {
+        if (hasRestarted) {
+            doubtMembersOn(process);
+        } else {
             findLaggards(process);
-        }
-        for (Group group : hasRestarted ? groups.all() : List.<Group>of()) {
-            group.others.noteRestart(process);
-            if (group.leads()
-                    && Arrays.stream(group.others.ids())
-                            .anyMatch(peer -> Ids.process(peer) == process && !detector.isDown(peer))) {
-                group.others.doubt(peer -> Ids.process(peer) == process);
-                quiescence.alert(group);
-            }
         }
         redundancy
                 .adviceFor(process, groups.all())
@@ -489,12 +482,26 @@ final class Wiring
         loop.planPing();
     }
 
+    private void doubtMembersOn(int process) {
+        for (Group group : groups.all()) {
+            group.others.noteRestart(process);
+            if (group.leads()
+                    && Arrays.stream(group.others.ids())
+                            .anyMatch(peer -> Ids.process(peer) == process && !detector.isDown(peer))) {
+                group.others.doubt(peer -> Ids.process(peer) == process);
+                quiescence.alert(group);
+            }
+        }
+    }
+
     /** A member can lag although no packet was lost: its process may have dropped an append before it fell silent. */
     private void findLaggards(int process) {
         for (Group group : groups.all()) {
+            if (!group.leads()) {
+                continue;
+            }
             for (long peer : group.others.ids()) {
                 if (Ids.process(peer) == process
-                        && group.leads()
                         && !group.others.isDeleted(peer)
                         && group.lacks(peer, group.appliedIndex())) {
                     laggards.add(group, peer);
