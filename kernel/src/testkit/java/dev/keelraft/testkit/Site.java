@@ -77,8 +77,8 @@ public interface Site {
      * #heardWhileResting}. The receiver may drop a packet that is repeated or overtaken, or whose sender has restarted
      * since.
      *
-     * @param messages the messages of the checked group in the packet, which the simulator judges. A host may repeat a
-     *     message in a later packet, and then passes the same object
+     * @param messages the messages of the checked group in the packet, which the simulator judges. A host that repeats
+     *     a message in a later packet must pass the same object. The simulator judges a copy as a new message
      * @param arrived is told once whether the packet has arrived. The host must report snapshots to its nodes itself
      * @since 0.8.0
      */
