@@ -97,6 +97,16 @@ class WrongStartTest {
                 .hasMessageContaining("no change in between explains that");
     }
 
+    @ParameterizedTest
+    @ValueSource(longs = {0, 2})
+    void a_part_of_a_bootstrap_contradicts_more_voters_that_lack_one_of_its_own(long index) {
+        MemoryStorage storage = new MemoryStorage();
+        storage.append(Snapshot.NONE, new HardState(2, 0, 2), FirstVoters.entries(List.of(1L, 2L)));
+        Applied others = new Applied(index, ConfState.of(List.of(1L, 4L, 5L)));
+        assertThatThrownBy(() -> RawNode.restart(CONFIG, storage, others))
+                .hasMessageContaining("no change in between explains that");
+    }
+
     @Test
     void a_part_of_a_bootstrap_does_not_contradict_the_first_voters() {
         MemoryStorage storage = new MemoryStorage();
