@@ -199,15 +199,19 @@ public final class Line {
         if (calls.isEmpty()) {
             return;
         }
-        List<FairQueue.Waiting> late = calls.remove(
-                channel.maxWholeBytes(),
-                (waiting, bytes) -> (waiting.endTick - clock.now()) * clock.tickMicros <= microsOf(calls, bytes));
+        List<FairQueue.Waiting> late = calls.remove(channel.maxWholeBytes(), this::isTooLate);
         for (FairQueue.Waiting waiting : late) {
             if (waiting.hasBegun()) {
                 channel.add(Packet.Piece.end(waiting.flow), Items.OVERHEAD_BYTES);
             }
         }
         late.forEach(waiting -> listener.late(waiting.item, process, waiting.isRefusable));
+    }
+
+    /** An estimate can be wrong, for instance while another line takes the uplink. So the only call keeps all its time. */
+    private boolean isTooLate(FairQueue.Waiting waiting, long bytes) {
+        boolean isAlone = waiting.hasBegun() && !waiting.isRefusable && calls.flows() == 1 && bytes == calls.bytes();
+        return (waiting.endTick - clock.now()) * clock.tickMicros <= (isAlone ? 0 : microsOf(calls, bytes));
     }
 
     /** Gives up all items that wait or are in flight. */

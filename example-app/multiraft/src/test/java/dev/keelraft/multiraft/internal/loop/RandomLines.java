@@ -80,8 +80,9 @@ final class RandomLines {
         truth.check(cluster.failovers() <= failovers, "a full line causes an election");
         truth.check(
                 usefulShare >= 0.75 && bulk.percent(UNKNOWN) < 1, "a full line carries " + usefulShare + ": " + bulk);
+        int roundTrips = cluster.lines.lostPerThousand == 0 ? 2 : 3; // A lost packet holds back those after it.
         truth.check(
-                small.percent(OK) >= 99 && small.millis(OK, 90) < 2 * MAX_ROUND_TRIP + 300,
+                small.percent(OK) >= 99 && small.millis(OK, 90) < roundTrips * MAX_ROUND_TRIP + 300,
                 "small writes wait for a full line: " + small);
         cluster.lines.shape(0, 0);
         cluster.lines.lostPerThousand = 0;
