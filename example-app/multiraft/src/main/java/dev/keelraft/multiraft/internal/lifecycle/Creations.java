@@ -80,17 +80,18 @@ public final class Creations {
 
     /** Lets the other voters create their members, if a member without a leader has only the entries of its creation. */
     public void finish(Group group) {
-        if (!group.isCatalog()
-                && group.storage.term(group.storage.lastIndex()) == 1
-                && areAllFirstVoters(group.member, group.knownMembers())) {
-            startIn(group.id, storesOf(group.knownMembers()), replies -> {});
+        if (group.isCatalog() || group.storage.term(group.storage.lastIndex()) != 1) {
+            return;
         }
-    }
-
-    /** A leader may have sent only some entries of the creation. Their voters would begin a second group. */
-    private boolean areAllFirstVoters(long member, ConfState known) {
-        return !known.voters().isEmpty()
-                && Ids.lineage(firstVoters.in(storesOf(known)).get(0)) == Ids.lineage(member);
+        if (group.knowsFirstVoters()) {
+            startIn(group.id, storesOf(group.knownMembers()), replies -> {});
+        } else { // A part of the first voters would begin a second group.
+            catalog.find(group.id, failure -> {}, listing -> {
+                if (listing.exists() && !listing.numbers().isEmpty()) {
+                    startIn(group.id, listing.numbers(), replies -> {});
+                }
+            });
+        }
     }
 
     private static List<Long> storesOf(ConfState members) {
@@ -139,7 +140,7 @@ public final class Creations {
         private void decide(Map<Integer, Holding> holdings) {
             Optional<Holding> newest = holdings.values().stream()
                     .filter(each -> each.hasMember()
-                            && (each.hasHadLeader() || areAllFirstVoters(each.member(), each.members())))
+                            && (each.hasHadLeader() || !each.members().voters().isEmpty()))
                     .max(Comparator.comparing(Holding::hasHadLeader).thenComparingLong(Holding::appliedIndex));
             boolean isRemoved = holdings.values().stream().anyMatch(Holding::isRemoved);
             boolean isUsed = holdings.values().stream().anyMatch(each -> each.trace() != Holding.Trace.NONE);

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * What one process has of a group. It tells another process that, as numbers of eight bytes.
  *
  * @param member the one that it has, or 0
- * @param hasHadLeader false while the member has only the entries of its creation
+ * @param hasHadLeader false while the member has only the entries of its creation. Its members are then all first voters, or none
  * @param leader the member that leads, or 0
  * @param changeIndex of the last change of the members in the log that is not applied, or 0
  * @param members at the applied index; before that, the first voters if it knows them

@@ -12,12 +12,19 @@ import static dev.keelraft.multiraft.internal.loop.VirtualCluster.TICK;
 import static dev.keelraft.multiraft.internal.loop.VirtualCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.MemoryStorage;
+import dev.keelraft.RaftConfig;
+import dev.keelraft.RawNode;
+import dev.keelraft.model.Body;
+import dev.keelraft.model.Message;
+import dev.keelraft.model.MessageType;
 import dev.keelraft.multiraft.Outcome;
 import dev.keelraft.multiraft.Status;
 import dev.keelraft.multiraft.internal.group.Groups;
 import dev.keelraft.multiraft.internal.loop.VirtualCluster;
 import dev.keelraft.multiraft.internal.model.Ids;
 import dev.keelraft.multiraft.internal.wire.Packet;
+import dev.keelraft.testkit.Dice;
 import dev.keelraft.testsupport.LongRun;
 import java.util.ArrayList;
 import java.util.List;
@@ -312,14 +319,28 @@ class CreationsTest {
         assertThat(cluster.status(5).faults()).isEmpty();
     }
 
-    /** Such a member has got only the first entries from its leader. */
-    @Test
-    void a_member_that_knows_some_of_the_first_voters_founds_no_group_with_those() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_member_that_has_got_some_of_the_first_voters_founds_no_group_with_those(boolean restarts) {
         long lineage = Ids.lineageOf(List.of(1L, 2L, 3L, 4L, 5L));
         List<Long> known =
                 Stream.of(1, 2, 3).map(store -> Ids.member(lineage, 0, store)).toList();
-        assertThat(cluster.ask(reply -> cluster.member(1).groups.create(9, known.get(0), known, group -> {}, reply)))
-                .is(ok());
+        Body.Append prefix = new Body.Append(
+                0,
+                0,
+                3,
+                RawNode.bootstrap(RaftConfig.builder(known.get(0), new Dice(1)).build(), new MemoryStorage(), known)
+                        .ready()
+                        .entries());
+        Message append = new Message(MessageType.APPEND, Ids.member(lineage, 0, 4), known.get(0), 2, prefix);
+        cluster.member(1).groups.join(9, known.get(0), () -> cluster.host(1).call(9, node -> node.step(append)));
+        cluster.pass(TIMEOUT);
+        if (restarts) {
+            cluster.kill(1);
+            cluster.start(1);
+        }
+        cluster.pass(TIMEOUT);
+        assertThat(cluster.group(1, 9).knownMembers().voters()).isEqualTo(known);
 
         createOn(2, 9, 1L, 2L, 3L);
         cluster.pass(10 * TIMEOUT);
