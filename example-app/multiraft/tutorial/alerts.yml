@@ -155,3 +155,9 @@ groups:
         annotations:
           summary: "{{ $value }} groups have been moving for an hour"
           runbook: operations.md#keelmovestuck
+      - alert: KeelCertificateEnds
+        expr: keel_certificate_ends_soon == 1
+        labels: { severity: warning }
+        annotations:
+          summary: "The certificate of the process ends soon, or has ended"
+          runbook: operations.md#keelcertificateends

@@ -4,7 +4,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
@@ -54,9 +53,6 @@ abstract class CheckRun<M extends CheckRun.Member> {
 
     private record Pinned(Member member, int position, StateMachine.Capture capture, AutoCloseable closer) {}
 
-    /** An array that the host may still use, and a copy of it. */
-    private record Shared(byte[] array, byte[] copy) {}
-
     final RandomGenerator random;
     final List<M> members = new ArrayList<>();
 
@@ -64,8 +60,6 @@ abstract class CheckRun<M extends CheckRun.Member> {
     private final long seed;
     private final List<CheckHistory> histories = new ArrayList<>();
     private final List<Pinned> captures = new ArrayList<>();
-    private final List<Shared> shared = new ArrayList<>();
-    private final List<Shared> answered = new ArrayList<>();
     private final Deque<AutoCloseable> owned = new ArrayDeque<>();
     private String duty = "";
 
@@ -202,38 +196,17 @@ abstract class CheckRun<M extends CheckRun.Member> {
         int from = member.position;
         member.position += count;
         List<byte[]> results = member.apply(member.history.commands.subList(from, member.position).stream()
-                .map(command -> new Database.Command(
-                        command.index(), share(command.bytes().clone())))
+                .map(command ->
+                        new Database.Command(command.index(), command.bytes().clone()))
                 .toList());
         if (results == null || results.size() != count || results.stream().anyMatch(Objects::isNull)) {
             throw broken(
                     "apply() must return a result for each command",
                     "a batch of " + count + " gives null, or another number of results");
         }
-        results.forEach(this::share);
-        checkUnchanged(shared, "a command");
-        checkUnchanged(answered, "a query");
         for (int i = 0; i < count; i++) {
             member.history.expectResult(from + i, results.get(i));
         }
-    }
-
-    private void checkUnchanged(List<Shared> arrays, String request) {
-        for (Shared each : arrays) {
-            if (!Arrays.equals(each.array(), each.copy())) {
-                throw broken(
-                        "the array of " + request + " or a result must never change",
-                        "byte " + Arrays.mismatch(each.array(), each.copy()) + " has changed");
-            }
-        }
-    }
-
-    private byte[] share(byte[] array) {
-        if (shared.size() == 4 * CheckHistory.COMMANDS) {
-            shared.remove(0);
-        }
-        shared.add(new Shared(array, array.clone()));
-        return array;
     }
 
     private Pinned capture(M member) throws Exception {
@@ -350,20 +323,15 @@ abstract class CheckRun<M extends CheckRun.Member> {
     }
 
     private Optional<byte[]> ask(M member, byte[] query) {
-        byte[] passed = query.clone();
         byte[] answer;
         try {
-            answer = member.query(passed);
+            answer = member.query(query.clone());
         } catch (Exception refused) {
             return Optional.empty();
         }
         if (answer == null) {
             throw broken("query() must return an answer, or throw", "it returns null");
         }
-        answered.add(new Shared(passed, query));
-        checkUnchanged(answered, "a query");
-        answered.clear();
-        answered.add(new Shared(answer, answer.clone()));
         return Optional.of(answer);
     }
 

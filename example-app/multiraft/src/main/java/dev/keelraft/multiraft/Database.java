@@ -48,7 +48,7 @@ public interface Database extends Closeable {
      * A committed command.
      *
      * @param index its position in the group's log, which is equal on all members. Indexes grow, with gaps
-     * @param bytes what was written; do not change them
+     * @param bytes a copy of what was written
      */
     record Command(long index, byte[] bytes) {}
 
@@ -64,13 +64,13 @@ public interface Database extends Closeable {
          *
          * <p>Members get the same commands in different batches, so a command must see the changes of those before it.
          * Return an error for an invalid command: an exception stops the member, and so on each process.
-         * Results and changes must be equal on each member. Never change the array of a result afterwards.
+         * Results and changes must be equal on each member. The library copies the results when this call has returned,
+         * so two different results of one call need two arrays.
          */
         List<byte[]> apply(List<Command> commands) throws Exception;
 
         /**
-         * Answers a query, and changes nothing. Never change either array, so do not reuse a buffer for the result.
-         * An exception refuses only that read. It is {@link Outcome.Kind#UNAVAILABLE}
+         * Answers a query, and changes nothing. An exception refuses only that read. It is {@link Outcome.Kind#UNAVAILABLE}
          * if the exception or one of its causes is a checked one. Any other exception declares the query {@link
          * Outcome.Kind#INVALID}.
          */

@@ -107,6 +107,7 @@ final class MachineCheck extends CheckRun<MachineCheck.OnHeap> {
         List<byte[]> apply(List<Database.Command> commands) {
             return commands.stream()
                     .map(command -> machine.apply(command.index(), command.bytes()))
+                    .map(result -> result == null ? null : result.clone())
                     .toList();
         }
 

@@ -7,17 +7,17 @@ import java.io.OutputStream;
 /**
  * The state of one member, on the heap. It must be empty at each start: the library fills it from a snapshot and the log.
  * All groups share the thread that calls it, so no call may block. For a large or slow state, use a {@link Database}.
+ * A state may keep, change and reuse each array that it gets or returns: the library shares none.
  */
 public interface StateMachine {
     /**
-     * Executes a command, in the same way on each member, and returns its result. Never change either array.
+     * Executes a command, in the same way on each member, and returns its result.
      * Return an error for an invalid command: an exception stops the member, and so on each process.
      */
     byte[] apply(long index, byte[] command);
 
     /**
-     * Answers a query, and changes nothing. Never change either array, so do not reuse a buffer for the result. An exception
-     * refuses only that read, as {@link Database.State#query} says.
+     * Answers a query, and changes nothing. An exception refuses only that read, as {@link Database.State#query} says.
      */
     byte[] query(byte[] query);
 

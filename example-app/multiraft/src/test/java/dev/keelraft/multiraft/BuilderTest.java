@@ -97,11 +97,43 @@ class BuilderTest {
         try (LocalCluster cluster = new LocalCluster(directory, 1, true)) {
             String bound = Ports.reserveAddress();
             cluster.founders.put(1, "not-yet.invalid:7001");
-            cluster.start(1, cluster.builder(1).listen(bound));
+            cluster.start(1, cluster.builder(1).listen(bound).plaintext());
             cluster.create(1);
 
             assertThat(cluster.increment(1)).isOne();
             connectTo(bound);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0.0.0.0:7001", "[::]:7001", "192.0.2.7:7001", "[2001:db8::7]:7001"})
+    void a_port_beyond_the_loopback_is_refused_before_anything_is_stored(String bound) throws IOException {
+        try (LocalCluster cluster = new LocalCluster(directory, 1, true)) {
+            assertThatThrownBy(() -> cluster.start(1, cluster.builder(1).listen(bound)))
+                    .isInstanceOf(IllegalArgumentException.class)
+                    .hasMessageContainingAll(bound + " is not on the loopback", "tls", "plaintext()");
+            assertThat(directory).isEmptyDirectory();
+        }
+    }
+
+    @Test
+    void an_announced_address_beyond_the_loopback_needs_plaintext_but_its_rescue_does_not(@TempDir Path surveys)
+            throws Exception {
+        String bound = Ports.reserveAddress().replace("127.0.0.1", "localhost");
+        try (LocalCluster cluster = new LocalCluster(directory, 1, true)) {
+            MultiRaft.Builder builder =
+                    cluster.builder(1).address("192.0.2.7:7001").listen(bound);
+            assertThatThrownBy(() -> cluster.start(1, builder)).hasMessageContaining("192.0.2.7:7001 is not on");
+
+            cluster.start(1, builder.plaintext());
+            cluster.create(1);
+            cluster.stopAll();
+
+            assertThat(cluster.builder(1).address("192.0.2.7:7001").planRescue(List.of(), surveys))
+                    .isNotEmpty();
+            assertThatThrownBy(() -> cluster.start(1, builder.tls(SSLContext.getDefault())))
+                    .hasMessageContaining("contradict");
+            cluster.start(1, cluster.builder(1).address(bound));
         }
     }
 
@@ -189,8 +221,7 @@ class BuilderTest {
         Counters database = new Counters();
         CompletableFuture<Boolean> mayContinue = new CompletableFuture<>();
         try (LocalCluster cluster = new LocalCluster(directory, 1, false)) {
-            MultiRaft raft = cluster.start(
-                    1, cluster.builder(1).maxOpenRequests(6).electionTimeout(Duration.ofSeconds(30)), database);
+            MultiRaft raft = cluster.start(1, cluster.patientBuilder(30).maxOpenRequests(6), database);
             cluster.create(1);
             database.hook = call -> mayContinue.join();
 

@@ -11,7 +11,6 @@ import dev.keelraft.testsupport.Await;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -62,7 +61,7 @@ class ForwardingTest {
     @Test
     void each_call_copies_its_bytes_and_a_query_may_be_empty() throws IOException {
         try (LocalCluster cluster = new LocalCluster(directory, 1, false)) {
-            MultiRaft raft = cluster.start(1, cluster.builder(1).electionTimeout(Duration.ofSeconds(30)));
+            MultiRaft raft = cluster.start(1, cluster.patientBuilder(30));
             cluster.create(7);
             CompletableFuture<Boolean> mayContinue = new CompletableFuture<>();
             List<String> seen = new CopyOnWriteArrayList<>();

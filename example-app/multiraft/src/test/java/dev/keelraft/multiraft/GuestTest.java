@@ -147,7 +147,7 @@ class GuestTest {
     @Test
     void an_error_closes_the_process_and_tells_its_owner() throws IOException {
         try (LocalCluster cluster = new LocalCluster(directory, 1, false)) {
-            MultiRaft raft = cluster.start(1, cluster.builder(1).electionTimeout(Duration.ofSeconds(30)));
+            MultiRaft raft = cluster.start(1, cluster.patientBuilder(30));
             cluster.create(1);
             cluster.beforeCall = bytes -> raft.close();
             assertThat(raft.read(1, INCREMENT).join().toString()).contains("INVALID", "a state must not close");
@@ -203,8 +203,7 @@ class GuestTest {
                 hangs.complete(true);
                 mayContinue.join();
             };
-            MultiRaft raft = cluster.start(
-                    1, cluster.builder(1).electionTimeout(Duration.ofSeconds(5)).snapshotAfter(1, 16 << 20));
+            MultiRaft raft = cluster.start(1, cluster.patientBuilder(5).snapshotAfter(1, 16 << 20));
             try {
                 cluster.create(1);
                 Await.that("a snapshot begins", hangs::isDone);

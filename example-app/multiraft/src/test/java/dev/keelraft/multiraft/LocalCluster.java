@@ -55,6 +55,14 @@ public final class LocalCluster implements AutoCloseable {
         return builder.network(new Direct(id));
     }
 
+    /** Returns the builder of the only founder, with a long election timeout. It has run before, so it does not listen for that long. */
+    MultiRaft.Builder patientBuilder(int seconds) throws IOException {
+        try (MultiRaft first = builder(1).open(group -> new Counter())) {
+            insist(() -> first.listGroups().thenApply(GroupList::outcome));
+        }
+        return builder(1).electionTimeout(Duration.ofSeconds(seconds));
+    }
+
     MultiRaft start(int id) throws IOException {
         return start(id, builder(id));
     }
@@ -145,6 +153,11 @@ public final class LocalCluster implements AutoCloseable {
     public long read(int id, long group) {
         return ByteBuffer.wrap(insist(() -> process(id).read(group, INCREMENT)).result())
                 .getLong();
+    }
+
+    void stopAll() {
+        close();
+        running.clear();
     }
 
     @Override

@@ -9,7 +9,7 @@ import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -46,7 +46,7 @@ class MetricsTest {
     @Test
     void each_request_counts_once_with_its_outcome() throws IOException {
         try (LocalCluster cluster = new LocalCluster(directory, 1, false)) {
-            MultiRaft raft = cluster.start(1, cluster.builder(1).electionTimeout(Duration.ofSeconds(5)));
+            MultiRaft raft = cluster.start(1, cluster.patientBuilder(5));
             cluster.create(7);
             Readings before = read(raft);
             raft.write(7, INCREMENT).join().result();
@@ -177,9 +177,11 @@ class MetricsTest {
                     "all are measured",
                     () -> namesOf(raft).containsAll(List.of("keel_log_bytes", "keel_peer_stopped")));
 
+            Set<String> names = new HashSet<>(namesOf(raft));
+            names.addAll(List.of("keel_certificate_remaining_seconds", "keel_certificate_ends_soon")); // See TlsTest.
             assertThat(found("`(keel_\\w+)", Files.readString(MODULE.resolve("metrics.md"))))
-                    .isEqualTo(namesOf(raft));
-            assertThat(found("(keel_\\w+)", rules + page)).isSubsetOf(namesOf(raft));
+                    .isEqualTo(names);
+            assertThat(found("(keel_\\w+)", rules + page)).isSubsetOf(names);
             assertThat(found("alert: (\\w+)", rules))
                     .isEqualTo(found("(?m)^### (Keel\\w+)", page))
                     .isNotEmpty();

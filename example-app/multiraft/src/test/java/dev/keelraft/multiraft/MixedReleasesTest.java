@@ -299,20 +299,26 @@ class MixedReleasesTest {
         }
     }
 
-    @Test
-    void a_process_of_the_last_release_creates_no_group_beside_the_catalog() throws IOException {
-        try (MixedCluster cluster = new MixedCluster(directory, 3, false)) {
-            for (int id = 1; id <= 3; id++) {
-                cluster.start(id, THIS_BUILD);
-            }
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_process_of_the_last_release_is_refused_beside_the_catalog_until_it_is_upgraded(boolean usesTcp)
+            throws IOException {
+        try (MixedCluster cluster = new MixedCluster(directory, 1, usesTcp)) {
+            cluster.start(1, THIS_BUILD);
             cluster.create();
-            cluster.start(4, LAST);
-            cluster.acquaint();
+            cluster.write(); // The mark that the catalog is open precedes this in the log.
+            cluster.start(2, LAST);
+            Await.that(
+                    "the refusal",
+                    () -> cluster.refusals.stream().anyMatch(line -> line.contains("has a release before 0.13.0")));
 
-            Outcome outcome = cluster.process(4).createOn(8, List.of(4)).join();
+            Outcome outcome = cluster.process(2).createOn(8, List.of(2)).join();
 
             assertThat(outcome.kind()).as("%s", outcome).isIn(Kind.UNAVAILABLE, Kind.UNKNOWN);
-            assertThat(cluster.status(4).voters()).isEmpty();
+            assertThat(cluster.status(1).stores()).containsOnlyKeys(1);
+            cluster.restart(2, THIS_BUILD);
+            cluster.acquaint();
+            cluster.refusals.clear();
         }
     }
 

@@ -131,7 +131,7 @@ class MultiRaftTest {
     @Test
     void the_status_of_an_only_voter_counts_its_elections_and_forbids_a_stop() throws IOException {
         try (LocalCluster cluster = new LocalCluster(directory, 1, false)) {
-            cluster.start(1, cluster.builder(1).electionTimeout(Duration.ofSeconds(30)));
+            cluster.start(1, cluster.patientBuilder(30));
             assertThat(cluster.status(1).isSafeToStop()).isTrue();
             cluster.create(3);
             cluster.create(4);
@@ -173,7 +173,7 @@ class MultiRaftTest {
     @Test
     void a_wrong_request_costs_only_itself() throws IOException {
         try (LocalCluster cluster = new LocalCluster(directory, 1, false)) {
-            MultiRaft raft = cluster.start(1, cluster.builder(1).electionTimeout(Duration.ofSeconds(30)));
+            MultiRaft raft = cluster.start(1, cluster.patientBuilder(30));
             cluster.create(1);
 
             assertThat(Stream.of(
@@ -207,8 +207,7 @@ class MultiRaftTest {
     void a_state_machine_that_two_groups_would_share_is_refused() throws IOException {
         try (LocalCluster cluster = new LocalCluster(directory, 1, false)) {
             StateMachine shared = cluster.new Counter();
-            try (MultiRaft raft =
-                    cluster.builder(1).electionTimeout(Duration.ofSeconds(30)).open(group -> shared)) {
+            try (MultiRaft raft = cluster.patientBuilder(30).open(group -> shared)) {
                 assertThat(raft.create(1).join().kind()).isEqualTo(Kind.OK);
                 raft.create(2).join();
                 assertThat(raft.status().join().faults())
@@ -279,7 +278,7 @@ class MultiRaftTest {
             MultiRaft raft = cluster.start(1);
 
             assertThat(raft.create(1).join().kind()).isEqualTo(Kind.UNAVAILABLE);
-            assertThat(raft.status().join().problem().orElseThrow()).contains("a new cluster needs all of them");
+            assertThat(raft.status().join().problem().orElseThrow()).contains("A new cluster needs all founders");
             assertThat(raft.started()).isNotDone();
 
             cluster.start(2);

@@ -32,6 +32,7 @@ final class PlantedStore {
         NOT_DETERMINISTIC,
         CHANGES_COMMAND,
         REUSES_RESULT,
+        SHARES_RESULTS,
         QUERY_WRITES,
         NO_CAPTURE,
         LATE_CAPTURE,
@@ -90,7 +91,8 @@ final class PlantedStore {
         } else if (mistake == Mistake.THROWS) {
             throw new IllegalArgumentException(key);
         }
-        return mistake == Mistake.NULL_RESULT ? null : Long.toString(value).getBytes(UTF_8);
+        byte[] result = Long.toString(value).getBytes(UTF_8);
+        return mistake == Mistake.NULL_RESULT ? null : reusedIf(Mistake.SHARES_RESULTS, result);
     }
 
     private void borrow(String call, int ownConnections) {
@@ -100,8 +102,8 @@ final class PlantedStore {
         }
     }
 
-    private byte[] perhapsReused(byte[] result) {
-        if (mistake != Mistake.REUSES_RESULT) {
+    private byte[] reusedIf(Mistake habit, byte[] result) {
+        if (mistake != habit) {
             return result;
         }
         System.arraycopy(Arrays.copyOf(result, buffer.length), 0, buffer, 0, buffer.length);
@@ -181,7 +183,7 @@ final class PlantedStore {
 
             @Override
             public byte[] query(byte[] query) {
-                return perhapsReused(answer(query, rows));
+                return reusedIf(Mistake.REUSES_RESULT, answer(query, rows));
             }
 
             @Override
@@ -321,7 +323,7 @@ final class PlantedStore {
 
                 @Override
                 public byte[] query(byte[] query) {
-                    return perhapsReused(answer(query, rows(name)));
+                    return reusedIf(Mistake.REUSES_RESULT, answer(query, rows(name)));
                 }
 
                 @Override

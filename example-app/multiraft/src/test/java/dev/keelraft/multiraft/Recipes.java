@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -128,9 +129,13 @@ final class Recipes {
         return commands;
     }
 
-    static void restore(MultiRaft raft, long group, List<Integer> processes, List<byte[]> commands)
+    static void restore(
+            MultiRaft raft, long group, List<Integer> processes, List<byte[]> commands, byte[] size, byte[] zero)
             throws InterruptedException {
         insist(Duration.ofMinutes(1), () -> raft.createOn(group, processes));
+        if (!Arrays.equals(insist(Duration.ofMinutes(1), () -> raft.forwardRead(group, size)), zero)) {
+            throw new IllegalStateException("group " + group + " has data: restore into an empty or a new group");
+        }
         for (byte[] command : commands) {
             insist(Duration.ofMinutes(1), () -> raft.forwardWrite(group, command));
         }

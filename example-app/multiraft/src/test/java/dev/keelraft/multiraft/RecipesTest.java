@@ -135,9 +135,15 @@ class RecipesTest {
             backup = Recipes.backUp(cluster.process(2), 0, INCREMENT, database::export);
         }
         try (LocalCluster cluster = new LocalCluster(directory, 1, false)) {
-            Recipes.restore(cluster.start(1, cluster.builder(1), new Counters()), 0, List.of(1), backup);
-
+            MultiRaft raft = cluster.start(1, cluster.builder(1), new Counters());
+            byte[] zero = new byte[Long.BYTES];
+            Recipes.restore(raft, 0, List.of(1), backup, INCREMENT, zero);
             assertThat(cluster.read(1, 0)).isEqualTo(count);
+
+            long later = cluster.increment(0);
+            assertThatThrownBy(() -> Recipes.restore(raft, 0, List.of(1), backup, INCREMENT, zero))
+                    .hasMessageContaining("has data");
+            assertThat(cluster.read(1, 0)).isEqualTo(later);
         }
     }
 

@@ -42,6 +42,18 @@ class StateCheckTest {
                 .isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "HEAP, CHANGES_COMMAND",
+        "DISK, CHANGES_COMMAND",
+        "HEAP, REUSES_RESULT",
+        "DISK, REUSES_RESULT",
+        "HEAP, SHARES_RESULTS"
+    })
+    void a_store_may_change_the_arrays_that_the_library_copies(Kind kind, Mistake habit) {
+        assertThat(failures(CHECK, kind, habit, 1)).isEmpty();
+    }
+
     static Stream<Arguments> pooledCalls() {
         return Runs.rows(
                 2,
@@ -91,7 +103,6 @@ class StateCheckTest {
         "HEAP, THROWS, apply() must return a result",
         "HEAP, NULL_RESULT, apply() must return a result",
         "HEAP, NOT_DETERMINISTIC, equal commands must",
-        "HEAP, CHANGES_COMMAND, the array of a command",
         "HEAP, QUERY_WRITES, query() must change nothing",
         "HEAP, LATE_CAPTURE, a capture must keep",
         "HEAP, PARTIAL_CAPTURE, a capture must",
@@ -100,9 +111,7 @@ class StateCheckTest {
         "HEAP, STAGE_INSTALLS, stage() must",
         "HEAP, DISCARD_ERASES, discard() must",
         "HEAP, INSTALL_MERGES, install() must",
-        "HEAP, REUSES_RESULT, the array of a query",
-        "DISK, REUSES_RESULT, the array of a query",
-        "DISK, CHANGES_COMMAND, the array of a command",
+        "DISK, SHARES_RESULTS, a command must see",
         "DISK, QUERY_WRITES, query() must change nothing",
         "DISK, LATE_CAPTURE, a capture must keep",
         "DISK, TRUSTS_AVAILABLE, a capture must restore",

@@ -6,6 +6,7 @@ import static dev.keelraft.multiraft.internal.loop.VirtualCluster.FOUNDERS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.multiraft.Outcome.Kind;
 import dev.keelraft.multiraft.internal.disk.OrderFile;
@@ -92,7 +93,10 @@ class StoredDirectoriesTest {
     @Test
     void a_rescue_follows_the_stored_surveys() throws IOException {
         unpack(V0_10_0, 3, 4);
+        assertThatThrownBy(() -> builder(3).planRescue(V0_10_0.lostInSurveys(), data.resolve("surveys")))
+                .hasMessageStartingWith("the processes [5, 6] may have better logs");
         for (int id : List.of(3, 4)) {
+            forgetPeers(id);
             builder(id).rescue(V0_10_0.lostInSurveys(), data.resolve("surveys"));
             start(id);
         }
@@ -174,6 +178,7 @@ class StoredDirectoriesTest {
     @Test
     void a_rescue_forces_no_group_that_a_stored_survey_names_as_removed() throws IOException {
         unpack(V0_11_0, 3);
+        forgetPeers(3);
 
         List<String> lines = builder(3).rescue(V0_11_0.lostInSurveys(), data.resolve("surveys"));
         start(3);
@@ -222,6 +227,7 @@ class StoredDirectoriesTest {
 
     private void assertWritesStoredSurvey(Archive archive, int id) throws IOException {
         unpack(archive, id);
+        forgetPeers(id);
         Path survey = data.resolve("surveys/" + id + ".survey");
         byte[] stored = decompress(survey);
         Files.delete(survey);
@@ -229,6 +235,11 @@ class StoredDirectoriesTest {
         builder(id).planRescue(archive.lostInSurveys(), data.resolve("surveys"));
 
         assertThat(decompress(survey)).isEqualTo(stored);
+    }
+
+    /** The rescues that have written the stored surveys did not know the processes of this file. */
+    private void forgetPeers(int id) throws IOException {
+        Files.delete(data.resolve(id + "/PEERS"));
     }
 
     private static byte[] decompress(Path file) throws IOException {

@@ -24,7 +24,7 @@
  * 12  .internal.files          small durable files
  * </pre>
  *
- * <p>Four subjects cross the layers:
+ * <p>Five subjects cross the layers:
  *
  * <ul>
  *   <li>Leaders. {@code LoopParts} lets the preferred voter of a new group campaign, and {@code Balancer} moves each later
@@ -34,6 +34,8 @@
  *       in {@code Requests} until it fits the lines ({@code WriteGate}) and the heap ({@code WriteWindow}).
  *   <li>The catalog. {@code Creations} and {@code Removals} write to it first. {@code Release} lets a machine go only if
  *       each listed group has a leader that does not need it. {@code CatalogRescue} restores a lost one.
+ *   <li>Who may take part. {@code Founders} knows the cluster, and {@code Arrivals} asks it for each greeting and each packet.
+ *       {@code Hellos} then compares the {@code Marks} of both directories. {@code Handshake} checks the certificate.
  *   <li>Stored formats. The table in {@code kernel/docs/compatibility.md} names each. Their code is in {@code disk},
  *       {@code model} and {@code rescue}.
  * </ul>

@@ -119,9 +119,9 @@ public final class CatalogView {
         List<Integer> silent = roster.silent();
         if (exists() && !isLed()) {
             return Optional.of(
-                    "the catalog of the groups has no majority: "
-                            + (silent.isEmpty() ? "" : "start the silent processes " + silent + ". ")
-                            + "If processes have lost their directories, rescue the cluster. Otherwise look for a cut link or a full disk");
+                    "the catalog of the groups has no majority"
+                            + (silent.isEmpty() ? "" : ": start the silent processes " + silent)
+                            + ". If processes have lost their directories, rescue the cluster. Otherwise look for a cut link or a full disk");
         } else if (!outdated().isEmpty()) {
             return Optional.of(
                     "the catalog of the groups begins when all processes are upgraded: upgrade the processes "

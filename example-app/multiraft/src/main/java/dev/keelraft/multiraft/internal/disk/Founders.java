@@ -1,133 +1,103 @@
 package dev.keelraft.multiraft.internal.disk;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import dev.keelraft.multiraft.internal.files.Directory;
 import dev.keelraft.multiraft.internal.model.Ids;
+import dev.keelraft.multiraft.internal.wire.Packet;
+import dev.keelraft.multiraft.internal.wire.Proof;
 import dev.keelraft.wal.Wal;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
-import java.util.zip.CRC32C;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Decides once which store a directory is, and keeps that in the file {@code STORE}. Thread-safe.
+ * Decides once which store a directory is, and to which cluster it belongs. Thread-safe.
  *
  * <p>The first directory of a founder is the store with the id of its process. An empty directory cannot know whether it
  * is the first. So each has a random <i>token</i>, and each process stores the first token that it learns of each founder.
- * A directory is the first when all founders have stored its token: a majority may have lost its disks.
- * If any process has another token, the directory is a new store, which has no members.
+ * A directory is the first when all founders have stored its token: a majority may have lost its disks. If a cluster has
+ * another token for it, the directory is a new store of that cluster, and has no members.
+ *
+ * <p>The tokens also tell two clusters with equal founders apart. An empty directory takes those of a founder at once. It first
+ * <i>listens</i> for an election timeout before it follows any other process, or helps to found a cluster.
  */
 public final class Founders {
     /** The token of each directory whose log is older than the file {@code STORE}. */
     private static final long TOKEN_WITHOUT_FILE = 1;
 
     /** The tombstone of this key says that the log has a file {@code STORE}. */
-    private static final long MARK = -1;
+    private static final long HAS_FILE = -1;
 
-    /** The lines are: format, incarnation, store, one {@code FOUNDER=TOKEN} for each token, and the CRC-32C of these. */
-    private static final String FORMAT = "keel-groups store 2";
-
-    /** STORE 1 has no checksum. A start rewrites it as 2. */
-    private static final String UNCHECKED_FORMAT = "keel-groups store 1";
-
-    private static final String DAMAGED = " is missing or damaged: treat this directory as lost";
-
-    private final Path directory;
-    private final String incarnation;
+    private final Wal wal;
+    private final StoreFile file;
     private final long process;
     private final long newStore;
     private final List<Long> founders;
-    private final Set<Long> witnesses = new HashSet<>();
     private final long token;
-    private volatile Map<Long, Long> tokens;
+
+    /** The founders that have stored this directory's token. */
+    private final Set<Long> witnesses = ConcurrentHashMap.newKeySet();
+
+    private volatile Map<Long, Long> tokens = Map.of();
     private volatile long store;
+    private volatile boolean isListening;
+
+    /** What a process that is no founder has shown while this one listened. */
+    private Map<Long, Long> heard = Map.of();
 
     /** Reads the file, or creates it. Call this before the log is written on another thread. */
     public Founders(Wal wal, long process, List<Long> founders) throws IOException {
+        this.wal = wal;
         this.process = process;
         this.founders = founders;
-        directory = directoryOf(wal);
-        incarnation = wal.incarnation().toString();
+        file = new StoreFile(
+                directoryOf(wal).resolve("STORE"), wal.incarnation().toString());
         newStore = Ids.newStore(
                 process,
                 wal.incarnation().getMostSignificantBits() ^ wal.incarnation().getLeastSignificantBits());
-        Path file = directory.resolve("STORE");
-        List<String> lines = Files.exists(file) ? checkedLines(file) : List.of();
-        Map<Long, Long> known = new TreeMap<>();
-        if (lines.size() > 2 && lines.get(1).equals(incarnation)) {
-            store = parse(file, lines, known);
-        } else if (wal.isRemoved(MARK)) {
-            throw new IOException(file + DAMAGED);
-        } else if (wal.groups().stream().anyMatch(key -> !wal.storage(key).isNew())) {
-            founders.forEach(founder -> known.put(founder, TOKEN_WITHOUT_FILE));
-            store = process;
-        } else if (founders.contains(process)) {
-            known.put(process, wal.incarnation().getLeastSignificantBits() | 2);
+        Optional<StoreFile.Content> stored = file.read();
+        if (stored.isPresent()) {
+            restore(stored.get());
+        } else if (wal.isRemoved(HAS_FILE)) {
+            throw file.damaged();
         } else {
-            store = newStore;
+            begin();
         }
-        token = store == 0 || store == process ? known.getOrDefault(process, 0L) : 0;
-        tokens = known;
-        if (!wal.isRemoved(MARK)) {
-            save(known, store);
-            wal.remove(MARK);
-        } else if (lines.get(0).equals(UNCHECKED_FORMAT)) {
-            addChecksum();
+        if (!wal.isRemoved(HAS_FILE)) {
+            wal.remove(HAS_FILE);
         }
-        witness(process, known);
+        token = store == 0 || store == process ? tokens.getOrDefault(process, 0L) : 0;
+        isListening = !hasCluster();
     }
 
     public static Path directoryOf(Wal wal) {
         return wal.snapshotDirectory().resolve("../..").normalize();
     }
 
-    /** Returns the lines before the checksum, or none if the file is damaged. */
-    private static List<String> checkedLines(Path file) throws IOException {
-        String text = new String(Files.readAllBytes(file), UTF_8);
-        List<String> lines = text.lines().toList();
-        if (lines.isEmpty() || lines.get(0).equals(UNCHECKED_FORMAT)) {
-            return lines;
-        }
-        List<String> content = lines.subList(0, lines.size() - 1);
-        boolean isIntact = lines.get(0).equals(FORMAT) && text.equals(withChecksum(String.join("\n", content) + "\n"));
-        return isIntact ? content : List.of();
-    }
-
-    private static String withChecksum(String content) {
-        CRC32C checksum = new CRC32C();
-        checksum.update(content.getBytes(UTF_8));
-        return content + "crc32c " + checksum.getValue() + "\n";
-    }
-
-    private void addChecksum() {
-        try {
-            save(tokens, store);
-        } catch (IOException full) {
-            // A process must also start on a full disk. The next start tries again.
+    private void restore(StoreFile.Content stored) throws IOException {
+        store = stored.store();
+        tokens = stored.tokens();
+        if (store != 0 && store != process && store != newStore) {
+            throw file.damaged();
+        } else if (!stored.hasChecksum()) {
+            saveIfPossible(tokens);
         }
     }
 
-    private long parse(Path file, List<String> lines, Map<Long, Long> tokens) throws IOException {
-        try {
-            for (String line : lines.subList(3, lines.size())) {
-                String[] pair = line.split("=", 2);
-                tokens.put(Long.parseLong(pair[0]), Long.parseLong(pair[pair.length - 1]));
-            }
-            long stored = Long.parseLong(lines.get(2));
-            if (stored != 0 && stored != process && stored != newStore) {
-                throw new IOException(file + DAMAGED);
-            }
-            return stored;
-        } catch (NumberFormatException e) {
-            throw new IOException(file + DAMAGED, e);
+    private void begin() throws IOException {
+        if (wal.groups().stream().anyMatch(key -> !wal.storage(key).isNew())) {
+            Map<Long, Long> all = new TreeMap<>();
+            founders.forEach(founder -> all.put(founder, TOKEN_WITHOUT_FILE));
+            save(all, process);
+        } else if (founders.contains(process)) {
+            save(Map.of(process, wal.incarnation().getLeastSignificantBits() | 2), 0);
+        } else {
+            save(Map.of(), newStore);
         }
     }
 
@@ -146,52 +116,153 @@ public final class Founders {
         return tokens;
     }
 
-    /** Stores the tokens of another process. Returns the own ones, which are its answer. */
-    public synchronized Map<Long, Long> learn(Map<Long, Long> theirs) throws IOException {
-        Map<Long, Long> merged = new TreeMap<>(tokens);
-        founders.stream()
-                .filter(theirs::containsKey)
-                .forEach(founder -> merged.putIfAbsent(founder, theirs.get(founder)));
-        long decided = store;
-        if (store == 0 && theirs.getOrDefault(process, token) != token) {
-            merged.put(process, theirs.get(process));
-            decided = newStore;
-        }
-        if (!merged.equals(tokens)) {
-            save(merged, decided);
-        }
-        return tokens;
+    public synchronized Proof proof() {
+        return new Proof(tokens, store != 0);
     }
 
-    /** Handles the answer of a founder to which this directory has sent its {@link #tokens}. */
-    public synchronized void witness(long founder, Map<Long, Long> theirs) throws IOException {
-        learn(theirs);
+    private boolean hasCluster() {
+        return store != 0 && !tokens.isEmpty();
+    }
+
+    // The first start
+
+    public boolean isListening() {
+        return isListening;
+    }
+
+    /** Call this when the processes of a running cluster have had the time to reach this one. */
+    public synchronized void stopListening() throws IOException {
+        if (!hasCluster() && !heard.isEmpty()) {
+            join(heard);
+        }
+        decideIfWitnessed(process);
+        isListening = false;
+    }
+
+    /** Returns the other founders that have not yet stored this directory's token. */
+    public List<Long> lacking() {
+        return founders.stream()
+                .filter(founder -> founder != process && !witnesses.contains(founder))
+                .toList();
+    }
+
+    /** Answers an empty directory of a founder, and stores its token if that is the first. */
+    public synchronized Proof answer(long founder, Proof theirs) throws IOException {
+        Long itsToken = theirs.tokens().get(founder);
+        if (itsToken != null && !tokens.containsKey(founder) && (hasCluster() || !isListening)) {
+            save(merged(tokens, Map.of(founder, itsToken)), store);
+        }
+        return proof();
+    }
+
+    /** Handles the {@link #answer} of another founder. */
+    public synchronized void witness(long founder, Proof theirs) throws IOException {
+        admits(founder, theirs);
+        if (store == 0 && Objects.equals(theirs.tokens().get(process), token)) {
+            answer(founder, theirs);
+            if (tokens.containsKey(founder)) {
+                decideIfWitnessed(founder);
+            }
+        }
+    }
+
+    private void decideIfWitnessed(long founder) throws IOException {
         witnesses.add(founder);
         if (store == 0 && witnesses.containsAll(founders)) {
             save(tokens, process);
         }
     }
 
-    /** Checks the sender of a packet. If all founders had empty directories, they have founded anew. */
-    public void check(long from, long itsToken) throws IOException {
-        if (from == Ids.process(from)) {
+    // The other processes
+
+    /**
+     * Checks the sender of a packet. Returns false while this directory listens.
+     *
+     * @throws IOException if the sender may never take part, with the remedy
+     */
+    public boolean admits(Packet packet, long itsToken) throws IOException {
+        long from = packet.from();
+        Optional<Packet.Hello> hello = packet.hello();
+        if (packet.isOfOlderRelease()) {
+            admitOlderRelease(Ids.process(from));
+        } else if (hello.isPresent()
+                && !hello.get().tokens().equals(tokens)
+                && !admits(Ids.process(from), new Proof(hello.get().tokens(), true))) {
+            return false;
+        }
+        if (from == Ids.process(from) && store != 0) {
             Long known = tokens.get(from);
             if (known == null) {
-                learn(Map.of(from, itsToken));
+                admits(from, new Proof(Map.of(from, itsToken), true));
             } else if (known != itsToken) {
-                throw new IOException(
-                        "process " + from + " acts as a founder, but that founder had another directory."
-                                + " Stop the process with the newer directory, wipe that, and start it while an older founder runs, or under a new id");
+                throw ofOtherCluster(from);
             }
+        }
+        return true;
+    }
+
+    /** Does the same for a proof, and stores the tokens that this directory lacks. */
+    public synchronized boolean admits(long other, Proof proof) throws IOException {
+        Map<Long, Long> theirs = proof.tokens();
+        if (!proof.isDecided() || theirs.isEmpty()) {
+            return true;
+        } else if (hasCluster()) {
+            // A directory of an older release may lack some tokens, or have some of empty directories.
+            if (theirs.keySet().stream().anyMatch(tokens::containsKey)
+                    && theirs.entrySet().stream().noneMatch(tokens.entrySet()::contains)) {
+                throw ofOtherCluster(other);
+            } else if (!merged(tokens, theirs).equals(tokens)) {
+                saveIfPossible(merged(tokens, theirs));
+            }
+        } else if (isListening && !founders.contains(other)) {
+            heard = theirs;
+            return false;
+        } else {
+            join(theirs);
+        }
+        return true;
+    }
+
+    /** Such a process proves nothing. An open catalog shows that each process of this cluster has a later release. */
+    public void admitOlderRelease(long other) throws IOException {
+        if (wal.isRemoved(Ids.listedKey())) {
+            throw new IOException("process " + other + " has a release before 0.13.0, and the cluster of process "
+                    + process + " has none any more. Upgrade it, or stop it if it is left from an earlier cluster");
+        }
+    }
+
+    private IOException ofOtherCluster(long other) {
+        return new IOException("the processes " + process + " and " + other + " have equal founders, but their"
+                + " directories are of two clusters. Stop the process of the cluster that you do not want. It can join"
+                + " the other cluster with an empty directory");
+    }
+
+    private void join(Map<Long, Long> theirs) throws IOException {
+        boolean mayBeFirst = store == 0 && theirs.getOrDefault(process, token) == token;
+        Map<Long, Long> next = merged(theirs, mayBeFirst ? tokens : Map.of());
+        if (!mayBeFirst || !next.equals(tokens)) {
+            save(next, mayBeFirst ? 0 : newStore);
+        }
+    }
+
+    /** Returns the tokens of the founders. Those of {@code first} win. */
+    private Map<Long, Long> merged(Map<Long, Long> first, Map<Long, Long> second) {
+        Map<Long, Long> all = new TreeMap<>(second);
+        all.putAll(first);
+        all.keySet().retainAll(founders);
+        return all;
+    }
+
+    private void saveIfPossible(Map<Long, Long> next) {
+        try {
+            save(next, store);
+        } catch (IOException full) {
+            // A process must also run on a full disk. The next start or the next hello tries again.
         }
     }
 
     private void save(Map<Long, Long> next, long nextStore) throws IOException {
-        String pairs = next.entrySet().stream().map(pair -> pair + "\n").collect(Collectors.joining());
-        Directory.replace(
-                directory.resolve("STORE"),
-                withChecksum(String.join("\n", FORMAT, incarnation, Long.toString(nextStore), pairs))
-                        .getBytes(UTF_8));
+        file.write(nextStore, next);
         tokens = next;
         store = nextStore;
     }

@@ -1,5 +1,7 @@
 package dev.keelraft.multiraft.internal.disk;
 
+import dev.keelraft.Ready;
+import dev.keelraft.model.Entry;
 import dev.keelraft.multiraft.internal.model.Clock;
 import dev.keelraft.multiraft.internal.model.Delay;
 import dev.keelraft.multiraft.internal.model.Events;
@@ -62,6 +64,9 @@ public final class LogWriter {
     /** When the present write began, or the highest number. Any thread may read it. */
     private volatile long beginMicros = Long.MAX_VALUE;
 
+    private long promises;
+    private Marks.Synced lastEntry = Marks.Synced.NONE;
+
     public LogWriter(Wal wal, Clock clock, long stallTicks, Executor onLog, Executor onLoop, Events events) {
         this.wal = wal;
         this.clock = clock;
@@ -122,6 +127,24 @@ public final class LogWriter {
                 write.stored();
             }
         }
+    }
+
+    /** Notes a Ready that is {@link Write#stored}. */
+    public void noteStored(long key, Ready ready) {
+        promises += ready.mustSync() ? 1 : 0;
+        if (!ready.entries().isEmpty()) {
+            Entry last = ready.entries().get(ready.entries().size() - 1);
+            lastEntry = new Marks.Synced(key, last.term(), last.index());
+        }
+    }
+
+    public Marks.Synced lastEntry() {
+        return lastEntry;
+    }
+
+    /** Returns how often a member has stored what it must not forget, since this start. */
+    public long promises() {
+        return promises;
     }
 
     public boolean isBusy() {

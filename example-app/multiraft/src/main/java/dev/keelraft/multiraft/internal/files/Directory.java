@@ -16,16 +16,27 @@ public final class Directory {
     /** Replaces a file, so that a crash leaves the old one or the new one. */
     public static void replace(Path file, byte[] content) throws IOException {
         Path draft = Files.write(file.resolveSibling(file.getFileName() + ".new"), content);
-        try (FileChannel written = FileChannel.open(draft, WRITE)) {
+        sync(draft);
+        Files.move(draft, file, ATOMIC_MOVE);
+        if (isOnWindows(file)) {
+            sync(file); // NTFS then commits its journal, which has the new name.
+        }
+        syncNames(file.resolveSibling("."));
+    }
+
+    private static void sync(Path file) throws IOException {
+        try (FileChannel written = FileChannel.open(file, WRITE)) {
             written.force(true);
         }
-        Files.move(draft, file, ATOMIC_MOVE);
-        syncNames(file.resolveSibling("."));
+    }
+
+    private static boolean isOnWindows(Path path) {
+        return path.getFileSystem().getSeparator().equals("\\");
     }
 
     /** Makes the names in a directory durable. Windows cannot open a directory, and journals its names. */
     public static void syncNames(Path directory) throws IOException {
-        if (!directory.getFileSystem().getSeparator().equals("\\")) {
+        if (!isOnWindows(directory)) {
             try (FileChannel names = FileChannel.open(directory.normalize(), READ)) {
                 names.force(true);
             }

@@ -1,6 +1,7 @@
 package dev.keelraft.multiraft.internal.group;
 
 import dev.keelraft.RawNode;
+import dev.keelraft.StepResult;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.multiraft.internal.model.Clock;
@@ -336,7 +337,7 @@ public final class Quiescence {
     }
 
     /** Passes a message to a node. */
-    public void step(Group group, Message message) {
+    public StepResult step(Group group, Message message) {
         MessageType type = message.type();
         if (type == MessageType.PRE_VOTE || type == MessageType.VOTE) {
             if (message.from() == group.leader() && message.term() > group.node.term()) {
@@ -349,13 +350,14 @@ public final class Quiescence {
             alert(group);
         }
         group.others.noteSign(message.from());
-        group.node.step(message);
+        StepResult result = group.node.step(message);
         if ((type == MessageType.APPEND || type == MessageType.HEARTBEAT) && group.node.leader() == message.from()) {
             heardLeader(group);
         } else if (type == MessageType.TRANSFER_LEADER) {
             watchTransfer(group);
         }
         group.touch();
+        return result;
     }
 
     /** Notes that a member follows a leader that runs, or leads. */

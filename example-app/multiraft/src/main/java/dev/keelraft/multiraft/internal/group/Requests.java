@@ -220,6 +220,11 @@ public final class Requests {
         }
     }
 
+    /** Returns whether a write waits for its result. */
+    public boolean awaitsResults() {
+        return !writes.isEmpty();
+    }
+
     public void applied(Entry entry, byte @Nullable [] result) {
         while (!writes.isEmpty() && writes.element().index() <= entry.index()) {
             Write write = removeWrite();

@@ -1,5 +1,6 @@
 package dev.keelraft.multiraft.internal.loop;
 
+import dev.keelraft.StepResult;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.multiraft.internal.group.Group;
@@ -19,7 +20,9 @@ final class Dispatcher {
     }
 
     void receive(Packet packet) {
-        if (parts.log.isStuck() || !parts.detector.accepts(packet.from(), packet.boot())) {
+        if (parts.log.isStuck()
+                || !parts.hellos.receive(packet)
+                || !parts.detector.accepts(packet.from(), packet.boot())) {
             return;
         }
         // A stop is final, so its report also counts if a later packet has overtaken it.
@@ -65,7 +68,9 @@ final class Dispatcher {
                     parts.balancer.takeAsLastResort(group, message.from());
                 }
             }
-            parts.quiescence.step(group, message);
+            if (parts.quiescence.step(group, message) == StepResult.MALFORMED && type == MessageType.APPEND) {
+                parts.forks.note(group, message.from());
+            }
         }
     }
 

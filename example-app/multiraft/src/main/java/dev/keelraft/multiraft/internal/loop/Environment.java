@@ -10,6 +10,7 @@ import dev.keelraft.multiraft.internal.wire.Offer;
 import dev.keelraft.multiraft.internal.wire.Packet;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -55,6 +56,11 @@ public interface Environment extends Events {
     /** Returns how many requests may be open: see {@link Limits#unitsOf}. */
     default int maxOpenRequests() {
         return Limits.DEFAULT_OPEN_REQUESTS;
+    }
+
+    /** Returns the tokens of the founders that this directory knows. */
+    default Map<Long, Long> tokens() {
+        return Map.of();
     }
 
     /** Returns the other processes whose addresses are known. */

@@ -317,7 +317,6 @@ public final class Gateway {
             return;
         }
         switch (operation) {
-            case INQUIRE -> reply.accept(groups.holding(id).encode());
             case START -> start(id, Numbers.decode(content), reply);
             case LOCATE, WRITE, READ, SET_VOTERS, SPARE -> serveForwarded(operation, id, content, reply);
             case REMOVE -> {

@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * one packet for each peer. Call all methods on the loop, except {@link #post}.
  */
 public final class GroupLoop {
+    private final List<Long> founders;
     private final Environment environment;
     final LoopParts parts;
     private final Dispatcher dispatcher;
@@ -47,6 +48,7 @@ public final class GroupLoop {
      * @param founders the stores of a group whose creation names none, in ascending order
      */
     public GroupLoop(long store, List<Long> founders, Limits limits, Wal wal, Environment environment) {
+        this.founders = founders;
         this.environment = environment;
         parts = new LoopParts(store, founders, limits, wal, environment, new Turns());
         dispatcher = new Dispatcher(parts);
@@ -84,6 +86,7 @@ public final class GroupLoop {
             parts.groups.rewind();
         }
         parts.log.tick();
+        parts.hellos.tick();
         parts.detector.tick();
         parts.outbox.tick();
         parts.gate.tick();
@@ -113,6 +116,7 @@ public final class GroupLoop {
         parts.catalogKeeper.tick();
         parts.router.tick();
         parts.rivals.tick();
+        parts.forks.tick();
         parts.gateway.tick();
         parts.inventory.tick(parts.groups.all());
         parts.reporter.tick();
@@ -175,6 +179,7 @@ public final class GroupLoop {
         return parts.groups
                 .find(offer.group())
                 .filter(group -> group.member == offer.message().to() && !parts.log.isStuck())
+                .filter(group -> parts.hellos.admits(Ids.store(offer.message().from())))
                 .flatMap(group -> parts.receiver.admit(group, offer));
     }
 
@@ -276,6 +281,7 @@ public final class GroupLoop {
     }
 
     private void turn() {
+        parts.hellos.flush(() -> parts.placement.roster().absent(List.of()));
         parts.placement.flush();
         parts.catalogClient.flush();
         do {
@@ -297,7 +303,7 @@ public final class GroupLoop {
                     parts.catalog.flags(), parts.placement.roster().known());
             parts.detector
                     .processes(environment.peers())
-                    .filter(process -> !parts.placement.roster().isGone(process))
+                    .filter(process -> !parts.placement.roster().isGone(process) || guardsFounding(process))
                     .forEach(process -> parts.outbox.ping(process, report, trailer));
         }
         isTurnPlanned = false;
@@ -310,6 +316,13 @@ public final class GroupLoop {
         parts.log.flush();
         parts.files.flush();
         parts.names.flush();
+    }
+
+    /** If no founder got pings, their empty directories would found a second cluster. Each of them can prevent that. */
+    private boolean guardsFounding(int process) {
+        return process == founders.get(0)
+                && founders.stream()
+                        .allMatch(founder -> parts.placement.orders().hasEmptied(founder.intValue()));
     }
 
     private void handleReadys(Group group) {

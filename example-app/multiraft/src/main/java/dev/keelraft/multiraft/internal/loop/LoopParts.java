@@ -31,6 +31,7 @@ import dev.keelraft.multiraft.internal.leaders.Reporter;
 import dev.keelraft.multiraft.internal.lifecycle.Creations;
 import dev.keelraft.multiraft.internal.lifecycle.FirstMembers;
 import dev.keelraft.multiraft.internal.lifecycle.FirstVoters;
+import dev.keelraft.multiraft.internal.lifecycle.Forks;
 import dev.keelraft.multiraft.internal.lifecycle.Removals;
 import dev.keelraft.multiraft.internal.lifecycle.Rivals;
 import dev.keelraft.multiraft.internal.model.Catalog;
@@ -103,6 +104,7 @@ final class LoopParts
     final Clock clock;
     final Groups groups;
     final LogWriter log;
+    final Hellos hellos;
     final Outbox outbox;
     final WriteGate gate;
     final FailureDetector detector;
@@ -130,6 +132,7 @@ final class LoopParts
     final Creations creations;
     final Removals removals;
     final Rivals rivals;
+    final Forks forks;
     final CatalogView catalog;
     final CatalogClient catalogClient;
     final CatalogFounder catalogFounder;
@@ -167,6 +170,7 @@ final class LoopParts
         this.loop = loop;
         clock = new Clock(config.electionTicks(), environment.tickMicros(), environment::micros);
         log = new LogWriter(wal, clock, config.diskStallTicks(), environment::onLog, loop::post, environment);
+        hellos = new Hellos(store, wal, clock, log, environment, loop, this::isEmptied);
         outbox = new Outbox(store, boot, clock, this::transmit, this);
         detector = new FailureDetector(store, clock, this);
         gate = new WriteGate(detector, outbox);
@@ -239,6 +243,7 @@ final class LoopParts
         creations = new Creations(clock, groups, messenger, roster, firstVoters, firstMembers, catalogClient);
         removals = new Removals(clock, messenger, placement, catalogClient);
         rivals = new Rivals(clock, inventory, environment);
+        forks = new Forks(clock, environment);
         probe = new Readiness(clock, detector, groups);
         damage = new DamagedMembers(groups, copyFailures);
         ownWatch = new OwnWatch(clock, log, reporter, environment);
@@ -270,9 +275,14 @@ final class LoopParts
     Map<Long, String> faults() {
         Map<Long, String> faults = new TreeMap<>();
         rivals.addFaults(faults);
+        forks.addFaults(faults);
         damage.addFaults(faults);
         groups.addFaults(faults);
         return Collections.unmodifiableMap(faults);
+    }
+
+    private boolean isEmptied() {
+        return placement.orders().hasEmptied(Ids.process(store));
     }
 
     private void stream(Offer offer, Path file, Consumer<Offer.Result> done) {
@@ -301,18 +311,21 @@ final class LoopParts
             List<Long> order = Numbers.decode(content);
             survey.serve(Ids.process(order.get(0)), order.get(1), reply);
             loop.planTurn();
-        } else if (operation == Messenger.Operation.INQUIRE && group == Ids.CATALOG) {
-            reply.accept(catalogFounder.holding().encode());
-        } else if (operation == Messenger.Operation.INQUIRE && catalog.isRemoved(group)) {
-            reply.accept(Holding.of(Holding.Trace.REMOVAL).encode());
-        } else if (operation == Messenger.Operation.INQUIRE
-                && catalog.isBypassed()
-                && groups.holding(group).equals(Holding.of(Holding.Trace.NONE))) {
-            reply.accept(
-                    Response.unavailable("only the catalog knows whether the id is unused: upgrade all processes"));
+        } else if (operation == Messenger.Operation.INQUIRE) {
+            reply.accept(inquire(group));
         } else {
             gateway.serve(operation, group, content, reply);
         }
+    }
+
+    private Response inquire(long id) {
+        if (id == Ids.CATALOG) {
+            return catalogFounder.holding().encode();
+        }
+        Holding holding = catalog.isRemoved(id) ? Holding.of(Holding.Trace.REMOVAL) : groups.holding(id);
+        return catalog.isBypassed() && holding.equals(Holding.of(Holding.Trace.NONE))
+                ? Response.unavailable("only the catalog knows whether the id is unused: upgrade all processes")
+                : holding.encode();
     }
 
     private void explainAbsence(long id, Consumer<Response> refusal) {
@@ -411,7 +424,7 @@ final class LoopParts
 
     void transmit(Packet packet, long bytes) {
         if (!log.isStuck()) {
-            environment.send(packet, bytes);
+            hellos.send(packet, bytes);
         }
     }
 
@@ -479,7 +492,9 @@ final class LoopParts
         }
         placement.check(group);
         if (group.isAlone()) {
-            loop.post(() -> quiescence.campaignIfAlone(group)); // Further changes may follow in this Ready.
+            // Further changes may follow in this Ready. And another process may know that this directory is an older
+            // copy.
+            loop.post(() -> placement.roster().afterFirstContact(() -> quiescence.campaignIfAlone(group)));
         }
     }
 

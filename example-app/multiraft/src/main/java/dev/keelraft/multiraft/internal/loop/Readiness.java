@@ -68,7 +68,8 @@ final class Readiness {
         if (groups.all().stream().noneMatch(this::hasState)) {
             cause = "each state has failed or hangs. See the log, and mend the cause. A restart then helps";
         } else if (detector.running().isEmpty()) {
-            cause = "it reaches no other process. A restart helps only if its address or its certificate is wrong";
+            cause =
+                    "it reaches no other process. See its log. A restart helps only if its address, its certificate or its directory is wrong";
         } else {
             cause = "it follows no leader that has a majority. A restart does not help: check the other voters";
         }

@@ -135,7 +135,9 @@ public final class Messenger {
         if (process == Ids.process(store)) {
             // The server keeps a whole deadline by itself.
             Consumer<Response> limited = endTick < clock.deadline(content.length) ? expect(endTick, reply) : reply;
-            onLoop.execute(() -> server.serve(operation, group, content, limited));
+            // A state may change a query that is then repeated at another member.
+            byte[] own = operation == Operation.READ ? content.clone() : content;
+            onLoop.execute(() -> server.serve(operation, group, own, limited));
             return;
         }
         Start start = Objects.requireNonNull(starts.get(process));

@@ -3,7 +3,9 @@ package dev.keelraft.multiraft.internal.rescue;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 
 import dev.keelraft.multiraft.internal.disk.Founders;
+import dev.keelraft.multiraft.internal.disk.Marks;
 import dev.keelraft.multiraft.internal.disk.MemberFile;
+import dev.keelraft.multiraft.internal.disk.PeerFile;
 import dev.keelraft.multiraft.internal.model.Ids;
 import dev.keelraft.wal.Wal;
 import java.io.IOException;
@@ -77,6 +79,8 @@ public final class Rescue {
         long store = founders.store().orElse(0);
         List<Survey.Log> logs = readLogs(wal, store);
         Set<Long> known = new TreeSet<>(peers);
+        PeerFile heard = new PeerFile(Founders.directoryOf(wal), Runnable::run, Runnable::run);
+        heard.all().keySet().forEach(each -> known.add((long) each));
         logs.stream()
                 .flatMap(log -> log.configurations().stream())
                 .flatMap(voters -> Stream.concat(voters.incoming().stream(), voters.outgoing().stream()))
@@ -173,7 +177,7 @@ public final class Rescue {
     }
 
     /** Carries out the {@link #plan} for this directory, with one sync for each group. After a crash, repeat the rescue. */
-    public List<Finding> force() {
+    public List<Finding> force() throws IOException {
         List<Finding> plan = plan();
         for (Survivors group : groups(own)) {
             if (judge(group).verdict() == Verdict.FORCE_HERE) {
@@ -182,6 +186,7 @@ public final class Rescue {
             }
         }
         catalog().carryOut(wal, published, own);
+        new Marks(wal).rescue();
         return plan;
     }
 

@@ -8,23 +8,32 @@ import dev.keelraft.multiraft.internal.model.Ids;
 import dev.keelraft.multiraft.internal.tcp.Transport;
 import dev.keelraft.multiraft.internal.wire.Packet;
 import dev.keelraft.multiraft.internal.wire.PacketCodec;
+import dev.keelraft.multiraft.internal.wire.Proof;
 import dev.keelraft.multiraft.internal.wire.Report;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** Passes what arrives to the host, as soon as there is one. Each packet is followed by the token of its directory. */
+/**
+ * Passes what arrives from this cluster to the host, as soon as there is one. Each packet is followed by the token of its
+ * directory.
+ *
+ * @param stopped the processes that have announced their stop
+ * @param outdated the processes whose release reads no checksum of an offer
+ */
 record Arrivals(
         Founders founders,
         CompletableFuture<GroupLoop> host,
         Threads threads,
         Settings.Log log,
         Consumer<Throwable> failure,
-        Set<Long> stopped)
+        Set<Long> stopped,
+        Set<Long> outdated)
         implements Transport.Codec<Packet>, Transport.Receiver<Packet> {
     @Override
     public void encode(Packet packet, CodedOutputStream out) throws IOException {
@@ -35,8 +44,22 @@ record Arrivals(
     @Override
     public Packet decode(CodedInputStream in) throws IOException {
         Packet packet = PacketCodec.decode(in);
-        founders.check(packet.from(), in.readFixed64());
-        return packet;
+        return founders.admits(packet, in.readFixed64())
+                ? packet
+                : Packet.bare(packet.from(), packet.to(), packet.boot(), List.of());
+    }
+
+    @Override
+    public Map<Long, Long> proof() {
+        return founders.proof().encode();
+    }
+
+    @Override
+    public boolean admits(long process, Map<Long, Long> proof) throws IOException {
+        if (proof.isEmpty()) {
+            founders.admitOlderRelease(process);
+        }
+        return founders.admits(process, Proof.decode(proof));
     }
 
     @Override
@@ -46,6 +69,11 @@ record Arrivals(
                 stopped.add(from);
             } else if (!packet.report().isNone()) {
                 stopped.remove(from);
+            }
+            if (packet.isOfOlderRelease()) {
+                outdated.add(from);
+            } else if (packet.hello().isPresent()) {
+                outdated.remove(from);
             }
         }
         threads.loop.execute(() -> {
@@ -67,7 +95,7 @@ record Arrivals(
 
     @Override
     public void converse(long from, DataInputStream in, DataOutputStream out) throws IOException {
-        Calls.answer(founders, host, threads::isStopped, in, out);
+        Calls.answer(from, founders, host, threads::isStopped, in, out);
     }
 
     @Override

@@ -5,6 +5,7 @@ import dev.keelraft.model.Message;
 import dev.keelraft.multiraft.internal.disk.Founders;
 import dev.keelraft.multiraft.internal.loop.GroupLoop;
 import dev.keelraft.multiraft.internal.wire.Offer;
+import dev.keelraft.multiraft.internal.wire.Proof;
 import dev.keelraft.proto.DecodeLimits;
 import dev.keelraft.proto.MalformedMessageException;
 import dev.keelraft.proto.MessageCodec;
@@ -24,6 +25,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
+import java.util.zip.CheckedOutputStream;
 
 /** Both ends of the conversations that have a connection of their own: a snapshot, and the tokens of the founders. */
 final class Calls {
@@ -36,11 +40,13 @@ final class Calls {
     private static final int MAX_MESSAGE_BYTES = 1 << 20;
     private static final int BUFFER_BYTES = 64 << 10;
 
+    private static final String DAMAGED = "the offer of a snapshot was damaged on its way";
+
     private Calls() {}
 
-    static Offer.Result sendSnapshot(Offer offer, Path file, DataInputStream in, DataOutputStream out)
-            throws IOException {
-        offer(offer, out);
+    static Offer.Result sendSnapshot(
+            Offer offer, boolean isChecked, Path file, DataInputStream in, DataOutputStream out) throws IOException {
+        offer(offer, isChecked, out);
         if (!in.readBoolean()) {
             return Offer.Result.DECLINED;
         }
@@ -51,15 +57,38 @@ final class Calls {
         return readResult(in);
     }
 
-    static void offer(Offer offer, DataOutputStream out) throws IOException {
+    /** A checked offer has the complement of its message's length, and ends with the CRC-32C of all after its kind. */
+    static void offer(Offer offer, boolean isChecked, DataOutputStream out) throws IOException {
         byte[] message = MessageCodec.encode(offer.message());
         out.write(SNAPSHOT);
-        out.writeLong(offer.group());
-        out.writeInt(message.length);
-        out.write(message);
-        out.writeLong(offer.bytes());
-        out.writeInt(offer.checksum());
+        CRC32C checksum = new CRC32C();
+        DataOutputStream head = new DataOutputStream(new CheckedOutputStream(out, checksum));
+        head.writeLong(offer.group());
+        head.writeInt(isChecked ? ~message.length : message.length);
+        head.write(message);
+        head.writeLong(offer.bytes());
+        head.writeInt(offer.checksum());
+        if (isChecked) {
+            out.writeInt((int) checksum.getValue());
+        }
         out.flush();
+    }
+
+    /** Reads an offer after its kind. */
+    static Offer readOffer(DataInputStream in) throws IOException {
+        CRC32C checksum = new CRC32C();
+        DataInputStream head = new DataInputStream(new CheckedInputStream(in, checksum));
+        long group = head.readLong();
+        int length = head.readInt();
+        if (Math.max(length, ~length) > MAX_MESSAGE_BYTES) {
+            throw new IOException(DAMAGED);
+        }
+        Message message = decode(head.readNBytes(Math.max(length, ~length)));
+        Offer offer = new Offer(group, message, head.readLong(), head.readInt());
+        if (length < 0 && in.readInt() != (int) checksum.getValue()) {
+            throw new IOException(DAMAGED);
+        }
+        return offer;
     }
 
     static Offer.Result readResult(DataInputStream in) throws IOException {
@@ -70,13 +99,14 @@ final class Calls {
         return answer == 1 ? Offer.Result.ARRIVED : Offer.Result.FAILED;
     }
 
-    static void askForTokens(Map<Long, Long> own, DataOutputStream out) throws IOException {
+    static void askForTokens(Proof own, DataOutputStream out) throws IOException {
         out.write(TOKENS);
         write(own, out);
     }
 
     /** Answers either call. */
     static void answer(
+            long from,
             Founders founders,
             CompletableFuture<GroupLoop> host,
             BooleanSupplier isStopped,
@@ -85,7 +115,7 @@ final class Calls {
             throws IOException {
         int kind = in.read();
         if (kind == TOKENS) {
-            write(founders.learn(readTokens(in)), out);
+            write(founders.answer(from, readTokens(in)), out);
         } else if (kind == SNAPSHOT && host.isDone()) {
             receiveSnapshot(host.join(), isStopped, in, out);
         }
@@ -93,7 +123,7 @@ final class Calls {
 
     private static void receiveSnapshot(
             GroupLoop host, BooleanSupplier isStopped, DataInputStream in, DataOutputStream out) throws IOException {
-        Offer offer = new Offer(in.readLong(), readMessage(in), in.readLong(), in.readInt());
+        Offer offer = readOffer(in);
         CompletableFuture<Optional<Offer.Intake>> admitted = new CompletableFuture<>();
         host.post(() -> admitted.complete(host.admit(offer)));
         Optional<Offer.Intake> intake;
@@ -141,9 +171,8 @@ final class Calls {
         throw new IOException("the process is closed");
     }
 
-    private static Message readMessage(DataInputStream in) throws IOException {
+    private static Message decode(byte[] bytes) throws IOException {
         try {
-            byte[] bytes = in.readNBytes(Math.max(0, Math.min(in.readInt(), MAX_MESSAGE_BYTES)));
             Message message = MessageCodec.decode(bytes, DecodeLimits.DEFAULT);
             if (message.body() instanceof Body.InstallSnapshot) {
                 return message;
@@ -168,7 +197,8 @@ final class Calls {
         }
     }
 
-    private static void write(Map<Long, Long> tokens, DataOutputStream out) throws IOException {
+    private static void write(Proof proof, DataOutputStream out) throws IOException {
+        Map<Long, Long> tokens = proof.encode();
         out.writeShort(tokens.size());
         for (Map.Entry<Long, Long> pair : tokens.entrySet()) {
             out.writeLong(pair.getKey());
@@ -177,11 +207,11 @@ final class Calls {
         out.flush();
     }
 
-    static Map<Long, Long> readTokens(DataInputStream in) throws IOException {
+    static Proof readTokens(DataInputStream in) throws IOException {
         Map<Long, Long> tokens = new TreeMap<>();
         for (int left = in.readUnsignedShort(); left > 0; left--) {
             tokens.put(in.readLong(), in.readLong());
         }
-        return tokens;
+        return Proof.decode(tokens);
     }
 }

@@ -6,10 +6,12 @@ import static dev.keelraft.multiraft.internal.rescue.Rescue.Verdict.HAS_MAJORITY
 import static dev.keelraft.multiraft.internal.runtime.Settings.require;
 
 import dev.keelraft.multiraft.internal.disk.Founders;
+import dev.keelraft.multiraft.internal.disk.Marks;
 import dev.keelraft.multiraft.internal.rescue.Rescue;
 import dev.keelraft.multiraft.internal.rescue.Rescue.Finding;
 import dev.keelraft.multiraft.internal.rescue.Rescue.Verdict;
 import dev.keelraft.multiraft.internal.tcp.Transport;
+import dev.keelraft.multiraft.internal.wire.Proof;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalInspection;
 import dev.keelraft.wal.WalOptions;
@@ -22,6 +24,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -65,7 +68,7 @@ public record DirectoryRescue(Settings settings, List<Long> lost, Optional<Path>
     private List<Finding> rescueCopy(List<String> lines) throws IOException {
         Path copy = Files.createTempDirectory("keel-rescue");
         try {
-            for (String name : List.of("raft", "STORE", "MEMBERS")) {
+            for (String name : List.of("raft", "STORE", "MEMBERS", "PEERS", "MARKS")) {
                 if (Files.exists(settings.directory.resolve(name))) {
                     copy(settings.directory.resolve(name).toAbsolutePath(), copy.resolve(name));
                 }
@@ -107,9 +110,12 @@ public record DirectoryRescue(Settings settings, List<Long> lost, Optional<Path>
 
     private List<Finding> rescue(Path directory, List<String> lines) throws IOException {
         boolean isTcp = settings.network.isEmpty();
+        Map<Long, Long> proof = new Proof(Map.of(), false).encode();
         for (long process : lost) {
             require(
-                    !isTcp || !Transport.answers(settings.cluster(), settings.readAddresses(), settings.tls, process),
+                    !isTcp
+                            || !Transport.answers(
+                                    settings.cluster(), settings.readAddresses(), settings.tls, proof, process),
                     "process " + process + " is named as lost, but it runs. Stop it. If its directory has groups,"
                             + " do not name it as lost. Otherwise wipe that directory."
                             + " If another cluster has its address now, write the line " + process
@@ -129,6 +135,12 @@ public record DirectoryRescue(Settings settings, List<Long> lost, Optional<Path>
                             + " may have better logs. Name them as lost if they are lost or retired."
                             + " Otherwise plan the rescue on each of them, with the same lost processes and a folder for surveys."
                             + " Then repeat it here, with all their files in that folder");
+            if (new Marks(wal).problem().isPresent()) {
+                lines.add(
+                        "This directory is an older copy, or cannot show that it is none. The rescue lets it vote again,"
+                                + " so each of its groups may lose acknowledged writes, also one with a majority. If other directories"
+                                + " that are not refused have its groups, start this process with an empty directory instead.");
+            }
             rescue.catalogKeeper()
                     .ifPresent(
                             process -> lines.add(

@@ -2,10 +2,12 @@ package dev.keelraft.multiraft.internal.runtime;
 
 import dev.keelraft.multiraft.internal.wire.Offer;
 import dev.keelraft.multiraft.internal.wire.Packet;
+import dev.keelraft.multiraft.internal.wire.Proof;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 
 /** The way to the other processes. */
 sealed interface PeerNetwork permits TcpNetwork, UserNetwork {
@@ -24,7 +26,12 @@ sealed interface PeerNetwork permits TcpNetwork, UserNetwork {
 
     Offer.Result stream(Offer offer, Path file) throws IOException;
 
-    Map<Long, Long> exchangeTokens(long founder, Map<Long, Long> own) throws IOException;
+    Proof exchangeTokens(long founder, Proof own) throws IOException;
+
+    /** Returns the certificate that a new connection would get. This may block. */
+    default Optional<X509Certificate> certificate() {
+        return Optional.empty();
+    }
 
     void close();
 }

@@ -25,8 +25,8 @@ import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -46,9 +46,6 @@ public final class ProcessRuntime {
     private static final int USAGE_TIMEOUTS = 5;
     private static final int RESERVE_BYTES = 2 << 20;
     private static final byte[] NOTHING = {};
-    private static final Response UNDECIDED = Response.of(
-            Outcome.Kind.UNAVAILABLE,
-            "this directory is empty. It waits for the other founders: a new cluster needs all of them");
 
     /** Completes at once with the first exception of a thread. */
     private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
@@ -89,13 +86,12 @@ public final class ProcessRuntime {
     private final Wal wal;
     private final Founders founders;
     private final PeerNetwork wire;
+    private final Founding founding;
+    private final Optional<CertificateWatch> certificate;
     private final RequestWatch requests;
     private final LoopWatch loopWatch;
     private final DiskUsage diskUsage;
     private long ticks;
-
-    /** The founders that an empty directory is asking. */
-    private final Set<Long> asked = ConcurrentHashMap.newKeySet();
 
     /* What closes before the jobs have ended, and what after. The last opened closes first. */
     private final Deque<AutoCloseable> sockets = new ConcurrentLinkedDeque<>();
@@ -108,6 +104,7 @@ public final class ProcessRuntime {
     public ProcessRuntime(Settings settings, LongFunction<? extends StateMachine> machines, Optional<Database> database)
             throws IOException {
         settings.check();
+        settings.checkAccess();
         process = settings.process;
         founderIds = settings.founderIds();
         limits = settings.limits(database.isPresent());
@@ -121,8 +118,10 @@ public final class ProcessRuntime {
         probes = new Inbox(threads.loop, completer, MAX_OPEN_PROBES);
         groupProbes = new Inbox(threads.loop, completer, MAX_OPEN_GROUP_PROBES);
         leaders = new Leaders(threads.blocking, log);
-        machinery = new SystemEnvironment(settings, threads, this::wire, leaders, machines, database);
+        machinery = new SystemEnvironment(settings, threads, this::wire, this::tokens, leaders, machines, database);
         requests = new RequestWatch(machinery);
+        certificate = settings.tls.map(
+                context -> new CertificateWatch(() -> wire().certificate(), threads::onNetwork, machinery));
         loopWatch = new LoopWatch(threads.loop, settings.electionTimeout.toNanos() / 1000, machinery);
         try {
             // A log stores its founders, so a first start checks all else before it creates one.
@@ -141,12 +140,24 @@ public final class ProcessRuntime {
             diskUsage = new DiskUsage(wal.snapshotDirectory().resolveSibling("wal"), threads.disk);
             founders = new Founders(wal, process, founderIds);
             startIfDecided();
-            Arrivals arrivals = new Arrivals(founders, host, threads, log, this::fail, ConcurrentHashMap.newKeySet());
+            Arrivals arrivals = new Arrivals(
+                    founders,
+                    host,
+                    threads,
+                    log,
+                    this::fail,
+                    ConcurrentHashMap.newKeySet(),
+                    ConcurrentHashMap.newKeySet());
             wire = settings.network.isPresent()
                     ? new UserNetwork(settings.network.get(), settings, arrivals)
                     : connect(settings, firstPort == null ? bind(settings) : firstPort, arrivals);
             sockets.push(wire::close);
+            founding = new Founding(process, founders, wire, threads, log);
             wire.start();
+            if (!host.isDone() && founderIds.size() == 1) {
+                founding.listen(settings.electionTimeout);
+                startIfDecided();
+            }
             announce();
             threads.onLoopAfter(0, this::tick);
             threads.start();
@@ -166,11 +177,17 @@ public final class ProcessRuntime {
     private static PeerNetwork connect(Settings settings, ServerSocket port, Arrivals arrivals) throws IOException {
         Addresses addresses = settings.readAddresses();
         return new TcpNetwork(
-                new Transport<>(settings.cluster(), addresses, port, settings.tls, arrivals, arrivals), addresses);
+                new Transport<>(settings.cluster(), addresses, port, settings.tls, arrivals, arrivals),
+                addresses,
+                arrivals);
     }
 
     private PeerNetwork wire() {
         return wire;
+    }
+
+    private Map<Long, Long> tokens() {
+        return founders.tokens();
     }
 
     /** An empty directory is no proof of a first start. The other founders decide whether it may act as a founder. */
@@ -201,30 +218,17 @@ public final class ProcessRuntime {
         } else if (founders.store().isPresent()) {
             startIfDecided();
             announce();
-        } else {
-            founderIds.stream()
-                    .filter(founder -> founder != process && asked.add(founder))
-                    .forEach(this::ask);
         }
+        founding.tick();
         if (ticks++ % (USAGE_TIMEOUTS * SystemEnvironment.ELECTION_TICKS) == 0) {
             diskUsage.refresh();
+            certificate.ifPresent(CertificateWatch::refresh);
         }
         loopWatch.ticked();
         completer.tick();
         started.tick();
         closed.tick();
         threads.onLoopAfter(tickNanos, this::tick);
-    }
-
-    private void ask(long founder) {
-        threads.onNetwork(() -> {
-            try {
-                founders.witness(founder, wire.exchangeTokens(founder, founders.tokens()));
-            } catch (IOException unanswered) {
-                // The wire has told the operator, and the next tick asks again.
-            }
-            asked.remove(founder);
-        });
     }
 
     /** Replicates a command, from any thread. */
@@ -310,7 +314,7 @@ public final class ProcessRuntime {
             if (host.isDone()) {
                 operation.begin(host.join().gateway(), group, bytes, this);
             } else {
-                accept(UNDECIDED);
+                accept(founding.refusal());
             }
             bytes = NOTHING; // A future that the user keeps must not keep its command.
         }
@@ -342,6 +346,7 @@ public final class ProcessRuntime {
         samples.add("open_requests", inbox.openUnits());
         requests.addTo(samples);
         diskUsage.addTo(samples);
+        certificate.ifPresent(watch -> watch.addTo(samples));
         if (host.isDone()) {
             host.join().monitor().addTo(samples);
         }
@@ -356,7 +361,7 @@ public final class ProcessRuntime {
                 if (host.isDone()) {
                     host.join().afterFirstContact(() -> end(describe()));
                 } else {
-                    end(valueOf(UNDECIDED));
+                    end(valueOf(founding.refusal()));
                 }
             }
 

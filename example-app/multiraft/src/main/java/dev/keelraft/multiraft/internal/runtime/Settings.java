@@ -38,6 +38,7 @@ public final class Settings {
 
     public Optional<String> address = Optional.empty();
     public Optional<SSLContext> tls = Optional.empty();
+    public boolean allowsPlaintext;
     public Optional<Network> network = Optional.empty();
     public Duration electionTimeout = Duration.ofSeconds(1);
     public int maxOpenRequests = Limits.DEFAULT_OPEN_REQUESTS;
@@ -91,10 +92,11 @@ public final class Settings {
     void check() {
         if (network.isPresent()) {
             require(
-                    tls.isEmpty() && address.isEmpty() && listen.isEmpty(),
-                    "tls, address and listen have no effect on your own network: leave them out");
+                    tls.isEmpty() && !allowsPlaintext && address.isEmpty() && listen.isEmpty(),
+                    "tls, plaintext, address and listen have no effect on your own network: leave them out");
             return;
         }
+        require(tls.isEmpty() || !allowsPlaintext, "tls and plaintext contradict each other: leave one out");
         require(
                 Set.copyOf(founders.values()).size() == founders.size(),
                 "two founders have the same address: " + founders);
@@ -105,6 +107,18 @@ public final class Settings {
                     !each.matches("0\\.0\\.0\\.0:.*|\\[::]:.*|.*:0+"),
                     "invalid address '" + each
                             + "': write HOST:PORT, as other processes reach it. Only listen takes a wildcard");
+        }
+    }
+
+    /** Refuses a port that other machines may reach without TLS, also through a port mapping. */
+    void checkAccess() {
+        if (network.isEmpty() && tls.isEmpty() && !allowsPlaintext) {
+            for (String each : List.of(listenAddress(), ownAddress())) {
+                require(
+                        Addresses.isLoopback(each),
+                        each + " is not on the loopback, and each caller of that port could read and remove all groups."
+                                + " Set tls, or call plaintext() if only this cluster can reach the port");
+            }
         }
     }
 

@@ -34,6 +34,7 @@ final class SystemEnvironment implements Environment {
 
     private final Threads threads;
     private final Supplier<PeerNetwork> wire;
+    private final Supplier<Map<Long, Long>> tokens;
     private final Leaders leaders;
     private final Optional<BiFunction<Long, List<Integer>, Integer>> preferredLeader;
     private final LongFunction<? extends StateMachine> machines;
@@ -50,11 +51,13 @@ final class SystemEnvironment implements Environment {
             Settings settings,
             Threads threads,
             Supplier<PeerNetwork> wire,
+            Supplier<Map<Long, Long>> tokens,
             Leaders leaders,
             LongFunction<? extends StateMachine> machines,
             Optional<Database> database) {
         this.threads = threads;
         this.wire = wire;
+        this.tokens = tokens;
         this.leaders = leaders;
         preferredLeader = settings.preferredLeader;
         this.machines = machines;
@@ -113,6 +116,11 @@ final class SystemEnvironment implements Environment {
     @Override
     public void leaderChanged(long group, Optional<Leader> leader) {
         leaders.set(group, leader);
+    }
+
+    @Override
+    public Map<Long, Long> tokens() {
+        return tokens.get();
     }
 
     @Override

@@ -5,13 +5,15 @@ import dev.keelraft.multiraft.internal.tcp.Addresses;
 import dev.keelraft.multiraft.internal.tcp.Transport;
 import dev.keelraft.multiraft.internal.wire.Offer;
 import dev.keelraft.multiraft.internal.wire.Packet;
+import dev.keelraft.multiraft.internal.wire.Proof;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 
 /** Keel's own transport. */
-record TcpNetwork(Transport<Packet> transport, Addresses addresses) implements PeerNetwork {
+record TcpNetwork(Transport<Packet> transport, Addresses addresses, Arrivals arrivals) implements PeerNetwork {
     @Override
     public void start() {
         transport.start();
@@ -24,7 +26,7 @@ record TcpNetwork(Transport<Packet> transport, Addresses addresses) implements P
 
     @Override
     public void meet(long process, String address) {
-        addresses.put(process, address);
+        transport.meet(process, address);
     }
 
     @Override
@@ -39,15 +41,22 @@ record TcpNetwork(Transport<Packet> transport, Addresses addresses) implements P
 
     @Override
     public Offer.Result stream(Offer offer, Path file) throws IOException {
-        return transport.call(Ids.process(offer.message().to()), (in, out) -> Calls.sendSnapshot(offer, file, in, out));
+        long to = Ids.process(offer.message().to());
+        return transport.call(
+                to, (in, out) -> Calls.sendSnapshot(offer, !arrivals.outdated().contains(to), file, in, out));
     }
 
     @Override
-    public Map<Long, Long> exchangeTokens(long founder, Map<Long, Long> own) throws IOException {
+    public Proof exchangeTokens(long founder, Proof own) throws IOException {
         return transport.call(founder, (in, out) -> {
             Calls.askForTokens(own, out);
             return Calls.readTokens(in);
         });
+    }
+
+    @Override
+    public Optional<X509Certificate> certificate() {
+        return transport.certificate();
     }
 
     @Override

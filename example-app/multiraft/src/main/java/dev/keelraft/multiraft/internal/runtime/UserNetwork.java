@@ -8,6 +8,7 @@ import dev.keelraft.multiraft.internal.tcp.Transport;
 import dev.keelraft.multiraft.internal.tcp.Warnings;
 import dev.keelraft.multiraft.internal.wire.Offer;
 import dev.keelraft.multiraft.internal.wire.Packet;
+import dev.keelraft.multiraft.internal.wire.Proof;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -21,7 +22,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicLong;
@@ -97,7 +97,7 @@ final class UserNetwork implements PeerNetwork, Network.Receiver {
     @Override
     public Offer.Result stream(Offer offer, Path file) throws IOException {
         int to = Ids.process(offer.message().to());
-        Content head = out -> Calls.offer(offer, out);
+        Content head = out -> Calls.offer(offer, !arrivals.outdated().contains((long) to), out);
         // The network may send a whole stream before its answer. So an offer without the file asks first.
         if (offer.bytes() > 0 && !call(to, head, InputStream.nullInputStream()).readBoolean()) {
             return Offer.Result.DECLINED;
@@ -126,7 +126,7 @@ final class UserNetwork implements PeerNetwork, Network.Receiver {
     }
 
     @Override
-    public Map<Long, Long> exchangeTokens(long founder, Map<Long, Long> own) throws IOException {
+    public Proof exchangeTokens(long founder, Proof own) throws IOException {
         try {
             return Calls.readTokens(
                     call((int) founder, out -> Calls.askForTokens(own, out), InputStream.nullInputStream()));

@@ -241,6 +241,7 @@ final class Applier implements StateJobs.Source {
         private final boolean isFull;
         private final long commandMicros;
         private final long queryMicros = workload.estimateQueries(queries.size());
+        private final boolean isAwaited = group.requests.awaitsResults();
         private List<byte[]> results = List.of();
         private long queriesTook;
         private long bytes;
@@ -281,7 +282,8 @@ final class Applier implements StateJobs.Source {
             List<Database.Command> commands = new ArrayList<>(entries.size());
             for (Entry entry : entries) {
                 if (State.isCommand(entry)) {
-                    commands.add(new Database.Command(entry.index(), entry.data()));
+                    commands.add(
+                            new Database.Command(entry.index(), entry.data().clone()));
                 }
             }
             int count = commands.size();
@@ -290,6 +292,9 @@ final class Applier implements StateJobs.Source {
                 beginMicros = clock.micros();
                 results = new ArrayList<>(open.apply(commands));
                 endMicros = clock.micros();
+                if (isAwaited) {
+                    results.replaceAll(result -> result == null ? null : result.clone());
+                }
                 target.checkIndexOnce(last);
             }
             if (results.size() != count) {

@@ -81,13 +81,15 @@ public final class HeapState implements State {
         }
         byte[] result;
         try {
-            result = State.isCommand(entry) ? machine().apply(entry.index(), entry.data()) : null;
+            result = State.isCommand(entry)
+                    ? machine().apply(entry.index(), entry.data().clone())
+                    : null;
         } catch (Exception | StackOverflowError e) {
             intactIndex = entry.index() - 1;
             fail(e instanceof Exception cause ? cause : new IllegalStateException(e));
             return;
         }
-        group.requests.applied(entry, result);
+        group.requests.applied(entry, result != null && group.requests.awaitsResults() ? result.clone() : null);
     }
 
     @Override

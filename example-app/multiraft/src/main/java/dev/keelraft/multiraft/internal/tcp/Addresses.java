@@ -4,17 +4,21 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.keelraft.multiraft.internal.files.Directory;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +32,10 @@ public final class Addresses {
     final long self;
     private final Path file;
     private final Set<Long> confirmed = new HashSet<>();
+
+    /** The processes whose addresses the user has given, and that have not been reached since. */
+    private final Set<Long> given = new HashSet<>();
+
     // Each change replaces both, so that a reader never waits for the disk.
     private volatile Map<Long, String> book = Map.of();
     private volatile List<Long> peers = List.of();
@@ -67,12 +75,13 @@ public final class Addresses {
      *
      * @throws IllegalArgumentException if the id is not from 1 to 999, or the address is invalid or a new one for this process
      */
-    public void put(long process, String address) {
+    public synchronized void put(long process, String address) {
         if (process == self && !address.equals(book.get(self))) {
             throw new IllegalArgumentException("process " + self + " is this process, at " + book.get(self)
                     + ": restart it to change its address");
         }
         learn(process, check(process, address), Map.of());
+        given.add(process);
     }
 
     /** Returns the ids of the other processes, in ascending order. */
@@ -90,10 +99,11 @@ public final class Addresses {
         return saveProblem;
     }
 
-    /** Returns the entries that this process can vouch for: its own, and those of the processes that it has last reached. */
+    /** Returns the entries that this process can vouch for: its own, the given ones, and those that it has last reached. */
     synchronized Map<Long, String> confirmed() {
         Map<Long, String> entries = new TreeMap<>(book);
-        entries.keySet().removeIf(process -> process != self && !confirmed.contains(process));
+        entries.keySet()
+                .removeIf(process -> process != self && !confirmed.contains(process) && !given.contains(process));
         return entries;
     }
 
@@ -105,6 +115,9 @@ public final class Addresses {
     synchronized void learn(long process, String address, Map<Long, String> others) {
         Map<Long, String> entries = new TreeMap<>(book);
         entries.putAll(others);
+        // A given address that has failed yields to that of a process which has reached its owner.
+        given.removeIf(each ->
+                each == process || (!confirmed.contains(each) && !Objects.equals(entries.get(each), book.get(each))));
         entries.putAll(confirmed());
         if (process != self) {
             entries.put(process, address);
@@ -140,6 +153,23 @@ public final class Addresses {
         }
         parse(address);
         return address;
+    }
+
+    /** Returns the hosts of all processes. */
+    List<String> hosts() {
+        return book.values().stream()
+                .map(address -> parse(address).getHostString())
+                .toList();
+    }
+
+    /** Returns whether a valid address leads only to the loopback. That is unknown for a name that does not resolve. */
+    public static boolean isLoopback(String address) {
+        try {
+            return Stream.of(InetAddress.getAllByName(parse(address).getHostString()))
+                    .allMatch(InetAddress::isLoopbackAddress);
+        } catch (UnknownHostException unknown) {
+            return false;
+        }
     }
 
     /** Resolves the name again, because it can move to another machine. The JVM caches an answer for 30 seconds. */

@@ -13,10 +13,14 @@ import java.net.ProtocolException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32C;
 
 /** Reads and checks the frames of one connection, and tells their sender that its bytes arrive. */
 final class FrameReader<P> {
+    /** The acknowledgement of a receiver that does not find the sender at its address. The usual one is 0. */
+    static final int WRONG_ADDRESS = 1;
+
     interface Decoder<P> {
         P decode(CodedInputStream in) throws IOException;
     }
@@ -25,11 +29,19 @@ final class FrameReader<P> {
     private final OutputStream out;
     private final Decoder<P> decoder;
     private final long acknowledgeNanos;
+    private final BooleanSupplier missesSender;
     private final CRC32C checksum = new CRC32C();
     private byte[] buffer = new byte[INITIAL_BYTES];
     private long acknowledgedAt = System.nanoTime();
+    private int sign;
 
-    FrameReader(DataInputStream in, OutputStream out, Decoder<P> decoder, int acknowledgeMillis) {
+    FrameReader(
+            DataInputStream in,
+            OutputStream out,
+            Decoder<P> decoder,
+            int acknowledgeMillis,
+            BooleanSupplier missesSender) {
+        this.missesSender = missesSender;
         this.in = in;
         this.out = out;
         this.decoder = decoder;
@@ -70,9 +82,11 @@ final class FrameReader<P> {
 
     private void acknowledge() throws IOException {
         long now = System.nanoTime();
-        if (now - acknowledgedAt >= acknowledgeNanos) {
+        int next = missesSender.getAsBoolean() ? WRONG_ADDRESS : 0;
+        if (now - acknowledgedAt >= acknowledgeNanos || next != sign) {
             acknowledgedAt = now;
-            out.write(0);
+            sign = next;
+            out.write(sign);
             out.flush();
         }
     }

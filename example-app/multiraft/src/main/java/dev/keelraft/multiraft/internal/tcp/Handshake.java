@@ -10,47 +10,65 @@ import java.net.ProtocolException;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
+import java.security.cert.CertificateException;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.function.LongPredicate;
 
 /** Opens and admits connections between processes. Both ends learn the addresses that the other end knows. */
-record Handshake(
-        String cluster,
-        Addresses addresses,
-        Sockets sockets,
-        Optional<Tls> tls,
-        Warnings warnings,
-        LongPredicate hasStopped) {
+final class Handshake {
     /* A refusal has only its text, and other releases read these parts of it. */
     private static final String OTHER_CLUSTER = " belongs to cluster '";
     private static final String OTHER_PROCESS = " wants process ";
+
+    private static final int ASK_PAUSE_MILLIS = 1000;
 
     /** The last check of a greeting. */
     interface Admission {
         void admit(Greeting greeting) throws ProtocolException;
     }
 
+    private final String cluster;
+    private final Addresses addresses;
+    private final Sockets sockets;
+    private final Optional<Tls> tls;
+    private final Warnings warnings;
+    private final Peers peers;
+    private final AtomicBoolean isAsking = new AtomicBoolean();
+
+    /** When the last attempt to reach a process has begun, if that has not found the process at its address. */
+    private final Map<Long, Long> missedNanos = new ConcurrentHashMap<>();
+
+    Handshake(String cluster, Addresses addresses, Sockets sockets, Optional<Tls> tls, Warnings warnings, Peers peers) {
+        this.cluster = cluster;
+        this.addresses = addresses;
+        this.sockets = sockets;
+        this.tls = tls;
+        this.warnings = warnings;
+        this.peers = peers;
+    }
+
     /** Returns a connection that the process has accepted. Reports when the process is unreachable, and its return. */
     Connection open(long to, int kind, int timeoutMillis, Consumer<Connection> connected) throws IOException {
-        Map<Long, String> book = addresses.book();
-        String address = book.get(to);
+        String address = addresses.book().get(to);
         if (address == null) {
             throw new IOException("the address of process " + to + " is unknown");
         }
         String unreachable = "cannot reach process " + to + " at ";
-        String own = Objects.requireNonNull(book.get(addresses.self));
-        boolean hadStopped = hasStopped.test(to);
+        Greeting greeting = new Greeting(cluster, addresses.self, ownAddress(), to, kind, ownBook());
+        long beginNanos = System.nanoTime();
+        boolean hadStopped = peers.hasStopped(to);
         Connection connection = null;
         try {
             InetSocketAddress resolved = Addresses.resolve(address);
             connection = sockets.connect(resolved, timeoutMillis);
             connected.accept(connection);
-            Map<Long, String> theirs = new Greeting(cluster, addresses.self, own, to, kind, addresses.confirmed())
-                    .exchange(connection, resolved, tls);
-            learn(to, theirs.getOrDefault(to, address), theirs);
+            Book theirs = greeting.exchange(connection, resolved, tls);
+            require(admits(to, theirs), listening());
+            learn(to, theirs.addresses().getOrDefault(to, address), theirs);
+            missedNanos.remove(to);
             warnings.resolve(unreachable, "process " + to + " is reachable again at " + address);
             return connection;
         } catch (IOException e) {
@@ -58,12 +76,39 @@ record Handshake(
                 connection.close();
             }
             addresses.doubt(to);
+            if (connection == null || showsWrongAddress(greeting, e)) {
+                missedNanos.put(to, beginNanos);
+            }
             String problem = unreachable + address + ": " + describe(e);
-            if (!isAbsence(e) || !(hadStopped || hasStopped.test(to))) {
+            if (!isAbsence(e) || !(hadStopped || peers.hasStopped(to))) {
                 warnings.warn(problem);
             }
             throw new IOException(problem, e);
         }
+    }
+
+    /** Other failures of TLS may be due to the own certificate. */
+    private boolean showsWrongAddress(Greeting greeting, IOException failure) {
+        return failure instanceof Greeting.Refusal refusal
+                ? provesOtherReceiver(greeting, refusal.reason)
+                : tls.isEmpty() || failure.getCause() instanceof CertificateException;
+    }
+
+    String ownAddress() {
+        return addressOf(addresses.self);
+    }
+
+    String addressOf(long process) {
+        return addresses.book().getOrDefault(process, "");
+    }
+
+    private Book ownBook() {
+        return new Book(addresses.confirmed(), peers.proof());
+    }
+
+    /** Returns whether the address of a process has failed since some time. */
+    boolean hasMissed(long process, long sinceNanos) {
+        return missedNanos.getOrDefault(process, sinceNanos) - sinceNanos > 0;
     }
 
     /** A refusal or a failed TLS handshake is a problem also after a planned stop. */
@@ -77,17 +122,27 @@ record Handshake(
     /** Reads and answers a greeting. Throws if the connection is refused. */
     Greeting answer(Connection connection, Admission admission) throws IOException {
         try {
-            boolean wantsTls = connection.peek() == Tls.FIRST_BYTE;
-            if (wantsTls) {
-                tls.orElseThrow(() -> new ProtocolException("the sender uses TLS, and the receiver does not"))
-                        .accept(connection);
+            Optional<CertificateHosts> hosts = Optional.empty();
+            if (connection.peek() == Tls.FIRST_BYTE) {
+                hosts = Optional.of(
+                        tls.orElseThrow(() -> new ProtocolException("the sender uses TLS, and the receiver does not"))
+                                .accept(connection));
             }
             Greeting greeting = Greeting.read(connection.in);
-            require(wantsTls || tls.isEmpty(), "the receiver uses TLS, and the sender does not");
+            if (tls.isPresent()) {
+                check(
+                        greeting,
+                        hosts.orElseThrow(
+                                () -> new ProtocolException("the receiver uses TLS, and the sender does not")));
+            }
             check(greeting);
+            if (!admits(greeting.from(), greeting.book())) {
+                Greeting.refuse(listening(), connection.out);
+                throw new EOFException();
+            }
             admission.admit(greeting);
             learn(greeting.from(), greeting.address(), greeting.book());
-            Greeting.accept(addresses.confirmed(), connection.out);
+            Greeting.accept(addresses.self, ownBook(), connection.out);
             return greeting;
         } catch (ProtocolException | UTFDataFormatException e) {
             String reason = describe(e);
@@ -96,6 +151,52 @@ record Handshake(
             Greeting.refuse(reason, connection.out);
             throw e;
         }
+    }
+
+    private void check(Greeting greeting, CertificateHosts hosts) throws ProtocolException {
+        if (addresses.hosts().stream().noneMatch(hosts::contains)) {
+            askForAddresses();
+            throw new ProtocolException(greeting.sender() + " has a certificate for no host of this cluster. If it is"
+                    + " a new host, call meet for it on process " + addresses.self + ". The certificate is for "
+                    + hosts);
+        }
+    }
+
+    /** Another process may have met a new host. */
+    private void askForAddresses() {
+        if (isAsking.compareAndSet(false, true)) {
+            sockets.spawn("addresses", () -> {
+                exchangeBooks();
+                Thread.sleep(ASK_PAUSE_MILLIS);
+                isAsking.set(false);
+            });
+        }
+    }
+
+    /** Greets each process that it has last reached. */
+    void exchangeBooks() {
+        for (long process : addresses.peers()) {
+            try {
+                if (addresses.confirmed().containsKey(process)) {
+                    open(process, Greeting.CALL, 2 * ASK_PAUSE_MILLIS, connected -> {})
+                            .close();
+                }
+            } catch (IOException reported) {
+                // That process asks by itself when it refuses a certificate.
+            }
+        }
+    }
+
+    private boolean admits(long process, Book book) throws ProtocolException {
+        try {
+            return peers.admits(process, book.proof());
+        } catch (IOException refused) {
+            throw new ProtocolException(refused.getMessage());
+        }
+    }
+
+    private String listening() {
+        return "process " + addresses.self + " has an empty directory, and waits a moment for a founder";
     }
 
     private void check(Greeting greeting) throws ProtocolException {
@@ -115,8 +216,8 @@ record Handshake(
                 || reason.startsWith(greeting.sender() + OTHER_PROCESS);
     }
 
-    private void learn(long process, String address, Map<Long, String> book) {
-        addresses.learn(process, address, book);
+    private void learn(long process, String address, Book book) {
+        addresses.learn(process, address, book.addresses());
         String problem = addresses.saveProblem();
         if (problem != null) {
             warnings.warn(problem);

@@ -53,10 +53,12 @@ final class Link<P> {
         Queued<P> next = take();
         while (!sockets.isClosed()) {
             long retryAt = System.nanoTime() + RETRY_NANOS;
+            String address = handshake.addressOf(to);
             try (Connection connection = handshake.open(to, Greeting.PACKETS, silenceMillis, this::begin)) {
                 isAccepted = true;
                 sockets.spawn("acknowledgements from " + to, () -> watch(connection, silenceMillis));
-                for (; !connection.socket.isClosed(); next = take()) {
+                // A new address is tried at once. Otherwise a wrong one would show only when this connection breaks.
+                for (; !connection.socket.isClosed() && address.equals(handshake.addressOf(to)); next = take()) {
                     write(next, connection);
                 }
             } catch (IOException unreachable) {
@@ -120,8 +122,13 @@ final class Link<P> {
     /** Writes to a peer that has vanished succeed for minutes. Only its missing acknowledgements show the loss. */
     private void watch(Connection connection, int silenceMillis) throws IOException {
         try (connection) {
-            while (connection.in.read() >= 0) {
+            for (int sign = connection.in.read(); sign >= 0; sign = connection.in.read()) {
                 heardNanos = System.nanoTime();
+                if (sign == FrameReader.WRONG_ADDRESS) {
+                    warnings.warn("process " + to + " hears this process, but does not reach it at its address "
+                            + handshake.ownAddress()
+                            + ". Check that address, its certificate, and any firewall or port mapping");
+                }
             }
         } catch (SocketTimeoutException e) {
             warnings.warn("process " + to + " has acknowledged nothing for " + silenceMillis + " ms: connecting again");

@@ -5,15 +5,22 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.ProtocolException;
+import java.nio.ByteBuffer;
+import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.util.Comparator;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
 
-/** Puts TLS on a connection. Both sides need a certificate, and the caller checks the host name. */
-record Tls(SSLContext context) {
+/** Puts TLS on a connection. Both sides need a certificate, and the caller checks the host name. Thread-safe. */
+final class Tls {
     /** The type of a record with a handshake (RFC 8446, 5.1). */
     static final int FIRST_BYTE = 22;
 
@@ -24,6 +31,15 @@ record Tls(SSLContext context) {
 
     private interface Layer {
         SSLSocket create() throws IOException;
+    }
+
+    private final SSLContext context;
+
+    /** Of the own certificates that the last caller has got, the one that ends first. */
+    private volatile Optional<X509Certificate> shown = Optional.empty();
+
+    Tls(SSLContext context) {
+        this.context = context;
     }
 
     /**
@@ -47,13 +63,51 @@ record Tls(SSLContext context) {
         }
     }
 
-    void accept(Connection connection) throws IOException {
+    /** Runs the handshake, and returns the hosts of the caller's certificate. */
+    CertificateHosts accept(Connection connection) throws IOException {
         InputStream consumed = new ByteArrayInputStream(connection.in.readNBytes(connection.in.available()));
-        checkDates(begin(connection, () -> {
+        SSLSession session = begin(connection, () -> {
             SSLSocket secure = (SSLSocket) context.getSocketFactory().createSocket(connection.socket, consumed, true);
             secure.setNeedClientAuth(true);
             return secure;
-        }));
+        });
+        noteShown(session);
+        checkDates(session);
+        try {
+            return CertificateHosts.of((X509Certificate) session.getPeerCertificates()[0]);
+        } catch (CertificateException e) {
+            throw failure(e);
+        }
+    }
+
+    /** Returns the own certificate that ends first. A context reveals its present ones only in a handshake, so this begins one in memory. */
+    Optional<X509Certificate> certificate() {
+        try {
+            SSLEngine caller = context.createSSLEngine();
+            caller.setUseClientMode(true);
+            SSLEngine own = context.createSSLEngine();
+            own.setUseClientMode(false);
+            ByteBuffer hello = ByteBuffer.allocate(caller.getSession().getPacketBufferSize());
+            caller.wrap(ByteBuffer.allocate(0), hello);
+            own.unwrap(hello.flip(), ByteBuffer.allocate(own.getSession().getApplicationBufferSize()));
+            Stream.generate(own::getDelegatedTask).takeWhile(Objects::nonNull).forEach(Runnable::run);
+            Optional.ofNullable(own.getHandshakeSession()).ifPresent(this::noteShown);
+        } catch (IOException | RuntimeException e) {
+            // The user initializes the context again, or its key manager serves only sockets.
+        }
+        return shown;
+    }
+
+    /** Nobody checks the dates of a root. */
+    private void noteShown(SSLSession session) {
+        Certificate[] chain = session.getLocalCertificates();
+        if (chain != null) {
+            shown = Stream.of(chain)
+                    .map(X509Certificate.class::cast)
+                    .filter(each -> each.equals(chain[0])
+                            || !each.getIssuerX500Principal().equals(each.getSubjectX500Principal()))
+                    .min(Comparator.comparing(X509Certificate::getNotAfter));
+        }
     }
 
     private static SSLSession begin(Connection connection, Layer layer) throws IOException {

@@ -6,6 +6,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.ServerSocket;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -35,7 +36,7 @@ public final class Transport<P> implements AutoCloseable {
     }
 
     /** Gets what arrives, on the transport's threads. Only {@link #converse} may block. */
-    public interface Receiver<P> {
+    public interface Receiver<P> extends Peers {
         /** Takes packets. Run {@code taken} once, on any thread: after four calls without it, the peer must wait. */
         void receive(long from, List<P> packets, Runnable taken);
 
@@ -47,11 +48,6 @@ public final class Transport<P> implements AutoCloseable {
 
         /** Reports a refusal, or a change in the state of a link. A problem that lasts is reported once. */
         void warn(String problem);
-
-        /** Returns whether a process has announced its stop, so that a failed connection to it is no problem. */
-        default boolean hasStopped(long process) {
-            return false;
-        }
 
         /** Reports that a thread of the transport has died. */
         default void failed(Throwable cause) {
@@ -71,6 +67,7 @@ public final class Transport<P> implements AutoCloseable {
     private final SocketLimits limits;
     private final Warnings warnings;
     private final Sockets sockets;
+    private final Optional<Tls> tls;
     private final Handshake handshake;
     private final Acceptor listener;
     private final Map<Long, Link<P>> links = new ConcurrentHashMap<>();
@@ -102,7 +99,8 @@ public final class Transport<P> implements AutoCloseable {
         this.limits = limits;
         warnings = new Warnings(receiver::warn);
         sockets = new Sockets(limits.silenceMillis() / 10, receiver::failed);
-        handshake = new Handshake(cluster, addresses, sockets, tls.map(Tls::new), warnings, receiver::hasStopped);
+        this.tls = tls.map(Tls::new);
+        handshake = new Handshake(cluster, addresses, sockets, this.tls, warnings, receiver);
         listener = new Acceptor(limits, sockets, warnings);
     }
 
@@ -123,7 +121,8 @@ public final class Transport<P> implements AutoCloseable {
     }
 
     /** Returns whether another process of this cluster runs at its address, even if it refuses this one. Does not change the addresses. */
-    public static boolean answers(String cluster, Addresses addresses, Optional<SSLContext> tls, long process) {
+    public static boolean answers(
+            String cluster, Addresses addresses, Optional<SSLContext> tls, Map<Long, Long> proof, long process) {
         String address = addresses.book().get(process);
         if (address == null || process == addresses.self) {
             return false;
@@ -133,10 +132,29 @@ public final class Transport<P> implements AutoCloseable {
         try {
             return new Presence(sockets, Addresses.resolve(address), SocketLimits.DEFAULT.silenceMillis())
                     .answers(
-                            new Greeting(cluster, addresses.self, own, process, Greeting.CALL, Map.of()),
+                            new Greeting(
+                                    cluster,
+                                    addresses.self,
+                                    own,
+                                    process,
+                                    Greeting.CALL,
+                                    new Book(Map.of(addresses.self, own), proof)),
                             tls.map(Tls::new));
         } finally {
             sockets.close();
+        }
+    }
+
+    /** Returns the own certificate that ends first, as a caller would get it now. This may block. */
+    public Optional<X509Certificate> certificate() {
+        return tls.flatMap(Tls::certificate);
+    }
+
+    /** Stores the address of another process. With TLS, the others must know it before they admit its certificate. */
+    public void meet(long process, String address) {
+        addresses.put(process, address);
+        if (tls.isPresent()) {
+            sockets.spawn("addresses", handshake::exchangeBooks);
         }
     }
 
@@ -203,8 +221,13 @@ public final class Transport<P> implements AutoCloseable {
                 // that time.
                 Optional.ofNullable(links.get(from))
                         .ifPresent(link -> link.reconnectIfSilent(limits.silenceMillis() / 5));
-                FrameReader<P> frames =
-                        new FrameReader<>(connection.in, connection.out, codec::decode, limits.silenceMillis() / 10);
+                long sinceNanos = System.nanoTime();
+                FrameReader<P> frames = new FrameReader<>(
+                        connection.in,
+                        connection.out,
+                        codec::decode,
+                        limits.silenceMillis() / 10,
+                        () -> handshake.hasMissed(from, sinceNanos));
                 inlet(from).read(connection, frames, greeting.address());
             } else {
                 connection.setTimeout(limits.callMillis());

@@ -2,9 +2,11 @@ package dev.keelraft.multiraft.internal.wire;
 
 import dev.keelraft.model.Message;
 import dev.keelraft.multiraft.internal.model.Ids;
+import dev.keelraft.multiraft.internal.model.Mark;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
@@ -108,8 +110,38 @@ public record Packet(long from, long to, long boot, Receipt receipt, Report repo
         return stores;
     }
 
+    /** Returns the first item if that is a hello. */
+    public Optional<Hello> hello() {
+        return !items.isEmpty() && items.get(0) instanceof Hello hello ? Optional.of(hello) : Optional.empty();
+    }
+
+    /** Returns whether this is a ping of a release that sends no {@link Hello}. */
+    public boolean isOfOlderRelease() {
+        return !report.isNone() && hello().isEmpty();
+    }
+
+    /** Returns a packet without a number and a report, which only carries these items. */
+    public static Packet bare(long from, long to, long boot, List<Item> items) {
+        return new Packet(from, to, boot, new Receipt(0, 0, 0, 0, 0), Report.NONE, items);
+    }
+
+    public boolean isBare() {
+        return receipt.number() == 0;
+    }
+
     /** A part of a packet. */
     public sealed interface Item {}
+
+    /**
+     * The first item of a ping, or the only one of a {@link #bare} packet.
+     *
+     * @param own the sender's run, with its durable count or 0
+     * @param echo the run in the last hello of the receiver's process, or 0
+     * @param held the newest mark that the sender has of the store of that run
+     * @param asks whether the sender waits for a hello with its own run
+     * @param tokens of the founders, as far as the sender knows them
+     */
+    public record Hello(Mark own, long echo, Mark held, boolean asks, Map<Long, Long> tokens) implements Item {}
 
     /** A message of a kernel. */
     public record Raft(long group, Message message) implements Item {}

@@ -5,6 +5,7 @@ import com.google.protobuf.CodedOutputStream;
 import dev.keelraft.model.Message;
 import dev.keelraft.multiraft.Outcome.Kind;
 import dev.keelraft.multiraft.internal.model.Ids;
+import dev.keelraft.multiraft.internal.model.Mark;
 import dev.keelraft.multiraft.internal.wire.Response.Reason;
 import dev.keelraft.proto.DecodeLimits;
 import dev.keelraft.proto.MalformedMessageException;
@@ -12,9 +13,12 @@ import dev.keelraft.proto.MessageCodec;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * The bytes of a {@link Packet}: its components in order, as varints. A list begins with its length. An item begins with a
@@ -25,6 +29,7 @@ public final class PacketCodec {
     private static final int MAX_NUMBERS = 1 << 18;
 
     private static final int COUNT_NUMBERS = 6;
+    private static final int TOKEN_BYTES = Short.BYTES + Long.BYTES;
     /** The wire has fields for the fewest voters of a process's groups. With 0, a peer that reads them assumes the worst. */
     private static final int VOTERS = 0;
 
@@ -107,7 +112,30 @@ public final class PacketCodec {
         } else if (item instanceof Packet.Piece piece) {
             write(out, 'p', piece.flow());
             writeRest(out, piece.content(), piece.itemBytes(), piece.offset());
+        } else if (item instanceof Packet.Hello hello) {
+            writeHello(out, hello);
         }
+    }
+
+    private static void writeHello(CodedOutputStream out, Packet.Hello hello) throws IOException {
+        ByteBuffer tokens = ByteBuffer.allocate(TOKEN_BYTES * hello.tokens().size());
+        hello.tokens()
+                .forEach((founder, token) ->
+                        tokens.putShort(founder.shortValue()).putLong(token));
+        Mark held = hello.held();
+        write(out, 'h', hello.own().run());
+        writeRest(
+                out, tokens.array(), hello.own().count(), hello.echo(), held.run(), held.count(), hello.asks() ? 1 : 0);
+    }
+
+    private static Packet.Hello readHello(long run, CodedInputStream in) throws IOException {
+        long[] numbers = read(in, 5);
+        Map<Long, Long> tokens = new TreeMap<>();
+        for (ByteBuffer pairs = in.readByteBuffer(); pairs.remaining() >= TOKEN_BYTES; ) {
+            tokens.put((long) pairs.getShort(), pairs.getLong());
+        }
+        return new Packet.Hello(
+                new Mark(run, numbers[0]), numbers[1], new Mark(numbers[2], numbers[3]), numbers[4] != 0, tokens);
     }
 
     /** Returns the bytes of an item of about this size, for its pieces. */
@@ -216,6 +244,7 @@ public final class PacketCodec {
                 items.add(new Packet.Sequence(
                         first, in.readUInt64(), in.readUInt64(), in.readUInt64(), in.readSInt64(), in.readBool()));
             case 'p' -> items.add(new Packet.Piece(first, in.readUInt32(), in.readUInt32(), in.readByteArray()));
+            case 'h' -> items.add(readHello(first, in));
             default -> {}
         }
         in.skipRawBytes(in.getBytesUntilLimit());

@@ -54,8 +54,9 @@ public record Response(Kind kind, Reason reason, byte[] content) implements Outc
         return new Response(Kind.OK, Reason.OTHER, result);
     }
 
+    /** Copies the result, which the state may still use. */
     public static Response ofQuery(byte @Nullable [] result) {
-        return result == null ? invalid("the query has returned null") : ok(result);
+        return result == null ? invalid("the query has returned null") : ok(result.clone());
     }
 
     /**

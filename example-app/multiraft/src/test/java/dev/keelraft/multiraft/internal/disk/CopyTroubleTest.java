@@ -66,7 +66,7 @@ class CopyTroubleTest {
         cluster.kill(3);
         write(12);
         cluster.pass(5 * TIMEOUT);
-        cluster.start(3);
+        cluster.startAndGreet(3);
     }
 
     /** Lets the other jobs of the cluster run while this one takes twenty timeouts. */

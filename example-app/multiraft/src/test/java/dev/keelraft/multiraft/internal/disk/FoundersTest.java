@@ -16,6 +16,7 @@ import dev.keelraft.RaftConfig;
 import dev.keelraft.RawNode;
 import dev.keelraft.multiraft.internal.loop.Operator;
 import dev.keelraft.multiraft.internal.loop.VirtualCluster;
+import dev.keelraft.multiraft.internal.wire.Packet;
 import dev.keelraft.testkit.Dice;
 import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.wal.Wal;
@@ -84,11 +85,19 @@ class FoundersTest {
             Founders one = new Founders(first, 1, FOUNDERS);
             Founders two = new Founders(second, 2, FOUNDERS);
             Founders three = new Founders(third, 3, FOUNDERS);
-            three.witness(2, two.learn(three.tokens()));
+            meet(3, three, 1, one);
+            assertThat(three.lacking())
+                    .as("a founder that listens is no witness")
+                    .containsExactly(1L, 2L);
+
+            for (Founders each : List.of(one, two, three)) {
+                each.stopListening();
+            }
+            meet(3, three, 2, two);
             assertThat(three.store()).isEmpty();
+            assertThat(three.lacking()).containsExactly(1L);
 
-            three.witness(1, one.learn(three.tokens()));
-
+            meet(3, three, 1, one);
             assertThat(three.store()).hasValue(3);
             assertThat(new Founders(third, 3, FOUNDERS).store()).hasValue(3);
         }
@@ -114,15 +123,44 @@ class FoundersTest {
     @Test
     void another_directory_that_acts_as_a_founder_is_refused() {
         VirtualCluster cluster = new VirtualCluster(1);
-        cluster.losePower(1);
-        cluster.wipe(2);
-        cluster.wipe(3);
-        cluster.pass(TIMEOUT);
         long token = cluster.member(2).founders.token();
-        cluster.start(1);
 
-        assertThatThrownBy(() -> cluster.member(1).founders.check(2, token))
-                .hasMessageContaining("had another directory");
+        assertThatThrownBy(() -> cluster.member(1).founders.admits(Packet.bare(2, 1, 1, List.of()), token + 1))
+                .hasMessageContaining("are of two clusters");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void all_founders_without_their_disks_join_the_processes_that_remain(boolean areRetired) {
+        Operator operator = Operator.of(6);
+        VirtualCluster cluster = operator.cluster();
+        operator.fill(6, 4, 5, 6);
+        if (areRetired) {
+            FOUNDERS.forEach(id -> assertThat(operator.empty(4, id)).is(ok()));
+        }
+        operator.stop(1, 2, 3);
+        cluster.pass(20 * TIMEOUT);
+
+        operator.wipe(3, 2, 1);
+
+        assertThat(List.of(1, 2, 3)).allSatisfy(id -> {
+            assertThat(cluster.member(id).store).isGreaterThan(999);
+            assertThat(operator.read(id, 6)).is(ok("all below 1"));
+        });
+    }
+
+    @Test
+    void a_founder_that_is_wiped_twice_beside_another_empty_one_still_joins_its_cluster() {
+        Operator operator = Operator.of(3);
+        operator.fill(6, 1);
+        operator.stop(1);
+        operator.wipe(2, 3);
+        operator.wipe(2);
+
+        operator.start(1);
+
+        assertThat(List.of(2, 3))
+                .allSatisfy(id -> assertThat(operator.read(id, 6)).is(ok("all below 1")));
     }
 
     @Test
@@ -135,7 +173,7 @@ class FoundersTest {
                     7, RawNode.bootstrap(config, released.storage(7), FOUNDERS).ready());
             Founders one = new Founders(released, 1, FOUNDERS);
             Founders two = new Founders(empty, 2, FOUNDERS);
-            two.witness(1, one.learn(two.tokens()));
+            meet(2, two, 1, one);
 
             assertThat(one.store()).hasValue(1);
             assertThat(two.store().orElseThrow()).isGreaterThan(999);
@@ -196,10 +234,14 @@ class FoundersTest {
                         7, RawNode.bootstrap(config, wal.storage(7), FOUNDERS).ready());
             }
             Founders three = new Founders(third, 3, FOUNDERS);
-            three.witness(1, new Founders(first, 1, FOUNDERS).learn(three.tokens()));
+            meet(3, three, 1, new Founders(first, 1, FOUNDERS));
 
             assertThat(three.store().orElseThrow() == 3).isEqualTo(hasGroup);
         }
+    }
+
+    private static void meet(long asker, Founders asking, long founder, Founders asked) throws IOException {
+        asking.witness(founder, asked.answer(asker, asking.proof()));
     }
 
     private static Wal create(Path directory, long id) {

@@ -99,7 +99,7 @@ class LogWriterTest {
 
         for (int i = 0; i < 200_000; i++) {
             host.receive(new Packet(
-                    1, 2, 1, new Packet.Receipt(0, 0, 0, 0, 0), Report.NONE, List.of(new Packet.Raft(0, message))));
+                    1, 2, 1, new Packet.Receipt(1, 0, 0, 0, 0), Report.NONE, List.of(new Packet.Raft(0, message))));
             group.handleReadys();
         }
         int readys = group.node.readysOut();

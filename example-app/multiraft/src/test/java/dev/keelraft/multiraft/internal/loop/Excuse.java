@@ -3,7 +3,8 @@ package dev.keelraft.multiraft.internal.loop;
 /** What {@link RandomMoves} accepts although it looks wrong, with the sentence of the manual that allows it. */
 enum Excuse {
     LEADER_IS_A_HINT("README.md", "This is a hint, and no lease"),
-    RECENT_FAILURE("operations.md", "A failure or a stop that has just begun may take a second to show");
+    RECENT_FAILURE("operations.md", "A failure or a stop that has just begun may take a second to show"),
+    UNKNOWN_COPY("operations.md", "A copy stays unnoticed if no process that answers has heard the original after it");
 
     final String page;
     final String sentence;

@@ -241,7 +241,7 @@ final class RandomFaults {
         });
     }
 
-    private boolean isDamaged(VirtualCluster.Member process) {
+    boolean isDamaged(VirtualCluster.Member process) {
         return damaged.containsKey(process) && Files.exists(damaged.get(process));
     }
 

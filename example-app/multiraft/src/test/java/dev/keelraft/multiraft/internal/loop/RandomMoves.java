@@ -92,6 +92,9 @@ final class RandomMoves {
             clients.checkProgress();
             clients.checkProbes();
             truth.checkAnswers();
+            if (dice.nextInt(3) == 0) {
+                new RandomDirectories(cluster, truth, faults, clients).draw();
+            }
             switch (dice.nextInt(9)) {
                 case 8 -> programs.loseCatalog();
                 case 0, 1 -> operators.emptyAndFillAgain();

@@ -21,6 +21,7 @@ import dev.keelraft.multiraft.StateMachine;
 import dev.keelraft.multiraft.Status;
 import dev.keelraft.multiraft.internal.disk.Founders;
 import dev.keelraft.multiraft.internal.disk.LogWriter;
+import dev.keelraft.multiraft.internal.disk.Marks;
 import dev.keelraft.multiraft.internal.group.Group;
 import dev.keelraft.multiraft.internal.group.Groups;
 import dev.keelraft.multiraft.internal.group.Quiescence;
@@ -109,13 +110,17 @@ public final class VirtualCluster {
     /** Without this, a member applies at most one entry in each millisecond. */
     public boolean readsAtOnce;
 
-    /** These act as if their release had no catalog: they begin none, and their pings lack its flags in both directions. */
+    /**
+     * These act as if their release had no catalog: they begin none, and their pings lack its flags in both directions. Nor do
+     * they prove their cluster.
+     */
     public final Set<Long> outdated = new TreeSet<>();
 
     public boolean keepsPackets = true;
     public boolean knowsAllAddresses = true;
     public long now;
     final Arrivals arrivals = new Arrivals(this);
+    private final List<Member> strangers = new ArrayList<>();
     private final Limits limits;
     private final Supplier<? extends StateMachine> machines;
     private final boolean isOnDisk;
@@ -161,10 +166,23 @@ public final class VirtualCluster {
         dice = new Dice(seed);
         written = new long[groups];
         FOUNDERS.forEach(id -> members.add(new Member(id)));
+        members.forEach(member -> orThrow(member.founders::stopListening));
         pass(2 * TICK);
         members.forEach(member ->
                 LongStream.range(0, groups).forEach(group -> member.gateway().create(group, List.of(), outcome -> {})));
         pass(10 * TIMEOUT);
+    }
+
+    private interface FileJob {
+        void run() throws IOException;
+    }
+
+    private static void orThrow(FileJob job) {
+        try {
+            job.run();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     WalDisk newDisk(long id) {
@@ -247,6 +265,13 @@ public final class VirtualCluster {
         return new Packet(packet.from(), packet.to(), packet.boot(), packet.receipt(), packet.report(), items);
     }
 
+    private static Packet withoutHello(Packet packet) {
+        List<Packet.Item> items = packet.items().stream()
+                .filter(item -> !(item instanceof Packet.Hello))
+                .toList();
+        return new Packet(packet.from(), packet.to(), packet.boot(), packet.receipt(), packet.report(), items);
+    }
+
     private static Packet withoutFlags(Packet packet) {
         List<Packet.Item> items = packet.items().stream()
                 .map(item -> Packet.isTrailer(item) ? Packet.trailer(Set.of(), packet.stores()) : item)
@@ -289,7 +314,43 @@ public final class VirtualCluster {
     }
 
     public void start(int id) {
-        members.set(id - 1, new Member(id, member(id).disk, member(id).database));
+        start(id, volumeOf(id));
+    }
+
+    /** Starts a process, and waits only until it takes what process 1 sends. */
+    public void startAndGreet(int id) {
+        start(id);
+        assertThat(until(TIMEOUT, () -> host(id).parts.hellos.admits(1))).isTrue();
+    }
+
+    /** The files of a process. */
+    public record Volume(WalDisk disk, Optional<VirtualDatabase> database) {
+        /** Returns what a snapshot of the volume has, also while its process runs. */
+        public Volume copy() {
+            WalDisk copy = (WalDisk) disk.copy();
+            copy.kill();
+            return new Volume(copy, database.map(VirtualDatabase::copy));
+        }
+    }
+
+    public Volume volumeOf(int id) {
+        return new Volume(member(id).disk, member(id).database);
+    }
+
+    public Member start(int id, Volume volume) {
+        members.set(id - 1, new Member(id, volume.disk(), volume.database(), false));
+        return member(id);
+    }
+
+    /** Starts a process of another cluster beside the {@link #members}. It sees each packet for its id. */
+    public Member startStranger(int id, Volume volume) {
+        strangers.add(new Member(id, volume.disk(), volume.database(), true));
+        return strangers.get(strangers.size() - 1);
+    }
+
+    public void stopStrangers() {
+        strangers.forEach(stranger -> stranger.isUp = false);
+        strangers.clear();
     }
 
     /** Stops all running processes at once, starts them again, and waits for their leaders. */
@@ -308,6 +369,19 @@ public final class VirtualCluster {
                 new Rescue(wal, new Founders(wal, id, FOUNDERS), member(id).peers(), lost);
         rescue.exchange(surveys);
         return rescue;
+    }
+
+    /** Stops these processes, rescues each with the surveys of all, and returns the findings. */
+    public List<Rescue.Finding> rescue(List<Integer> remaining, List<Long> lost, Path surveys) throws IOException {
+        List<Rescue.Finding> findings = new ArrayList<>();
+        for (int id : remaining) {
+            openForRescue(id, lost, surveys);
+        }
+        for (int id : remaining) {
+            findings.addAll(openForRescue(id, lost, surveys).force());
+            kill(id);
+        }
+        return findings;
     }
 
     /** Restarts a process on an empty directory. */
@@ -473,7 +547,7 @@ public final class VirtualCluster {
 
     /** Returns whether an item does not belong to the packet itself. */
     public static boolean isContent(Packet.Item item) {
-        return !Packet.isTrailer(item) && !(item instanceof Packet.Sequence);
+        return !Packet.isTrailer(item) && !(item instanceof Packet.Sequence || item instanceof Packet.Hello);
     }
 
     public Stream<Member> running() {
@@ -504,6 +578,12 @@ public final class VirtualCluster {
         public final List<Packet> sent = new ArrayList<>();
         /** The processes whose connections it has given up. */
         public final List<Long> reconnected = new ArrayList<>();
+
+        /** Why it has refused a packet, or has closed. */
+        public final Set<String> refusals = new TreeSet<>();
+
+        /** Only a copy of a directory may be found to be older. */
+        public boolean isCopy;
 
         public final List<String> warnings = new ArrayList<>();
 
@@ -544,6 +624,8 @@ public final class VirtualCluster {
         public Consumer<Runnable> aroundStates = Runnable::run;
         private final Dice random = new Dice(dice.nextLong());
         private final Map<Long, Long> payloadInFlight = new HashMap<>();
+        private final boolean isStranger;
+        private final long startMillis = now;
         private final long skewMicros;
         private final long[] threadsBusyUntil = new long[4];
         private boolean isOffLoop;
@@ -551,10 +633,11 @@ public final class VirtualCluster {
         private boolean isUp = true;
 
         private Member(long id) {
-            this(id, newDisk(id), isOnDisk ? Optional.of(newDatabase()) : Optional.empty());
+            this(id, newDisk(id), isOnDisk ? Optional.of(newDatabase()) : Optional.empty(), false);
         }
 
-        private Member(long id, WalDisk disk, Optional<VirtualDatabase> database) {
+        private Member(long id, WalDisk disk, Optional<VirtualDatabase> database, boolean isStranger) {
+            this.isStranger = isStranger;
             this.database = database;
             database.ifPresent(VirtualDatabase::reopen);
             this.id = id;
@@ -599,6 +682,9 @@ public final class VirtualCluster {
         }
 
         private void tick() {
+            if (founders.isListening() && now - startMillis >= TIMEOUT && !isFull) {
+                orThrow(founders::stopListening);
+            }
             if (host == null) {
                 FOUNDERS.stream()
                         .filter(other -> other != id && reaches(other))
@@ -611,10 +697,8 @@ public final class VirtualCluster {
         }
 
         private void meet(Member other) {
-            try {
-                founders.witness(other.id, other.founders.learn(founders.tokens()));
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
+            if (!isFull && !other.isFull) {
+                orThrow(() -> founders.witness(other.id, other.founders.answer(id, founders.proof())));
             }
         }
 
@@ -634,7 +718,9 @@ public final class VirtualCluster {
                 detector = host.parts.detector;
                 quiescence = host.parts.quiescence;
                 healer = host.parts.healer;
-                onStart.accept(this);
+                if (!isStranger) {
+                    onStart.accept(this);
+                }
             });
         }
 
@@ -673,6 +759,11 @@ public final class VirtualCluster {
         @Override
         public StateMachine newState(long group) {
             return machines.get();
+        }
+
+        @Override
+        public Map<Long, Long> tokens() {
+            return founders.tokens();
         }
 
         @Override
@@ -752,12 +843,18 @@ public final class VirtualCluster {
                                     : 0)
                     .sum();
             maxPayloadInFlight.merge(packet.to(), payloadInFlight.merge(packet.to(), payload, Long::sum), Math::max);
+            strangers.stream()
+                    .filter(stranger -> stranger.id == packet.to() && !isStranger)
+                    .forEach(stranger -> stranger.after(1, () -> stranger.receive(this, packet)));
+            if (packet.to() > members.size()) {
+                return;
+            }
             Member receiver = member((int) packet.to());
             receiver.receivedPayload += payload;
             long millis = lines.carry(packet, now) + sendMillis + receiver.receiveMillis;
             at(now + millis + (jitterMillis == 0 ? 0 : dice.nextInt(jitterMillis)), () -> {
                 payloadInFlight.merge(packet.to(), -payload, Long::sum);
-                if (receiver.runs()
+                if (receiver.isUp
                         && !isCut.test(id, packet.to())
                         && !lines.loses(dice)
                         && !loses.test(packet)
@@ -781,8 +878,24 @@ public final class VirtualCluster {
         }
 
         private void receive(Member sender, Packet packet) {
-            arrivals.note(sender, this);
-            host.receive(outdated.contains(id) || outdated.contains(sender.id) ? withoutFlags(packet) : packet);
+            Packet seen = outdated.contains(id) || outdated.contains(sender.id) ? withoutFlags(packet) : packet;
+            try {
+                Packet proving = outdated.contains(sender.id) && !outdated.contains(id) ? withoutHello(seen) : seen;
+                if (founders.admits(proving, sender.founders.token()) && host != null) {
+                    if (!seen.isBare()) {
+                        arrivals.note(sender, this);
+                    }
+                    host.receive(seen);
+                }
+            } catch (IOException refusal) {
+                refusals.add(String.valueOf(refusal.getMessage()));
+            } catch (Marks.OlderCopy verdict) {
+                if (!isCopy) {
+                    throw verdict;
+                }
+                refusals.add(String.valueOf(verdict.getMessage()));
+                kill((int) id);
+            }
         }
 
         @Override
@@ -839,7 +952,9 @@ public final class VirtualCluster {
         @Override
         public void leaderChanged(long group, Optional<Leader> leader) {
             leader.ifPresentOrElse(present -> leaders.put(group, present), () -> leaders.remove(group));
-            onLeader.accept(this, group);
+            if (!isStranger) {
+                onLeader.accept(this, group);
+            }
         }
 
         @Override
@@ -871,14 +986,14 @@ public final class VirtualCluster {
 
         @Override
         public void configured(long group, long index, ConfState state) {
-            if (group != Ids.CATALOG) {
+            if (group != Ids.CATALOG && !isStranger) {
                 observer.configured(group, index, state);
             }
         }
 
         @Override
         public void applied(long group, Entry entry) {
-            if (group != Ids.CATALOG) {
+            if (group != Ids.CATALOG && !isStranger) {
                 observer.applied(group, entry);
             }
         }

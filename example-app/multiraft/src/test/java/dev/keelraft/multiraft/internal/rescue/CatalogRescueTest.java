@@ -91,7 +91,7 @@ public class CatalogRescueTest {
         boolean hasFailed = false;
         try {
             first.force();
-        } catch (WalException | IllegalStateException e) {
+        } catch (WalException | IllegalStateException | IOException e) {
             hasFailed = true;
         }
         cluster.losePower(survivor);

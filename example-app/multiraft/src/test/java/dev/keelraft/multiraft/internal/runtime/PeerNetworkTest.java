@@ -1,6 +1,7 @@
 package dev.keelraft.multiraft.internal.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.model.Body;
@@ -11,6 +12,7 @@ import dev.keelraft.model.Snapshot;
 import dev.keelraft.multiraft.LocalCluster;
 import dev.keelraft.multiraft.Network;
 import dev.keelraft.multiraft.internal.wire.Offer;
+import dev.keelraft.multiraft.internal.wire.Proof;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -18,10 +20,14 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,15 +40,63 @@ class PeerNetworkTest {
         Snapshot snapshot = new Snapshot(20, 2, ConfState.of(List.of(1L)), new byte[] {9});
         Message message = new Message(MessageType.INSTALL_SNAPSHOT, 1, 2, 3, new Body.InstallSnapshot(snapshot));
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        Calls.offer(new Offer(7, message, 1000, 0xabcd), new DataOutputStream(bytes));
-        Calls.askForTokens(Map.of(1L, 6L), new DataOutputStream(bytes));
+        Calls.offer(new Offer(7, message, 1000, 0xabcd), false, new DataOutputStream(bytes));
 
         assertThat(HEX.formatHex(bytes.toByteArray()))
                 .isEqualTo(
-                        "5300000000000000070000001708071002180120034a0d0a010912080a0208011014180200000000000003e80000abcd"
-                                + "54000100000000000000010000000000000006");
+                        "5300000000000000070000001708071002180120034a0d0a010912080a0208011014180200000000000003e80000abcd");
+        byte[] tokens = HEX.parseHex("000100000000000000010000000000000006");
+        assertThat(Calls.readTokens(streamOf(tokens))).isEqualTo(new Proof(Map.of(1L, 6L), true));
         assertThat(Calls.readResult(new DataInputStream(new ByteArrayInputStream(new byte[] {2, 2, 1}))))
                 .isEqualTo(Offer.Result.ARRIVED);
+    }
+
+    /** Returns the bytes after the kind. */
+    private static byte[] contentOf(ByteArrayOutputStream call) {
+        return Arrays.copyOfRange(call.toByteArray(), 1, call.size());
+    }
+
+    private static DataInputStream streamOf(byte[] bytes) {
+        return new DataInputStream(new ByteArrayInputStream(bytes));
+    }
+
+    private static Stream<DataInputStream> eachWrongBit(byte[] intact) {
+        return IntStream.range(0, 8 * intact.length).mapToObj(bit -> {
+            byte[] changed = intact.clone();
+            changed[bit / 8] ^= (byte) (1 << bit % 8);
+            return streamOf(changed);
+        });
+    }
+
+    @Test
+    void each_wrong_bit_of_an_offer_is_refused() throws IOException {
+        Snapshot snapshot = new Snapshot(300, 4, ConfState.of(List.of(1L, 2L)), new byte[] {9});
+        Offer offer = new Offer(
+                8, new Message(MessageType.INSTALL_SNAPSHOT, 1, 2, 5, new Body.InstallSnapshot(snapshot)), 70, -3);
+        ByteArrayOutputStream call = new ByteArrayOutputStream();
+        Calls.offer(offer, true, new DataOutputStream(call));
+
+        assertThat(Calls.readOffer(streamOf(contentOf(call)))).isEqualTo(offer);
+        assertThat(eachWrongBit(contentOf(call)))
+                .allSatisfy(changed -> assertThatIOException().isThrownBy(() -> Calls.readOffer(changed)));
+    }
+
+    @Test
+    void no_wrong_bit_changes_a_token() throws IOException {
+        Proof proof = new Proof(Map.of(1L, 6L, 3L, -7L), false);
+        ByteArrayOutputStream call = new ByteArrayOutputStream();
+        Calls.askForTokens(proof, new DataOutputStream(call));
+
+        assertThat(Calls.readTokens(streamOf(contentOf(call)))).isEqualTo(proof);
+        assertThat(eachWrongBit(contentOf(call))).allSatisfy(changed -> {
+            try {
+                Map<Long, Long> tokens = new TreeMap<>(Calls.readTokens(changed).tokens());
+                tokens.keySet().removeIf(founder -> founder < 1 || founder > 3);
+                assertThat(proof.tokens()).containsAllEntriesOf(tokens);
+            } catch (IOException refused) {
+                assertThat(refused).isNotNull();
+            }
+        });
     }
 
     @Test
@@ -67,7 +121,7 @@ class PeerNetworkTest {
                     "000000270dfbfdfb0000000204f056d392323cd80001000254000100000000000000010000000000000006");
 
             assertThat(HEX.formatHex(started.join().answer(new ByteArrayInputStream(call))))
-                    .isEqualTo("60ca7bfe0000000204f056d392323cd800020001000100000000000000010000000000000006");
+                    .isEqualTo("2f7bb3a10000000204f056d392323cd8000200010001fffffffffffffffe0000000000000000");
             call[call.length - 1]++;
             assertThatThrownBy(() -> started.join().answer(new ByteArrayInputStream(call)))
                     .hasMessageContaining("changed or cut");

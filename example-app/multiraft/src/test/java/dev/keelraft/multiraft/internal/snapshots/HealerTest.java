@@ -178,8 +178,11 @@ class HealerTest {
         VirtualCluster cluster = written(new VirtualCluster(1), 0);
         int id = next(cluster.leaderOf(0));
         Member process = cluster.member(id);
+        cluster.until(TIMEOUT, () -> process.clock.now() % process.clock.timeout == 1); // A mark would read too.
         storeNextEntry(cluster, id);
         process.disk.failAt(1, true, cluster.dice);
+        cluster.pass(TICK);
+        cluster.leaderOf(0).host.call(0, node -> node.announceCommit(Long.MAX_VALUE));
         assertThat(cluster.until(3 * TIMEOUT, () -> process.healer.damage().isPresent()))
                 .isTrue();
         cluster.pass(3 * TIMEOUT);

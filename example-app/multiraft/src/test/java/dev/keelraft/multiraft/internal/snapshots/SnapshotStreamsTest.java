@@ -120,7 +120,7 @@ class SnapshotStreamsTest {
     @CsvSource({"12, 300000, 4", "40, 262144, 32", "130, 0, 128"})
     void the_receiver_declines_what_it_cannot_take_and_gets_it_soon_afterwards(int groups, long bytes, int admitted) {
         VirtualCluster cluster = behind(groups, bytes > SnapshotReceiver.SMALL_BYTES ? (int) bytes : 1000);
-        cluster.start(3);
+        cluster.startAndGreet(3);
         List<Offer.Intake> intakes = LongStream.range(0, groups)
                 .mapToObj(group -> cluster.host(3)
                         .admit(new Offer(group, offer(group, 0, 0).message(), bytes, 0)))

@@ -32,14 +32,15 @@ class FramesTest {
 
     private static FrameReader<String> reader(byte[] bytes, FrameReader.Decoder<String> decoder) {
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
-        return new FrameReader<>(in, OutputStream.nullOutputStream(), decoder, 1000);
+        return new FrameReader<>(in, OutputStream.nullOutputStream(), decoder, 1000, () -> false);
     }
 
     @Test
     void a_greeting_its_answer_and_a_frame_keep_the_bytes_of_version_2() throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        new Greeting("c", 1, "a:1", 2, Greeting.PACKETS, Map.of(3L, "b:2")).write(new DataOutputStream(bytes));
-        Greeting.accept(Map.of(), new DataOutputStream(bytes));
+        new Greeting("c", 1, "a:1", 2, Greeting.PACKETS, new Book(Map.of(3L, "b:2"), Map.of()))
+                .write(new DataOutputStream(bytes));
+        Greeting.accept(2, new Book(Map.of(), Map.of()), new DataOutputStream(bytes));
         FrameWriter<Integer> frame = new FrameWriter<>((packet, out) -> out.writeUInt32NoTag(packet));
         frame.add(7);
         frame.writeTo(bytes);

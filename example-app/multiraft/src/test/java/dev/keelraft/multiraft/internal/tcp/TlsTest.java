@@ -3,9 +3,13 @@ package dev.keelraft.multiraft.internal.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.multiraft.LocalCluster;
+import dev.keelraft.multiraft.LogLines;
+import dev.keelraft.multiraft.Metric;
 import dev.keelraft.multiraft.MultiRaft;
+import dev.keelraft.multiraft.Outcome;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
+import dev.keelraft.testsupport.Ports;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.security.KeyStore;
@@ -29,13 +33,24 @@ import javax.net.ssl.X509TrustManager;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** TLS between processes, with certificates from the JDK's keytool. */
 @LongRun
+@Isolated
 class TlsTest {
     private static final char[] PASSWORD = "secret".toCharArray();
+    private static final Map<String, String> HOSTS = Map.of(
+            "good", "ip:127.0.0.1",
+            "renewed", "ip:127.0.0.1",
+            "untrusted", "ip:127.0.0.1",
+            "expired", "ip:127.0.0.1",
+            "ending", "ip:127.0.0.1",
+            "misnamed", "dns:other.example",
+            "local", "dns:localhost");
     private static final Map<String, KeyStore> KEYS = new HashMap<>();
 
     private final Path directory;
@@ -46,7 +61,7 @@ class TlsTest {
 
     @BeforeAll
     static void createCertificates(@TempDir Path folder) throws Exception {
-        for (String name : List.of("good", "renewed", "untrusted", "expired", "misnamed")) {
+        for (String name : HOSTS.keySet()) {
             Path file = folder.resolve(name);
             Process keytool = new ProcessBuilder(
                             Path.of(System.getProperty("java.home"), "bin", "keytool")
@@ -65,9 +80,9 @@ class TlsTest {
                             "-validity",
                             "5",
                             "-startdate",
-                            name.equals("expired") ? "-10d" : "-1d",
+                            Map.of("expired", "-10d", "ending", "-4d-12H").getOrDefault(name, "-1d"),
                             "-ext",
-                            name.equals("misnamed") ? "san=dns:other.example" : "san=ip:127.0.0.1")
+                            "san=" + HOSTS.get(name))
                     .start();
             assertThat(keytool.waitFor()).isZero();
             KEYS.put(name, KeyStore.getInstance(file.toFile(), PASSWORD));
@@ -82,7 +97,7 @@ class TlsTest {
     private static SSLContext init(SSLContext context, String name, Set<String> checked) throws Exception {
         KeyStore trusted = KeyStore.getInstance("PKCS12");
         trusted.load(null, null);
-        for (String each : List.of("good", "renewed", "expired", "misnamed")) {
+        for (String each : List.of("good", "renewed", "expired", "ending", "misnamed", "local")) {
             trusted.setCertificateEntry(
                     each, Objects.requireNonNull(KEYS.get(each)).getCertificate(each));
         }
@@ -159,6 +174,68 @@ class TlsTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void a_new_host_is_refused_until_any_process_has_met_it(int asked) throws Exception {
+        try (LocalCluster cluster = new LocalCluster(directory, 1, true)) {
+            List<MultiRaft> processes = new ArrayList<>();
+            for (int id : List.of(1, 2)) {
+                processes.add(cluster.start(id, cluster.builder(id).tls(context("good"))));
+            }
+            cluster.create(1);
+            cluster.acquaint();
+            String address = Ports.reserveAddress().replace("127.0.0.1", "localhost");
+            MultiRaft other =
+                    cluster.start(3, cluster.builder(3).address(address).tls(context("local")));
+
+            assertThat(other.forwardRead(1, new byte[0]).join().kind()).isEqualTo(Outcome.Kind.UNAVAILABLE);
+            assertThat(processes.get(0).status().join().stores()).containsOnlyKeys(1, 2);
+
+            processes.get(asked - 1).meet(3, address);
+            cluster.acquaint();
+            LocalCluster.insist(() -> other.forwardRead(1, new byte[0]));
+        }
+    }
+
+    @Test
+    void the_address_of_a_new_host_spreads_before_that_host_starts() throws Exception {
+        try (Member first = start(1, "good", Map.of());
+                Member second = start(2, "good", Map.of(1L, first.address))) {
+            second.pingUntil(1, first.packets);
+            String address = Ports.reserveAddress().replace("127.0.0.1", "localhost");
+
+            first.transport.meet(3, address);
+
+            Await.that(
+                    "the other has it",
+                    () -> address.equals(second.addresses.book().get(3L)));
+        }
+    }
+
+    @Test
+    void a_certificate_that_ends_soon_has_its_line_and_its_metric_until_it_is_renewed_without_any_connection()
+            throws Exception {
+        SSLContext context = context("ending");
+        try (LogLines lines = new LogLines();
+                LocalCluster cluster = new LocalCluster(directory, 1, true)) {
+            MultiRaft raft = cluster.start(1, cluster.builder(1).tls(context));
+            Await.that("it is reported", () -> raft.metrics().contains(endsSoon(1)));
+            assertThat(raft.metrics())
+                    .filteredOn(metric -> metric.name().equals("keel_certificate_remaining_seconds"))
+                    .singleElement()
+                    .satisfies(metric -> assertThat(metric.value() / 3600).isBetween(10.0, 14.0));
+
+            init(context, "renewed", new HashSet<>());
+
+            Await.that("the report ends", () -> raft.metrics().contains(endsSoon(0)));
+            assertThat(lines.with("its certificate CN=ending is valid until")).hasSize(1);
+        }
+    }
+
+    private static Metric endsSoon(int value) {
+        return new Metric("keel_certificate_ends_soon", Map.of(), value);
+    }
+
     @Test
     void a_context_that_is_not_initialized_costs_only_its_connections() throws Exception {
         SSLContext context = SSLContext.getInstance("TLS");
@@ -179,6 +256,7 @@ class TlsTest {
             keyless   | good      | receiver | certificate chain
             untrusted | good      | receiver | the TLS handshake has failed
             expired   | good      | receiver | CertificateExpiredException
+            misnamed  | good      | sender   | has a certificate for no host of this cluster
             good      | untrusted | sender   | the TLS handshake has failed
             good      | expired   | sender   | CertificateExpiredException
             good      | misnamed  | sender   | 127.0.0.1 found
@@ -209,7 +287,7 @@ class TlsTest {
             try (Connection stalled = new Connection(port.accept(), 1000 * Await.SECONDS)) {
                 tls.accept(stalled);
                 Greeting.read(stalled.in);
-                Greeting.accept(Map.of(), stalled.out); // This connection is never read again.
+                Greeting.accept(1, new Book(Map.of(), Map.of()), stalled.out); // This connection is never read again.
 
                 try (Connection next = new Connection(port.accept(), 1000 * Await.SECONDS)) {
                     tls.accept(next);

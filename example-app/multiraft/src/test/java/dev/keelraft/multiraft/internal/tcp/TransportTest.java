@@ -648,12 +648,13 @@ class TransportTest {
     /** Accepts a greeting. The returned reader acknowledges nothing. */
     private static FrameReader<String> welcome(Connection connection) throws IOException {
         Greeting.read(connection.in);
-        Greeting.accept(Map.of(), connection.out);
-        return new FrameReader<>(connection.in, OutputStream.nullOutputStream(), CodedInputStream::readString, 0);
+        Greeting.accept(1, new Book(Map.of(), Map.of()), connection.out);
+        return new FrameReader<>(
+                connection.in, OutputStream.nullOutputStream(), CodedInputStream::readString, 0, () -> false);
     }
 
     private static Greeting greeting(long from, String address, long to, int kind) {
-        return new Greeting("test", from, address, to, kind, Map.of(from, address));
+        return new Greeting("test", from, address, to, kind, new Book(Map.of(from, address), Map.of()));
     }
 
     private static byte[] bytes(Greeting greeting) throws IOException {

@@ -14,6 +14,7 @@ import dev.keelraft.multiraft.Outcome.Kind;
 import dev.keelraft.multiraft.StateMachine;
 import dev.keelraft.multiraft.internal.loop.VirtualCluster;
 import dev.keelraft.multiraft.internal.model.Ids;
+import dev.keelraft.multiraft.internal.model.Mark;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.Ports;
 import java.io.ByteArrayInputStream;
@@ -33,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,10 +44,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 class WireBytesTest {
     private static final HexFormat HEX = HexFormat.of();
 
-    /** An envelope from process 1 to 2, with the token of founder 1. */
-    private static final String TOKENS = """
-            8ae44858 00000002 6f42710d4fc13856 0001 0002
-            0001 0000000000000001 0102030405060708""";
+    /* The contents of envelopes from process 1 to 2: two tokens, of which the second is left out; and a ping without a hello. */
+    private static final String TOKENS = "0002 0000000000000001 0102030405060708 0000000000000002";
+    private static final String PING = "01 02 01  01 00 00 00 00  01 00 00 00 00 00 00 00 00 00  00  0807060504030201";
 
     /** A length, an envelope that offers the snapshot of group 7 at index 20, and the file "abc". */
     private static final String SNAPSHOT = """
@@ -244,6 +245,13 @@ class WireBytesTest {
     }
 
     @Test
+    void a_hello_keeps_its_bytes() throws IOException {
+        assertHasBytes(
+                new Packet.Hello(new Mark(300, 4), 5, new Mark(6, 7), true, Map.of(2L, -3L)),
+                "68 ac02 10  04 05 06 07 01  0a 0002 fffffffffffffffd");
+    }
+
+    @Test
     void a_backlog_keeps_its_bytes() throws IOException {
         assertHasBytes(new Packet.Backlog(300, 1026, 20_000, 50), "62 ac02 07  8208 a09c01 32 00");
     }
@@ -283,6 +291,7 @@ class WireBytesTest {
             raft.started().join();
             // No catalog serves, so the stored leader's message starts the member.
             Await.that("the group", () -> {
+                network.receiver.join().receive(envelopeOf(PING));
                 network.receiver.join().receive(bytes(PACKET));
                 return raft.status().join().voters().containsKey(7L);
             });
@@ -297,6 +306,13 @@ class WireBytesTest {
                     .as("the token after a packet")
                     .isEqualTo(lastNumberOf(network.firstCall.join(), ByteOrder.BIG_ENDIAN));
         }
+    }
+
+    private static byte[] envelopeOf(String content) {
+        byte[] envelope = bytes("00000000 00000002 6f42710d4fc13856 0001 0002" + content);
+        CRC32C checksum = new CRC32C();
+        checksum.update(envelope, Integer.BYTES, envelope.length - Integer.BYTES);
+        return ByteBuffer.wrap(envelope).putInt((int) checksum.getValue()).array();
     }
 
     private static long lastNumberOf(byte[] bytes, ByteOrder order) {
@@ -343,8 +359,9 @@ class WireBytesTest {
 
         @Override
         public byte[] call(int process, InputStream request) throws IOException {
-            firstCall.complete(request.readAllBytes());
-            return bytes(TOKENS);
+            byte[] call = request.readAllBytes();
+            firstCall.complete(call);
+            return envelopeOf(TOKENS + HEX.toHexDigits(lastNumberOf(firstCall.join(), ByteOrder.BIG_ENDIAN)));
         }
     }
 
