@@ -42,7 +42,7 @@ public record Server(int id, MultiRaft raft, ScheduledExecutorService timer, Map
     private void leaderChanged(long group, Optional<Leader> leader) {
         Optional.ofNullable(jobs.remove(group)).ifPresent(job -> job.cancel(false));
         if (leader.isPresent() && leader.get().process() == id) {
-            Runnable job = () -> raft.write(group, Store.raw("put leader " + id));
+            Runnable job = () -> raft.write(group, Store.raw("put .leader " + id));
             jobs.put(group, timer.scheduleWithFixedDelay(job, 0, 60, SECONDS));
         }
     }
@@ -59,7 +59,19 @@ public record Server(int id, MultiRaft raft, ScheduledExecutorService timer, Map
                             .ifPresentOrElse(
                                     problem -> reply(exchange, 503, problem), () -> reply(exchange, 200, "ready"));
                 case "metrics" -> metrics(exchange);
-                default -> answer(exchange, call(path, body).join());
+                default -> {
+                    // A link makes a browser send GET. A page can make it send POST, but only with this header.
+                    if (!exchange.getRequestMethod().equals("POST")) {
+                        exchange.getResponseHeaders().set("Allow", "POST");
+                        reply(exchange, 405, "use POST");
+                    } else if (exchange.getRequestHeaders().containsKey("Origin")) {
+                        reply(exchange, 403, "this server refuses requests of web pages");
+                    } else if (path[1].equals("write") && body.split(" ", 3)[1].startsWith(".")) {
+                        reply(exchange, 400, "only the server writes a key that begins with a dot");
+                    } else {
+                        answer(exchange, call(path, body).join());
+                    }
+                }
             }
         } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
             reply(exchange, 400, "use /write, /read, /create/GROUP, /remove/GROUP, /replace/ID/ID or /repair/ID");

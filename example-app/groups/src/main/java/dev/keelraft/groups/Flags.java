@@ -36,13 +36,18 @@ final class Flags {
             description = "where other processes reach this one. A founder needs it only after a change")
     private Optional<String> address = Optional.empty();
 
+    @Option(
+            names = "--plaintext",
+            description = "allows ports beyond the loopback. Each caller can then read, change and remove all groups")
+    boolean allowsPlaintext;
+
     MultiRaft.Builder builder() {
         if (data.toString().isBlank()) {
             throw new IllegalArgumentException("--data is empty");
         }
         MultiRaft.Builder builder = MultiRaft.builder(parseProcess(id), data, parseFounders());
         address.map(Flags::parseAddress).ifPresent(builder::address);
-        return builder;
+        return allowsPlaintext ? builder.plaintext() : builder;
     }
 
     private Map<Integer, String> parseFounders() {

@@ -64,7 +64,7 @@ final class LocalServers implements AutoCloseable {
         line.getCommandSpec()
                 .addOption(OptionSpec.builder("--clients").type(String.class).build());
         String clients = line.parseArgs(typed.toArray(String[]::new)).matchedOptionValue("--clients", "");
-        return new Server(flags.builder(), clients, machines);
+        return new Server(flags, clients, machines);
     }
 
     Server server(int id) {

@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests servers that cannot start, or cannot serve yet. */
@@ -63,6 +64,27 @@ class StartTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> LocalServers.open(flags, group -> new Numbers()))
                 .withMessageStartingWith("invalid --clients '" + clients + "'");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0.0.0.0:0, 127.0.0.1:7001", "0, 192.0.2.7:7001"})
+    void a_port_beyond_the_loopback_is_refused_with_the_flag_that_allows_it(String clients, String founder) {
+        List<String> flags = List.of("--id=1", "--data=" + directory, "--founders=1=" + founder, "--clients", clients);
+
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> LocalServers.open(flags, group -> new Numbers()))
+                .withMessageContainingAll("is not on the loopback", "--plaintext");
+        assertThat(directory).isEmptyDirectory();
+    }
+
+    @Test
+    void with_the_flag_the_server_tries_to_bind_an_address_of_another_machine() {
+        List<String> flags =
+                List.of("--id=1", "--data=" + directory, "--founders=1=192.0.2.7:7001", "--clients=0", "--plaintext");
+
+        assertThatIOException()
+                .isThrownBy(() -> LocalServers.open(flags, group -> new Numbers()))
+                .withMessageStartingWith("cannot listen at 192.0.2.7:7001");
     }
 
     @Test
