@@ -17,6 +17,7 @@ import dev.keelraft.RawNode;
 import dev.keelraft.multiraft.internal.loop.Operator;
 import dev.keelraft.multiraft.internal.loop.VirtualCluster;
 import dev.keelraft.multiraft.internal.wire.Packet;
+import dev.keelraft.multiraft.internal.wire.Proof;
 import dev.keelraft.testkit.Dice;
 import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.wal.Wal;
@@ -100,6 +101,20 @@ class FoundersTest {
             meet(3, three, 1, one);
             assertThat(three.store()).hasValue(3);
             assertThat(new Founders(third, 3, FOUNDERS).store()).hasValue(3);
+        }
+    }
+
+    @Test
+    void a_founder_follows_a_process_that_it_has_heard_only_once_while_it_listened(@TempDir Path directory)
+            throws IOException {
+        try (Wal wal = create(directory, 1)) {
+            Founders only = new Founders(wal, 1, List.of(1L));
+            assertThat(only.admits(4, new Proof(Map.of(1L, 6L), true))).isFalse();
+
+            only.stopListening();
+
+            assertThat(only.store().orElseThrow()).isGreaterThan(999);
+            assertThat(only.tokens()).isEqualTo(Map.of(1L, 6L));
         }
     }
 
