@@ -211,8 +211,10 @@ public final class Founders {
             if (theirs.keySet().stream().anyMatch(tokens::containsKey)
                     && theirs.entrySet().stream().noneMatch(tokens.entrySet()::contains)) {
                 throw ofOtherCluster(other);
-            } else if (!merged(tokens, theirs).equals(tokens)) {
-                saveIfPossible(merged(tokens, theirs));
+            }
+            Map<Long, Long> all = merged(tokens, theirs);
+            if (!all.equals(tokens)) {
+                saveIfPossible(all);
             }
         } else if (isListening && !founders.contains(other)) {
             heard = theirs;

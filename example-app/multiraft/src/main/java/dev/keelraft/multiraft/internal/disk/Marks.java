@@ -140,10 +140,10 @@ public final class Marks {
     /** Returns a job that stores the present content, on any thread. It returns false if the disk refuses that. */
     public BooleanSupplier saver() {
         byte[] content = encode();
-        boolean hasVerdict = isOlder;
-        return () -> write(content, hasVerdict);
+        return () -> write(content, false);
     }
 
+    /** A job that was queued before the verdict must not undo it. */
     private synchronized boolean write(byte[] content, boolean hasVerdict) {
         if (isOlder && !hasVerdict) {
             return false;
