@@ -1,6 +1,7 @@
 package dev.keelraft.example.server;
 
 import dev.keelraft.example.server.Cluster.ClusterMember;
+import dev.keelraft.wal.files.DiskFiles;
 import dev.keelraft.wal.files.FileNames;
 import java.io.IOException;
 import java.net.URI;
@@ -159,7 +160,7 @@ record ClusterFile(Cluster cluster, boolean isJoined, Optional<UUID> log) {
         Files.deleteIfExists(unfinished);
         Files.createFile(unfinished);
         fill(unfinished);
-        FileNames.rename(unfinished, in(dataDirectory));
+        new DiskFiles().rename(unfinished, in(dataDirectory));
         FileNames.sync(dataDirectory);
     }
 

@@ -2,7 +2,6 @@ package dev.keelraft.host.internal.disk;
 
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.files.DiskFiles;
-import dev.keelraft.wal.files.FileNames;
 import dev.keelraft.wal.files.HeldLock;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -75,7 +74,7 @@ public final class DataDirectory {
         Path log = directory.resolve(LOG);
         TextFile.write(directory, KnownGroups.NAME, Files.readString(restored.resolve(KnownGroups.NAME)));
         if (!restored.startsWith(log)) {
-            FileNames.rename(from, log);
+            new DiskFiles().rename(from, log);
             StoreDirectories.sync(directory);
             return;
         }
@@ -88,16 +87,16 @@ public final class DataDirectory {
                         "another process has begun a log in " + log + ": stop it, and restore into an empty directory");
             }
             // As in Wal.create, an identity in the file NEW marks the other parts as unfinished.
-            FileNames.rename(from.resolve(IDENTITY), log.resolve(NEW));
+            new DiskFiles().rename(from.resolve(IDENTITY), log.resolve(NEW));
             StoreDirectories.sync(log);
             Files.delete(from.resolve(LOCK));
             for (Path part : StoreDirectories.list(from)) {
                 Path target = log.resolve(part.getFileName());
                 StoreDirectories.delete(target);
-                FileNames.rename(part, target);
+                new DiskFiles().rename(part, target);
             }
             StoreDirectories.sync(log);
-            FileNames.rename(log.resolve(NEW), log.resolve(IDENTITY));
+            new DiskFiles().rename(log.resolve(NEW), log.resolve(IDENTITY));
             StoreDirectories.sync(log);
         }
     }

@@ -2,7 +2,7 @@ package dev.keelraft.host.internal.disk;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.keelraft.wal.files.FileNames;
+import dev.keelraft.wal.files.DiskFiles;
 import dev.keelraft.wal.files.OwnedFiles;
 import java.io.IOException;
 import java.io.InputStream;
@@ -46,7 +46,7 @@ final class TextFile {
                     unfinished);
             out.force(true);
         }
-        FileNames.rename(unfinished, directory.resolve(name));
+        new DiskFiles().rename(unfinished, directory.resolve(name));
         StoreDirectories.sync(directory);
     }
 }

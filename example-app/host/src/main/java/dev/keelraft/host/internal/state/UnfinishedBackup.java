@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.host.internal.disk.OwnerOnly;
 import dev.keelraft.host.internal.disk.StoreDirectories;
-import dev.keelraft.wal.files.FileNames;
+import dev.keelraft.wal.files.DiskFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -94,7 +94,7 @@ public final class UnfinishedBackup implements Closeable {
 
     /** Gives the file its final name, durably. The caller has synced it. */
     void renameTo(Path backup) throws IOException {
-        FileNames.rename(path, backup);
+        new DiskFiles().rename(path, backup);
         channel.close();
         StoreDirectories.sync(directoryOf(backup));
     }
