@@ -18,12 +18,15 @@ import java.util.Optional;
 /**
  * A member of the bank: {@code BankServer DIRECTORY ADDRESS INITIAL_MEMBERS CLIENT_ADDRESS ADMIN_ADDRESS}.
  *
- * <p>The environment variable {@code CLUSTER_ID} has the id of this deployment. {@code KEY_DIRECTORY} turns TLS on, with
+ * <p>The environment variable {@code CLUSTER_ID} must have the id of this deployment. {@code KEY_DIRECTORY} turns TLS on, with
  * the files member.p12, members.p12 and clients.p12, and their password in {@code KEEL_STORE_PASSWORD}. The admin port
- * has TLS if operators.p12 is there too, and otherwise needs a loopback address.
+ * has TLS if operators.p12 is there too, and otherwise needs a loopback address. So do the other two ports
+ * without TLS, unless {@code PLAINTEXT} is true.
  */
 public final class BankServer {
-    public static final long CLUSTER = 78;
+    private static final String USAGE = """
+            usage: BankServer DIRECTORY ADDRESS INITIAL_MEMBERS CLIENT_ADDRESS ADMIN_ADDRESS
+            It needs the variable CLUSTER_ID, and beyond the loopback KEY_DIRECTORY or PLAINTEXT=true.""";
 
     /** The environment variable that forbids a bootstrap, unless it is missing or false. */
     private static final String CLUSTER_EXISTS = "CLUSTER_EXISTS";
@@ -35,10 +38,16 @@ public final class BankServer {
 
     public static void main(String[] arguments) throws IOException {
         if (arguments.length != 5) {
-            System.err.println("usage: BankServer DIRECTORY ADDRESS INITIAL_MEMBERS CLIENT_ADDRESS ADMIN_ADDRESS");
+            System.err.println(USAGE);
             System.exit(2);
         }
-        run(arguments, Bank::new);
+        try {
+            run(arguments, Bank::new);
+        } catch (IllegalArgumentException e) {
+            System.err.println(e.getMessage());
+            System.err.println(USAGE);
+            System.exit(2);
+        }
     }
 
     /** Serves until the process is told to end. */
@@ -71,15 +80,23 @@ public final class BankServer {
     }
 
     static long cluster() {
-        return Long.parseLong(System.getenv()
-                .getOrDefault("CLUSTER_ID", Long.toString(CLUSTER))
-                .strip());
+        try {
+            return Long.parseLong(System.getenv().getOrDefault("CLUSTER_ID", "").strip());
+        } catch (NumberFormatException e) {
+            throw new IllegalArgumentException(
+                    "set the environment variable CLUSTER_ID to a number that only this deployment has", e);
+        }
     }
 
     private static TcpOptions trusting(String authority) throws IOException {
-        return KEY_DIRECTORY.isEmpty()
-                ? TcpOptions.defaults()
-                : TcpOptions.builder().tls(keys(authority)).build();
+        TcpOptions.Builder options = TcpOptions.builder();
+        if (KEY_DIRECTORY.isPresent()) {
+            options.tls(keys(authority));
+        } else if (Boolean.parseBoolean(
+                System.getenv().getOrDefault("PLAINTEXT", "").strip())) {
+            options.plaintext();
+        }
+        return options.build();
     }
 
     private static Keys keys(String authority) throws IOException {

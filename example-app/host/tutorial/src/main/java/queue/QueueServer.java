@@ -1,6 +1,7 @@
 package queue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.host.AdminPort;
 import dev.keelraft.host.tcp.ClientPort;
@@ -13,7 +14,7 @@ import java.util.List;
 /** One member: {@code QueueServer DIRECTORY ADDRESS INITIAL_MEMBERS CLIENT_ADDRESS ADMIN_ADDRESS}. */
 public final class QueueServer {
     /** The id of the cluster: any number that your other clusters do not have. */
-    static final long CLUSTER = Long.getLong("cluster", 77);
+    static final long CLUSTER = requireNonNull(Long.getLong("cluster"), "pass the id of the cluster: -Dcluster=NUMBER");
 
     private QueueServer() {}
 

@@ -16,11 +16,13 @@ import dev.keelraft.testsupport.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +38,11 @@ class QueueServerTest {
 
     private List<Integer> ports = List.of();
     private final Map<Integer, Process> members = new TreeMap<>();
+
+    @BeforeAll
+    static void nameCluster() {
+        System.setProperty("cluster", "77");
+    }
 
     @AfterEach
     void kill() {
@@ -62,10 +69,10 @@ class QueueServerTest {
                 peer(1) + "," + peer(2) + "," + peer(3),
                 forClients(member),
                 "127.0.0.1:0");
+        List<String> options = new ArrayList<>(release.jvmOptions());
+        options.add("-Dcluster=77");
         members.put(
-                member,
-                JavaProcess.start(
-                        QueueServer.class, release.jvmOptions(), arguments, directory.resolve("log" + member)));
+                member, JavaProcess.start(QueueServer.class, options, arguments, directory.resolve("log" + member)));
     }
 
     @Test

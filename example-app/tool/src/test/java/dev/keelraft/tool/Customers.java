@@ -3,7 +3,6 @@ package dev.keelraft.tool;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import bank.BankServer;
 import dev.keelraft.host.tcp.RaftClient;
 import dev.keelraft.host.tcp.RaftNode;
 import dev.keelraft.host.tcp.RemoteGroup;
@@ -39,7 +38,7 @@ final class Customers implements AutoCloseable {
     Customers(StatefulSet set, int pods) {
         this.set = set;
         addresses = IntStream.range(0, pods).mapToObj(set::forClients).toList();
-        client = RaftClient.connect(BankServer.CLUSTER, addresses, TcpOptions.defaults());
+        client = RaftClient.connect(StatefulSet.CLUSTER, addresses, TcpOptions.defaults());
         for (int customer = 0; customer < COUNT; customer++) {
             assertThat(propose("open to" + customer + " 0 Ada").join()).isEqualTo("ok 0");
         }

@@ -2,7 +2,6 @@ package dev.keelraft.tool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import bank.BankServer;
 import dev.keelraft.host.fixtures.Release;
 import dev.keelraft.host.tcp.RaftNode;
 import dev.keelraft.testsupport.Await;
@@ -23,8 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Real processes with a {@link RaftNode} on keel-sqlite go from the last release to this build, under load. Each answer
- * shows {@link Customers} whether a transfer was lost or doubled. The tool of each version works at the ports of the
- * other version; {@code HostChaosTest} checks that for the clients.
+ * shows {@link Customers} whether a transfer was lost or doubled. The tool of this build works at the ports of the
+ * last release; {@code HostChaosTest} checks that for the clients.
  */
 @LongRun
 class RollingUpgradeTest {
@@ -84,8 +83,8 @@ class RollingUpgradeTest {
             String inBackup = SqlClient.selectEverywhere(set, SqlClient.EVERYTHING);
             Path backup = directory.resolve("backup");
             oldTool.run("backup", backup, set.at()).succeeded();
-            customers.continueWith(BankServer.CLUSTER);
-            operate(Call::of, "of-old-members");
+            customers.continueWith(StatefulSet.CLUSTER);
+            operate("of-old-members");
             Call.of("raise-version", "2", "--yes", set.at()).failed(1, set.address(0));
             customers.await(200);
 
@@ -109,8 +108,8 @@ class RollingUpgradeTest {
             checkRules(Rules.NEW, customers);
             SqlClient.selectEverywhere(set, "SELECT rowid, name FROM sqlite_schema");
 
-            operate(oldTool, "of-new-members");
-            assertThat(oldTool.run("raise-version", "3", "--yes", "--json", set.at())
+            operateNewMembers();
+            assertThat(Call.of("raise-version", "3", "--yes", "--json", set.at())
                             .succeeded()
                             .column("version"))
                     .containsOnly("3");
@@ -123,12 +122,12 @@ class RollingUpgradeTest {
             }
             checkDigests();
             set.end(1, false);
-            oldTool.run("remove", set.address(1), "--yes", set.at()).succeeded();
+            Call.of("remove", set.address(1), "--yes", set.at()).succeeded();
             set.awaitReady();
             customers.awaitSome();
             customers.pause();
             System.out.println("RollingUpgradeTest: " + customers.transfers() + " transfers, none lost or doubled");
-            restore(Call::of, backup, inBackup);
+            restore(backup, inBackup);
         }
     }
 
@@ -146,8 +145,8 @@ class RollingUpgradeTest {
             String inBackup = SqlClient.selectEverywhere(set, SqlClient.EVERYTHING);
             Path backup = directory.resolve("backup");
             oldTool.run("backup", backup, set.at()).succeeded();
-            customers.continueWith(BankServer.CLUSTER);
-            operate(Call::of, "of-old-members");
+            customers.continueWith(StatefulSet.CLUSTER);
+            operate("of-old-members");
 
             // An old leader admits a new process, and then that process admits an old one.
             replace(1, NEW, customers);
@@ -155,7 +154,7 @@ class RollingUpgradeTest {
             removeAndRejoin(1, 2, customers);
             set.end(0, true);
             startMissingPods(NEW, 3);
-            operate(oldTool, "of-new-members");
+            operateNewMembers();
             Call.untilSuccess(() -> Call.of("raise-version", "3", "--yes", set.at()));
             checkRules(Rules.NEW, customers);
 
@@ -170,15 +169,14 @@ class RollingUpgradeTest {
             OLD.assertLoadedIn(Files.readString(set.log(2, OLD)));
             checkDigests();
             customers.pause();
-            long cluster = restore(Call::of, backup, inBackup);
+            long cluster = restore(backup, inBackup);
 
             try (SqlClient client = new SqlClient(cluster, List.of(set.forClients(0)))) {
                 client.execute(NOTE + "CURRENT_TIMESTAMP").join();
                 inBackup = client.select(SqlClient.EVERYTHING).join();
             }
-            // A backup job keeps its old tool.
-            oldTool.run("backup", backup, "--at", set.forOperators(0)).succeeded();
-            restore(oldTool, backup, inBackup);
+            Call.of("backup", backup, "--at", set.forOperators(0)).succeeded();
+            restore(backup, inBackup);
         }
     }
 
@@ -195,7 +193,7 @@ class RollingUpgradeTest {
             String inBackup = SqlClient.selectEverywhere(set, SqlClient.EVERYTHING);
             Path backup = directory.resolve("backup");
             oldTool.run("backup", backup, set.at()).succeeded();
-            customers.continueWith(BankServer.CLUSTER);
+            customers.continueWith(StatefulSet.CLUSTER);
             for (int pod = 0; pod < PODS; pod++) {
                 assertThat(risesToFormat7()).isZero();
                 assertThat(client.execute(withMode).join()).doesNotStartWith("error");
@@ -217,17 +215,17 @@ class RollingUpgradeTest {
             // The backup has format 5. The restored group has no member that holds back, so it begins the new one.
             customers.pause();
             long before = risesToFormat7();
-            restore(Call::of, backup, inBackup);
+            restore(backup, inBackup);
             Await.that("format 7 in the restored group", StatefulSet.POLL_PAUSE, () -> risesToFormat7() > before);
         }
     }
 
-    /** Returns how often a leader of this build has begun format 7. */
+    /** Returns how often a leader of this build has begun format 7, or has skipped it. */
     private long risesToFormat7() {
         return IntStream.range(0, PODS)
                 .mapToObj(set::output)
                 .flatMap(String::lines)
-                .filter(line -> line.contains("all members read format 7"))
+                .filter(line -> line.matches(".*all members read format [78].*"))
                 .count();
     }
 
@@ -277,7 +275,7 @@ class RollingUpgradeTest {
         }
         customers.pause();
         SqlClient.selectEverywhere(set, SqlClient.EVERYTHING);
-        customers.continueWith(BankServer.CLUSTER);
+        customers.continueWith(StatefulSet.CLUSTER);
     }
 
     /*
@@ -297,10 +295,10 @@ class RollingUpgradeTest {
                         .filter(output -> output.contains("differs from that of the majority")));
     }
 
-    private long restore(Tool tool, Path backup, String content) throws IOException {
+    private long restore(Path backup, String content) throws IOException {
         set.killAll();
         set.loseVolume(0);
-        long cluster = Long.parseLong(tool.run(
+        long cluster = Long.parseLong(Call.of(
                         "restore",
                         set.volume(0),
                         "--backup=" + backup,
@@ -327,18 +325,30 @@ class RollingUpgradeTest {
         return set.awaitReady();
     }
 
-    /** Examines the group with a tool, makes pod 0 the leader, and takes a backup that this build must restore. */
-    private void operate(Tool tool, String name) {
+    /** The tool of the last release cannot read the token, so it only examines the group. */
+    private void operateNewMembers() {
+        examine(oldTool);
+        oldTool.run("backup", directory.resolve("refused"), "--at", set.forOperators(1))
+                .failed(1, "keel-tool 0.13.0 or later");
+        operate("of-new-members");
+    }
+
+    private void examine(Tool tool) {
         List<String> ids = set.awaitReady();
-        Call.untilSuccess(() -> tool.run("transfer", set.address(0), set.at()));
         for (String command : List.of("status", "health")) {
             assertThat(tool.run(command, "--json", "--at", set.forOperators(1)).column("member"))
                     .as(command)
                     .containsExactly(ids.get(1));
         }
         assertThat(tool.run("members", "--json", set.at()).column("id")).containsExactlyInAnyOrderElementsOf(ids);
+    }
+
+    /** Examines the group, makes pod 0 the leader, and takes a backup that this build must restore. */
+    private void operate(String name) {
+        examine(Call::of);
+        Call.untilSuccess(() -> Call.of("transfer", set.address(0), set.at()));
         Path backup = directory.resolve("backup-" + name);
-        tool.run("backup", backup, set.at()).succeeded();
+        Call.of("backup", backup, set.at()).succeeded();
         Call.of(
                         "restore",
                         directory.resolve("restore-" + name),

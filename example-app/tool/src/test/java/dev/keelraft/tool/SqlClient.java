@@ -3,7 +3,6 @@ package dev.keelraft.tool;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import bank.BankServer;
 import dev.keelraft.host.tcp.RaftClient;
 import dev.keelraft.host.tcp.RaftNode;
 import dev.keelraft.host.tcp.RemoteGroup;
@@ -34,7 +33,7 @@ final class SqlClient implements AutoCloseable {
     private final RemoteGroup group;
 
     SqlClient(StatefulSet set, int... pods) {
-        this(BankServer.CLUSTER, IntStream.of(pods).mapToObj(set::forClients).toList());
+        this(StatefulSet.CLUSTER, IntStream.of(pods).mapToObj(set::forClients).toList());
     }
 
     SqlClient(long cluster, List<String> addresses) {

@@ -2,7 +2,6 @@ package dev.keelraft.tool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import bank.BankServer;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.testsupport.Runs;
@@ -177,7 +176,7 @@ class SqliteCrashTest {
             set.scale(PODS);
             int victim = strike(senders, "no snapshot could be written");
             if (fault == Fault.FULL_DISK) {
-                customers.continueWith(BankServer.CLUSTER);
+                customers.continueWith(StatefulSet.CLUSTER);
             }
             recover(victim);
 
@@ -275,7 +274,7 @@ class SqliteCrashTest {
                             SELECT version, step FROM migrations"""))
                     .as("the transfers, the large writes, and the migrations")
                     .isEqualTo((customers.transfers() + " " + largeWrites + " " + migrations).strip());
-            customers.continueWith(BankServer.CLUSTER);
+            customers.continueWith(StatefulSet.CLUSTER);
         }
     }
 }

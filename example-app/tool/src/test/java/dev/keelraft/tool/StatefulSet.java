@@ -30,6 +30,7 @@ import java.util.stream.Collectors;
 
 /** Plays Kubernetes for the bank: pods with one command line, stable addresses, and volumes that outlive them. */
 final class StatefulSet implements AutoCloseable {
+    static final long CLUSTER = 78;
     static final int MOST = 5;
     static final Duration POLL_PAUSE = Duration.ofMillis(50);
 
@@ -140,6 +141,7 @@ final class StatefulSet implements AutoCloseable {
                 .redirectErrorStream(true)
                 .redirectOutput(
                         ProcessBuilder.Redirect.appendTo(log(pod, release).toFile()));
+        process.environment().put("CLUSTER_ID", Long.toString(CLUSTER));
         template.accept(process, pod);
         pods.put(pod, process.start());
     }

@@ -20,12 +20,13 @@ import java.util.function.BiFunction;
  * members use.
  *
  * <pre>{@code
- * ClientPort port = ClientPort.open(host, "0.0.0.0:7100", TcpOptions.defaults());
+ * ClientPort port = ClientPort.open(host, "0.0.0.0:7100", TcpOptions.builder().tls(() -> context).build());
  * port.serve(jobs, (queue, query) -> queue.stateOf(query));
  * }</pre>
  *
- * <p><b>Any process that can connect may send any command and any query.</b> With {@link TcpOptions.Builder#tls}, a
- * client needs a certificate that the {@code SSLContext} trusts. Use different certificate authorities for clients and
+ * <p>Any process that can connect may send any command and any query. So beyond the loopback, the port needs
+ * {@link TcpOptions.Builder#tls} or {@link TcpOptions.Builder#plaintext}. With TLS, a client needs a certificate that
+ * the {@code SSLContext} trusts. Use different certificate authorities for clients and
  * for members, or a client could impersonate a member.
  *
  * <p>The port accepts up to {@link TcpOptions.Builder#maxClients} connections, and serves them on one thread. All
@@ -66,6 +67,7 @@ public final class ClientPort implements AutoCloseable {
      * @param listen {@code host:port} or {@code [IPv6 address]:port}. With port 0, the system chooses a free one: see
      *     {@link #port}
      * @throws IOException if the address is in use, or is not an address of this machine
+     * @throws IllegalArgumentException if the address is beyond the loopback, and the options have neither TLS nor plaintext
      */
     public static ClientPort open(RaftHost host, String listen, TcpOptions options) throws IOException {
         requireNonNull(host, "host");

@@ -6,6 +6,7 @@ import dev.keelraft.host.tcp.RefusedException.Kind;
 import dev.keelraft.host.transport.Traffic.Drop;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
@@ -43,6 +44,7 @@ final class Port {
      * Starts the network of the context, and binds the port. No connection is accepted before {@link #start}.
      *
      * @throws IOException if the address is in use, or is not an address of this machine
+     * @throws IllegalArgumentException if strangers could use the port, and the options do not allow that
      */
     Port(Context context, Address address, Admission admission) throws IOException {
         this.context = context;
@@ -52,10 +54,15 @@ final class Port {
         server = ServerSocketChannel.open();
         try {
             server.socket().setReuseAddress(true);
+            InetSocketAddress own = OwnAddress.of(address);
+            context.options.checkPort(own);
             // The channel itself would throw an unchecked exception for a kind of address that this JVM lacks.
-            server.socket().bind(OwnAddress.of(address), BACKLOG);
+            server.socket().bind(own, BACKLOG);
             context.network.start();
             key = context.network.register(server, this::accept, () -> {});
+        } catch (IllegalArgumentException e) {
+            server.close();
+            throw e;
         } catch (IOException e) {
             server.close();
             throw new IOException("cannot listen at " + address + ": " + e.getMessage(), e);

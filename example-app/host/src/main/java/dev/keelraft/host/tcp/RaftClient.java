@@ -23,7 +23,8 @@ import java.util.stream.IntStream;
  *
  * <pre>{@code
  * List<String> addresses = List.of("10.0.0.1:7100", "10.0.0.2:7100", "10.0.0.3:7100");
- * try (RaftClient client = RaftClient.connect(CLUSTER, addresses, TcpOptions.defaults())) {
+ * TcpOptions options = TcpOptions.builder().tls(() -> context).build();
+ * try (RaftClient client = RaftClient.connect(CLUSTER, addresses, options)) {
  *     byte[] result = client.group(GROUP).propose(command).join();
  * }
  * }</pre>

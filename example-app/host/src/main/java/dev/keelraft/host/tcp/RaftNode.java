@@ -31,10 +31,10 @@ import java.util.function.Supplier;
  * other processes, a node finds out whether to bootstrap the cluster, restart, join, or replace the member that had its
  * address. Most services start here; use {@link RaftHost} for several groups in one process.
  *
- *
  * <pre>{@code
  * List<String> initialMembers = List.of("db-0:7000", "db-1:7000", "db-2:7000");
  * try (RaftNode<JobQueue> node = RaftNode.builder(CLUSTER, directory, "db-0:7000", initialMembers)
+ *         .tcp(TcpOptions.builder().tls(() -> context).build())
  *         .start(JobQueue::new)) {
  *     node.group().propose(command).join();
  *     node.ended().join();
@@ -57,8 +57,9 @@ import java.util.function.Supplier;
  * <p>A cluster draws an identity at its bootstrap. Its members refuse those of any other cluster, even if ids and
  * addresses are the same.
  *
- * <p>Any process that reaches the members' port can join. With {@link TcpOptions.Builder#tls} it needs the
- * certificate of a member, for the host of its address.
+ * <p>Any process that reaches the members' port can join. So beyond the loopback, that port needs
+ * {@link TcpOptions.Builder#tls} or {@link TcpOptions.Builder#plaintext}. With TLS, a process needs the certificate of
+ * a member, for the host of its address.
  *
  * @param <M> the state machine
  */
@@ -190,6 +191,7 @@ public final class RaftNode<M extends StateMachine> implements AutoCloseable {
          * @param machines see {@link RaftHost#group(long, Supplier, Map)}
          * @throws IOException if the port or the directory cannot be used, the directory is a copy of that of a
          *     running member, or the caller is interrupted
+         * @throws IllegalArgumentException if the node would listen beyond the loopback, with neither TLS nor plaintext
          */
         public <M extends StateMachine> RaftNode<M> start(Supplier<M> machines) throws IOException {
             requireNonNull(machines, "machines");

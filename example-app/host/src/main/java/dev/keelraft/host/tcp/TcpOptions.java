@@ -1,5 +1,7 @@
 package dev.keelraft.host.tcp;
 
+import dev.keelraft.host.internal.net.Address;
+import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Objects;
@@ -35,6 +37,7 @@ public final class TcpOptions {
     final long maxSnapshotBytesPerSecond;
     final Duration snapshotTimeout;
     final @Nullable Supplier<SSLContext> tls;
+    private final boolean allowsPlaintext;
     final boolean clientCertificates;
     final boolean hostNameCheck;
     final @Nullable BiPredicate<Long, X509Certificate> certificateCheck;
@@ -53,6 +56,7 @@ public final class TcpOptions {
         maxSnapshotBytesPerSecond = builder.maxSnapshotBytesPerSecond;
         snapshotTimeout = builder.snapshotTimeout;
         tls = builder.tls;
+        allowsPlaintext = builder.allowsPlaintext;
         clientCertificates = builder.clientCertificates;
         hostNameCheck = builder.hostNameCheck;
         certificateCheck = builder.certificateCheck;
@@ -66,7 +70,17 @@ public final class TcpOptions {
         return Duration.ofMillis(Math.min(snapshotTimeout.toMillis() / 2, Math.max(silenceTimeout.toMillis(), 3_000)));
     }
 
-    /** Returns the default options: no TLS, and limits that fit the kernel's defaults. */
+    /** Throws if strangers could use a port, and these options do not allow that. */
+    void checkPort(InetSocketAddress address) {
+        if (tls == null && !allowsPlaintext && !address.getAddress().isLoopbackAddress()) {
+            throw new IllegalArgumentException("without TLS, any process that reaches "
+                    + new Address(address.getAddress().getHostAddress(), address.getPort())
+                    + " could read and change all data. Listen on 127.0.0.1, or pass TcpOptions with tls,"
+                    + " or with plaintext() if you trust the whole network");
+        }
+    }
+
+    /** Returns the default options: no TLS, so only ports on the loopback, and limits that fit the kernel's defaults. */
     public static TcpOptions defaults() {
         return builder().build();
     }
@@ -97,6 +111,7 @@ public final class TcpOptions {
         private long maxSnapshotBytesPerSecond;
         private Duration snapshotTimeout = Duration.ofMinutes(1);
         private @Nullable Supplier<SSLContext> tls;
+        private boolean allowsPlaintext;
         private boolean clientCertificates = true;
         private boolean hostNameCheck = true;
         private @Nullable BiPredicate<Long, X509Certificate> certificateCheck;
@@ -195,6 +210,15 @@ public final class TcpOptions {
          */
         public Builder tls(Supplier<SSLContext> context) {
             tls = Objects.requireNonNull(context, "context");
+            return this;
+        }
+
+        /**
+         * Lets a port listen beyond the loopback without {@link #tls}. <b>Any process that reaches it can then read and
+         * change all data.</b> Default: such an address is refused.
+         */
+        public Builder plaintext() {
+            allowsPlaintext = true;
             return this;
         }
 

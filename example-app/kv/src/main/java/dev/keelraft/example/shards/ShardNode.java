@@ -72,8 +72,10 @@ public final class ShardNode implements AutoCloseable {
      *
      * @param directory of its log; the parent must exist
      * @param nodes all nodes, the same on each
+     * @param tcp for the port of the nodes. That for clients is at the same host, so it opens only if that one may
      */
-    public ShardNode(long id, Path directory, Map<Long, Node> nodes, HostOptions options) throws IOException {
+    public ShardNode(long id, Path directory, Map<Long, Node> nodes, HostOptions options, TcpOptions tcp)
+            throws IOException {
         Node self = nodes.get(id);
         if (self == null) {
             throw new IllegalArgumentException("node " + id + " is not in the list of nodes");
@@ -85,7 +87,7 @@ public final class ShardNode implements AutoCloseable {
                 directory,
                 CLUSTER,
                 id,
-                new TcpTransport(CLUSTER, id, self.peers(), TcpOptions.defaults()),
+                new TcpTransport(CLUSTER, id, self.peers(), tcp),
                 options.toBuilder().onNewGroup(begun::add).build());
         begun.addAll(host.groups());
         List<Long> founders = nodes.keySet().stream().limit(Node.CONTROLLERS).toList();

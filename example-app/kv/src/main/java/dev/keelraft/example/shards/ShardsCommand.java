@@ -7,9 +7,11 @@ import dev.keelraft.example.shards.wire.Group;
 import dev.keelraft.example.shards.wire.Move;
 import dev.keelraft.example.shards.wire.Split;
 import dev.keelraft.host.HostOptions;
+import dev.keelraft.host.tcp.TcpOptions;
 import dev.keelraft.wal.WalException;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -87,13 +89,26 @@ public final class ShardsCommand implements Runnable {
                     long id,
             @Option(names = "--data-dir", required = true, paramLabel = "DIR", description = "where its log is")
                     Path directory,
+            @Option(
+                            names = "--plaintext",
+                            description =
+                                    "allows an address beyond the loopback, where any caller can read and change all keys")
+                    boolean allowsPlaintext,
             @Mixin Cluster cluster) {
         Map<Long, Node> all = nodes(cluster);
-        if (!all.containsKey(id)) {
+        Node self = all.get(id);
+        if (self == null) {
             throw new ParameterException(spec.commandLine(), "--id " + id + ": is not in --nodes " + cluster.nodes);
         }
         try {
-            ShardNode node = new ShardNode(id, directory, all, HostOptions.defaults());
+            if (!allowsPlaintext && !InetAddress.getByName(self.clientHost()).isLoopbackAddress()) {
+                throw new ParameterException(
+                        spec.commandLine(),
+                        "the store has no TLS, so any process that reaches " + self.peers()
+                                + " could read and change all keys. Use 127.0.0.1, or pass --plaintext if you trust the whole network");
+            }
+            TcpOptions.Builder tcp = allowsPlaintext ? TcpOptions.builder().plaintext() : TcpOptions.builder();
+            ShardNode node = new ShardNode(id, directory, all, HostOptions.defaults(), tcp.build());
             Runtime.getRuntime().addShutdownHook(new Thread(node::close));
             return node.ended().join().map(this::failed).orElse(0);
         } catch (IOException | WalException e) {

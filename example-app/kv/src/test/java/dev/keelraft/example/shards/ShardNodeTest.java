@@ -10,6 +10,7 @@ import dev.keelraft.example.shards.wire.ControllerCommand;
 import dev.keelraft.example.shards.wire.Group;
 import dev.keelraft.example.shards.wire.Split;
 import dev.keelraft.host.HostOptions;
+import dev.keelraft.host.tcp.TcpOptions;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.Garbage;
 import dev.keelraft.testsupport.LongRun;
@@ -69,7 +70,7 @@ class ShardNodeTest {
     }
 
     private ShardNode start(long id, Map<Long, Node> nodes) throws IOException {
-        ShardNode node = new ShardNode(id, directory.resolve("node" + id), nodes, OPTIONS);
+        ShardNode node = new ShardNode(id, directory.resolve("node" + id), nodes, OPTIONS, TcpOptions.defaults());
         running.add(node);
         return node;
     }
@@ -127,7 +128,7 @@ class ShardNodeTest {
 
     private void deploy(String name, Map<Long, Node> nodes) throws IOException {
         for (long id : nodes.keySet()) {
-            running.add(new ShardNode(id, directory.resolve(name + id), nodes, OPTIONS));
+            running.add(new ShardNode(id, directory.resolve(name + id), nodes, OPTIONS, TcpOptions.defaults()));
         }
         nodes.keySet().forEach(id -> Identities.await(directory.resolve(name + id)));
     }
