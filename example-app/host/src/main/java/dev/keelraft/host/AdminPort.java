@@ -22,9 +22,9 @@ import javax.net.ssl.SSLContext;
  * AdminPort.open(host, "127.0.0.1:7200");
  * }</pre>
  *
- * <p><b>Any process that can connect can remove members and read the whole state.</b> Without TLS, the port therefore
- * listens only on a loopback address, which every user of the machine can still reach. The port closes when the host
- * stops.
+ * <p>Without TLS, the port listens only on a loopback address. Every user of the machine can then see the status, the
+ * health and the members. For a backup or a change, the tool must be able to read the file {@code admin-token} in the
+ * host's directory. The port closes when the host stops.
  *
  * <p>The port serves 32 requests at a time. A new connection has five seconds to show its certificate and send its
  * request. Beyond 64 such connections, a new one displaces an old one.
@@ -71,7 +71,9 @@ public final class AdminPort implements AutoCloseable {
                 throw new IllegalArgumentException(
                         "without TLS, the admin port listens only on a loopback address, such as 127.0.0.1: " + listen);
             }
-
+            if (tls.isEmpty()) {
+                writeToken(administration);
+            }
             port = new AdminPort(new AdminServer(address, administration, tls, Clock.SYSTEM));
         } catch (IOException e) {
             throw new IOException("cannot listen at " + listen + ": " + e.getMessage(), e);
@@ -79,6 +81,15 @@ public final class AdminPort implements AutoCloseable {
         // An action on the host's future alone would keep a closed port on the heap.
         var unused = CompletableFuture.anyOf(host.ended(), port.closed).thenRun(port.server::close);
         return port;
+    }
+
+    /* The disk may be full when the first backup needs the token. */
+    private static void writeToken(Administration administration) {
+        try {
+            var unused = administration.token().file();
+        } catch (IOException e) {
+            // The port still shows the health. Each request that needs the token tries again, and says why it fails.
+        }
     }
 
     /** Returns the local port number. */

@@ -2,6 +2,7 @@ package dev.keelraft.host;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.keelraft.host.internal.admin.AdminToken;
 import dev.keelraft.host.internal.admin.Administration;
 import dev.keelraft.host.internal.disk.DataDirectory;
 import dev.keelraft.host.internal.disk.IdentityFile;
@@ -74,7 +75,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * Map<Long, String> founders = Map.of(1L, "10.0.0.1:7000", 2L, "10.0.0.2:7000", 3L, "10.0.0.3:7000");
- * Transport transport = new TcpTransport(CLUSTER, member, "0.0.0.0:7000", TcpOptions.defaults());
+ * TcpOptions tcp = TcpOptions.builder().tls(() -> context).build();
+ * Transport transport = new TcpTransport(CLUSTER, member, "0.0.0.0:7000", tcp);
  * try (RaftHost host = RaftHost.open(directory, CLUSTER, member, transport, HostOptions.defaults())) {
  *     RaftGroup<JobQueue> group = host.group(GROUP, JobQueue::new, founders);
  *     byte[] result = group.propose(command).join();
@@ -445,9 +447,9 @@ public final class RaftHost implements AutoCloseable {
      * <i>founders</i> are the initial members of a group. A member that is added later calls {@link #join(long,
      * Supplier, Map)} instead.
      *
-     * <p><b>A group is bootstrapped only once.</b> A founder without data first asks the other founders. If no
-     * reachable founder has data of the group, a majority of the founders bootstraps it: see
-     * {@link HostOptions.Builder#requireAllFounders}. Otherwise this founder receives the data from the leader; but if
+     * <p><b>A group is bootstrapped only once.</b> A founder without data first asks the other founders. If all
+     * of them run, and none has data of the group, they bootstrap it: see
+     * {@link HostOptions.Builder#requireAllFounders}. If one has data, this founder receives the data from the leader; but if
      * it had data before and lost it, the group {@linkplain RaftGroup#ended stops} here with a
      * {@link MemberDataLostException}. A sole founder has no other founder to ask, so it bootstraps the group. If a
      * member of an older group reaches it within ten election timeouts, it refuses its clients while that group answers.
@@ -516,7 +518,12 @@ public final class RaftHost implements AutoCloseable {
 
     /** Returns what answers the requests of operators. */
     Administration administration() {
-        return new Administration(loops.first().host(), groups, ofGroups.backups(), options.requestTimeout());
+        return new Administration(
+                loops.first().host(),
+                new AdminToken(StoreDirectories.dataOf(wal)),
+                groups,
+                ofGroups.backups(),
+                options.requestTimeout());
     }
 
     private <M extends StateMachine> RaftGroup<M> groupOf(GroupHandle handle) {

@@ -1,11 +1,14 @@
 package dev.keelraft.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.keelraft.host.fixtures.Diary;
 import dev.keelraft.host.fixtures.LocalNetwork;
 import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.host.internal.admin.AdminServer;
+import dev.keelraft.host.internal.admin.AdminToken;
 import dev.keelraft.host.internal.admin.AdminWire;
 import dev.keelraft.host.tcp.Certificates;
 import dev.keelraft.testsupport.Await;
@@ -16,7 +19,9 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,6 +35,8 @@ import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The limits of the admin port. Its clock stands still unless a test moves it. */
 class AdminPortTest {
@@ -79,6 +86,43 @@ class AdminPortTest {
         for (Socket socket : silent) {
             assertThat(socket.getInputStream().read()).isEqualTo(-1);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"backup", "add", "remove", "transfer", "raise"})
+    void without_tls_a_backup_or_a_change_needs_the_token_and_no_proof_for_another_port(String verb)
+            throws IOException {
+        int port = listen(Optional.empty());
+        Socket socket = ask(port, verb);
+        DataInputStream in = replyOf(socket, AdminWire.CHALLENGE);
+        String rule = in.readUTF();
+        Path token = hosts.directory(1).resolve("admin-token");
+        assertThat(in.readUTF()).isEqualTo(token.toAbsolutePath().toString());
+
+        InetSocketAddress other = new InetSocketAddress(InetAddress.getLoopbackAddress(), port ^ 1);
+        new DataOutputStream(socket.getOutputStream()).writeUTF(AdminToken.proof(token, in.readUTF(), other));
+
+        assertThat(in.readByte()).isEqualTo(AdminWire.FAILED);
+        assertThat(in.readUTF()).isEqualTo(rule).contains("as the owner of that file");
+    }
+
+    @Test
+    void only_its_owner_reads_the_token_and_a_part_of_one_is_replaced(@TempDir Path directory) throws IOException {
+        Path file = Files.createFile(directory.resolve("admin-token"));
+        InetSocketAddress port = new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
+        assertThatIOException().isThrownBy(() -> AdminToken.proof(file, "a", port));
+
+        String proof = AdminToken.proof(new AdminToken(directory).file(), "a", port);
+
+        assertThat(AdminToken.proof(new AdminToken(directory).file(), "a", port))
+                .isEqualTo(proof)
+                .isNotEqualTo(AdminToken.proof(file, "b", port));
+        assertThatIOException()
+                .as("a false port names another file")
+                .isThrownBy(() -> AdminToken.proof(Files.copy(file, directory.resolve("key")), "a", port));
+        assumeTrue(directory.getFileSystem().supportedFileAttributeViews().contains("posix"), "no POSIX permissions");
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+                .isEqualTo("rw-------");
     }
 
     @Test

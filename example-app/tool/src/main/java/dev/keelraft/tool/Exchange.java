@@ -1,5 +1,6 @@
 package dev.keelraft.tool;
 
+import dev.keelraft.host.internal.admin.AdminToken;
 import dev.keelraft.host.internal.admin.AdminWire;
 import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.host.internal.net.PeerCertificates;
@@ -15,6 +16,8 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -96,7 +99,8 @@ final class Exchange {
             socket.connect(new InetSocketAddress(ip, address.port()), millisLeft(CONNECT_MILLIS));
             var unused = timer.scheduleWithFixedDelay(() -> closeIfLate(socket), 50, 50, TimeUnit.MILLISECONDS);
             socket.setSoTimeout(SILENCE_MILLIS);
-            return receive(send(tls == null ? socket : secure(socket, tls)), data, waiting);
+            Socket channel = tls == null ? socket : secure(socket, tls);
+            return receive(channel, send(channel), data, waiting);
         } catch (IOException e) {
             isSent &= !PeerCertificates.isRefusal(e);
             throw new Failure(Failure.UNREACHABLE, describe(e));
@@ -149,11 +153,15 @@ final class Exchange {
         return in;
     }
 
-    private List<Map<String, String>> receive(DataInputStream in, OutputStream data, Runnable waiting)
+    private List<Map<String, String>> receive(Socket socket, DataInputStream in, OutputStream data, Runnable waiting)
             throws IOException {
         byte[] buffer = new byte[64 << 10];
-        byte tag;
-        while ((tag = in.readByte()) == AdminWire.WAITING || tag == AdminWire.DATA) {
+        byte tag = in.readByte();
+        if (tag == AdminWire.CHALLENGE) {
+            answerChallenge(socket, in);
+            tag = in.readByte();
+        }
+        for (; tag == AdminWire.WAITING || tag == AdminWire.DATA; tag = in.readByte()) {
             for (int left = tag == AdminWire.DATA ? in.readInt() : 0; left > 0; left -= buffer.length) {
                 in.readFully(buffer, 0, Math.min(left, buffer.length));
                 store(buffer, Math.min(left, buffer.length), data);
@@ -171,6 +179,19 @@ final class Exchange {
             rows.add(Terminal.row(AdminWire.read(in, Integer.MAX_VALUE)));
         }
         return rows;
+    }
+
+    private static void answerChallenge(Socket socket, DataInputStream in) throws IOException {
+        String rule = in.readUTF();
+        String file = in.readUTF();
+        String challenge = in.readUTF();
+        String proof;
+        try {
+            proof = AdminToken.proof(Path.of(file), challenge, (InetSocketAddress) socket.getRemoteSocketAddress());
+        } catch (IOException | InvalidPathException e) {
+            throw new Failure(Failure.FAILED, rule + " (" + e + ")");
+        }
+        new DataOutputStream(socket.getOutputStream()).writeUTF(proof);
     }
 
     /* A full disk on this machine is no failure of the member. */

@@ -1,5 +1,7 @@
 package dev.keelraft.host.internal.admin;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.keelraft.host.internal.net.Resumption;
 import dev.keelraft.host.internal.threads.Clock;
 import java.io.BufferedOutputStream;
@@ -11,11 +13,15 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PushbackInputStream;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ProtocolException;
 import java.net.Socket;
+import java.nio.file.Path;
+import java.security.MessageDigest;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -63,7 +69,7 @@ final class AdminConnection {
     }
 
     /**
-     * Reads the request, and replies. With TLS, the other process must have a certificate.
+     * Reads the request, and replies. With TLS, the other process must have a certificate. Without, it may need the token.
      *
      * @param admission decides whether the port has capacity for a valid request
      */
@@ -93,12 +99,42 @@ final class AdminConnection {
             fail(String.valueOf(e.getMessage()), out);
             return;
         }
+        if (!isSecured && !Administration.isHarmless(request) && !isOwner(in, out)) {
+            return;
+        }
         if (admission.getAsBoolean()) {
             allow(STALLED_SECONDS);
             reply(request, out);
         } else {
             fail(AdminWire.BUSY, out);
         }
+    }
+
+    /** Returns whether the tool has read the {@link AdminToken}. If not, tells it why the request fails. */
+    private boolean isOwner(DataInputStream in, DataOutputStream out) throws IOException {
+        String challenge = UUID.randomUUID().toString();
+        Path file;
+        String expected;
+        try {
+            file = administration.token().file();
+            expected = AdminToken.proof(file, challenge, (InetSocketAddress) socket.getLocalSocketAddress());
+        } catch (IOException e) {
+            fail("this request needs the member's token, which the member cannot write or read: " + e, out);
+            return false;
+        }
+        String rule = "without TLS, this request needs the file " + file
+                + ". Run keel-tool 0.13.0 or later on the member's machine, as the owner of that file, and without a proxy."
+                + " Or open the admin port with TLS";
+        out.writeByte(AdminWire.CHALLENGE);
+        for (String text : List.of(rule, file.toString(), challenge)) {
+            out.writeUTF(text);
+        }
+        out.flush();
+        boolean isRight = MessageDigest.isEqual(in.readUTF().getBytes(UTF_8), expected.getBytes(UTF_8));
+        if (!isRight) {
+            fail(rule, out);
+        }
+        return isRight;
     }
 
     private Socket secure(SSLContext context, InputStream plain) throws IOException {

@@ -15,6 +15,8 @@ import java.util.List;
 /*
  * Both directions begin with MAGIC. The request is a list of words. The reply is a sequence of parts, each with a tag:
  *
+ *   CHALLENGE a text for a tool that cannot answer, the path of the AdminToken, and a random text. The tool sends its proof
+ *             as a text
  *   WAITING   nothing; sent each second
  *   DATA      u32 length, and so many bytes of a backup
  *   ROWS      u32 count, and for each row a list of words: names and values in turn. The last part
@@ -30,6 +32,7 @@ public final class AdminWire {
     public static final byte DATA = 2;
     public static final byte ROWS = 3;
     public static final byte FAILED = 4;
+    public static final byte CHALLENGE = 5;
 
     /** The failure of a request that only the leader takes. */
     public static final String NOT_LEADER_CODE = "NOT_LEADER";

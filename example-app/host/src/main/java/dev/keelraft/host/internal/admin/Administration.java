@@ -12,6 +12,7 @@ import dev.keelraft.host.internal.protocol.Report;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
@@ -23,18 +24,32 @@ public final class Administration {
     /** A new member may have to receive a large state, and a backup has to write it. The operator can give up. */
     private static final Duration LONG = Duration.ofDays(1);
 
+    /** The requests that show no data, and change nothing. */
+    private static final Set<String> HARMLESS = Set.of("status", "health", "members");
+
     private final HostParts host;
+    private final AdminToken token;
     private final long member;
     private final Groups groups;
     private final Backups backups;
     private final Duration timeout;
 
-    public Administration(HostParts host, Groups groups, Backups backups, Duration timeout) {
+    public Administration(HostParts host, AdminToken token, Groups groups, Backups backups, Duration timeout) {
         this.host = host;
+        this.token = token;
         this.member = host.member();
         this.groups = groups;
         this.backups = backups;
         this.timeout = timeout;
+    }
+
+    public AdminToken token() {
+        return token;
+    }
+
+    /** Returns whether any user of the machine may make a request. */
+    static boolean isHarmless(List<String> request) {
+        return request.isEmpty() || HARMLESS.contains(request.get(0));
     }
 
     /**

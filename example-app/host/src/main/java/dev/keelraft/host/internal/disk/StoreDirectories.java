@@ -47,7 +47,7 @@ public final class StoreDirectories {
     }
 
     /** Returns the directory of the host. */
-    static Path dataOf(Wal wal) {
+    public static Path dataOf(Wal wal) {
         return requireNonNull(logOf(wal).getParent());
     }
 

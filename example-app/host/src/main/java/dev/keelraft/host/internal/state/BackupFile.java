@@ -273,7 +273,7 @@ public final class BackupFile {
                 HexFormat.of().formatHex(checksum));
     }
 
-    static MessageDigest sha256() {
+    public static MessageDigest sha256() {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
