@@ -218,7 +218,7 @@ public final class HostOptions {
         private boolean allowsQuiescence = true;
         private RandomGenerator random = new SecureRandom();
         private Clock clock = Clock.SYSTEM;
-        private boolean requiresAllFounders;
+        private boolean requiresAllFounders = true;
         private boolean holdsFormatsBack;
         private boolean raisesVersionOnRequest;
         private int priority;
@@ -377,9 +377,9 @@ public final class HostOptions {
         }
 
         /**
-         * Sets whether bootstrapping a group needs all of its founders, instead of a majority. Without this setting, a
-         * majority of founders that have lost their disks would bootstrap the group a second time if they cannot reach
-         * the member that still has the data. With this setting, they wait for that member. Default: false.
+         * Sets whether bootstrapping a group needs all of its founders, instead of a majority. If you turn this off, a
+         * majority of founders that have lost their disks bootstraps the group a second time when it cannot reach the
+         * member that still has the data. Default: true.
          */
         public Builder requireAllFounders(boolean required) {
             requiresAllFounders = required;

@@ -12,7 +12,9 @@ public enum RequestFailure {
     /** The disk of the member is full. */
     NO_SPACE(false, "the disk of the member is full"),
     /** The group has had no leader for longer than an election takes. */
-    NO_LEADER(false, "the group has no leader; is a majority of its members running?"),
+    NO_LEADER(
+            false,
+            "the group has no leader; is a majority of its members running, and at its first start each founder?"),
     /** The leader has changed, or is transferring its leadership. */
     LEADER_CHANGED(false, "the leader has changed; try again"),
     /** The group cannot make this membership change, such as removing its last voter. */

@@ -61,8 +61,7 @@ class BootstrapTest {
     }
 
     private RaftGroup<Scripted> strict(long member) throws IOException {
-        return members.open(member, TcpMembers.options().requireAllFounders(true))
-                .group(GROUP, new Scripted.Script()::machine, members.upTo(3));
+        return members.open(member, TcpMembers.options()).group(GROUP, new Scripted.Script()::machine, members.upTo(3));
     }
 
     @Test

@@ -33,7 +33,8 @@ class FoundersTest {
     private static final long LONG_MILLIS = 12 * ELECTION_MILLIS;
 
     private boolean requiresAll;
-    private final VirtualHosts hosts = new VirtualHosts(1, options -> options.requireAllFounders(requiresAll));
+    private final VirtualHosts hosts =
+            new VirtualHosts(1, options -> requiresAll ? options : options.requireAllFounders(false));
     private final LogLines lines = new LogLines(Bootstrap.class, Level.WARNING);
     private final List<String> warnings = lines.messages;
 
@@ -122,7 +123,7 @@ class FoundersTest {
     }
 
     @Test
-    void with_the_option_a_majority_waits_until_all_founders_have_started() {
+    void by_default_a_majority_waits_until_all_founders_have_started() {
         requiresAll = true;
         hosts.startDiary(2, 3);
         RaftGroup<Diary> first = hosts.startDiary(1, 3);

@@ -315,6 +315,7 @@ class LostDataTest {
     @ValueSource(booleans = {true, false})
     void a_majority_that_has_bootstrapped_again_and_the_last_member_of_the_first_group_both_keep_their_data(
             boolean greets) {
+        hosts.allowBootstrapByMajority();
         hosts.withoutGreetings.addAll(greets ? List.of() : upTo(3).values());
         loseMajority();
         hosts.close(3);

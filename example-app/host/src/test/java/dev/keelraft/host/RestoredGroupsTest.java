@@ -145,6 +145,7 @@ class RestoredGroupsTest {
 
     @Test
     void restored_founders_and_later_processes_bootstrap_new_groups() throws IOException {
+        next.allowBootstrapByMajority();
         restore(new NewCluster(backups(List.of(List.of(1L))), upTo(3)), 1, 2);
         LongStream.of(1, 2, 4, 5).forEach(next::start);
 

@@ -77,6 +77,7 @@ class UpgradesTest {
 
     @Test
     void a_founder_that_starts_late_with_old_code_still_runs_the_group() throws IOException {
+        hosts.allowBootstrapByMajority();
         start(1, 2);
         hosts.answer(start(2, 2).withTimeout(Duration.ofSeconds(30)).propose(COMMAND));
 

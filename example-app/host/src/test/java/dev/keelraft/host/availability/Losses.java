@@ -38,7 +38,7 @@ final class Losses {
     /** Wipes a process, which a supervisor then restarts with its configuration, again and again. */
     void wipe() {
         Server server = run.any(run.servers());
-        if (mayLoseDisk(server) && !isFoundingMajority(server)) {
+        if (mayLoseDisk(server) && !isLastFounder(server)) {
             run.note(server + " loses its disk, and is restarted whenever it fails");
             wipeAndRestart(server);
         }
@@ -53,17 +53,12 @@ final class Losses {
                         run.servers().stream().filter(other -> other != server).toList());
     }
 
-    /* A majority of the founders that reaches no member with data founds the group again: see requireAllFounders. */
-    private boolean isFoundingMajority(Server server) {
+    /* Founders that have all lost their disks cannot tell that from a first start. */
+    private boolean isLastFounder(Server server) {
         return server.configuration.values().stream()
                 .filter(Server.Start::founds)
-                .map(start -> start.members().keySet())
-                .anyMatch(founders -> 2
-                                * founders.stream()
-                                        .filter(id -> id == server.id
-                                                || run.server(id).orElseThrow().isLost)
-                                        .count()
-                        > founders.size());
+                .anyMatch(start -> start.members().keySet().stream()
+                        .allMatch(id -> id == server.id || run.server(id).orElseThrow().isLost));
     }
 
     private static void wipeAndRestart(Server server) {

@@ -66,7 +66,7 @@ final class CarelessRun {
         network = hosts.network;
         mistakes = EnumSet.of(possible.get(dice.nextInt(possible.size())));
         possible.stream().filter(any -> dice.nextBoolean()).forEach(mistakes::add);
-        requiresAllFounders = dice.chance(250);
+        requiresAllFounders = dice.chance(750);
         sqlite = SqlitePath.of(seed, true);
         clients = new CarelessClients(this);
     }

@@ -8,6 +8,7 @@ import dev.keelraft.example.etcd.wire.KeyValue;
 import dev.keelraft.example.etcd.wire.MemberListResponse;
 import dev.keelraft.example.etcd.wire.RangeRequest;
 import dev.keelraft.example.etcd.wire.RangeResponse;
+import dev.keelraft.example.files.Directories;
 import dev.keelraft.example.kv.RequestValidator;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
@@ -289,6 +290,26 @@ class KeelServerTest {
                         .as("a read that accepts any state needs no leader")
                         .isZero();
             }
+        }
+    }
+
+    @Test
+    void two_members_without_their_disks_wait_for_the_third_instead_of_beginning_again() throws Exception {
+        try (TestCluster cluster = cluster(3, NO_SNAPSHOT).startAll()) {
+            try (TestClient client = new TestClient(cluster.clientUrl(cluster.awaitLeader()))) {
+                client.put("a", "1");
+            }
+            cluster.awaitEqualStates();
+            cluster.stopAll();
+            for (int member = 1; member <= 2; member++) {
+                Directories.delete(cluster.options(member).dataDirectory());
+                cluster.start(member);
+            }
+
+            try (TestClient client = new TestClient(cluster.clientUrl(1))) {
+                assertThatThrownBy(() -> client.get("a")).isInstanceOf(StatusRuntimeException.class);
+            }
+            assertThat(cluster.server(1).status().leader()).isZero();
         }
     }
 
