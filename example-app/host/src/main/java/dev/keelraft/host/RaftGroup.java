@@ -12,9 +12,7 @@ import dev.keelraft.host.internal.loop.Groups;
 import dev.keelraft.host.internal.protocol.Report;
 import dev.keelraft.host.internal.state.ClientCommands;
 import dev.keelraft.host.internal.state.Command;
-import dev.keelraft.host.internal.state.Epochs;
 import dev.keelraft.host.internal.state.Proposal;
-import dev.keelraft.host.internal.state.SessionTable;
 import dev.keelraft.host.internal.state.Split;
 import java.lang.reflect.Array;
 import java.nio.ByteBuffer;
@@ -168,25 +166,10 @@ public final class RaftGroup<M extends StateMachine> {
      * Opens a client session. A session lets a client retry a command at any member without executing it twice: see
      * {@link #propose(long, long, byte[])}. A group keeps at most {@link HostOptions#maxSessions} sessions.
      *
-     * @return a future with the id of the session
+     * @return a future with the id of the session, which is random. So another group does not know it
      */
     public CompletableFuture<Long> openSession() {
-        if (needsDrawnSessions()) {
-            return open(Proposal.drawnClient(shared.options.maxSessions()));
-        }
-        // This member may learn of a rescue only with the answer.
-        return open(Proposal.newClient())
-                .thenCompose(
-                        session -> needsDrawnSessions() ? openSession() : CompletableFuture.completedFuture(session));
-    }
-
-    /* After a rescue, a client may have an index as its session that the lost members have given out. */
-    private boolean needsDrawnSessions() {
-        return status().term() >= Epochs.FIRST || shared.options.maxSessions() != SessionTable.MAX_CLIENTS;
-    }
-
-    private CompletableFuture<Long> open(Proposal proposal) {
-        return submit(0, () -> proposal)
+        return submit(0, () -> Proposal.drawnClient(shared.options.maxSessions()))
                 .thenApply(answer -> ByteBuffer.wrap(answer).getLong());
     }
 

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.host.fixtures.Diary;
 import dev.keelraft.host.fixtures.QuietHosts;
+import dev.keelraft.host.fixtures.VirtualHosts;
 import dev.keelraft.host.fixtures.VirtualMembers;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +41,19 @@ class SessionsTest {
 
         assertThat(members.failure(propose(2, session, 2, 1, "given up"))).isEqualTo(RequestFailure.SESSION_EXPIRED);
         assertThat(members.lines(1)).containsExactly("c", "a", "d");
+    }
+
+    @Test
+    void a_session_of_another_group_executes_nothing() throws IOException {
+        VirtualHosts hosts = new VirtualHosts();
+        RaftGroup<Diary> orders = hosts.startDiary(1, 1);
+        RaftGroup<Diary> invoices = hosts.host(1).group(2, Diary::new, VirtualHosts.upTo(1));
+        hosts.answer(orders.openSession());
+
+        long session = hosts.answer(invoices.openSession());
+
+        assertThat(hosts.failure(orders.propose(session, 1, Diary.bytes("a"))))
+                .isEqualTo(RequestFailure.SESSION_EXPIRED);
     }
 
     @Test

@@ -8,7 +8,7 @@ import java.time.Instant;
  */
 public final class Epochs {
     /** The lowest term after a rescue or a restore. */
-    public static final long FIRST = 1L << 41;
+    static final long FIRST = 1L << 41;
 
     /**
      * An epoch begins four million entries further for each second. No group executes that many commands, so each epoch
