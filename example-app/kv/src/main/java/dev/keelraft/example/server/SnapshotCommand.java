@@ -116,21 +116,21 @@ public final class SnapshotCommand implements Runnable {
         @Option(
                 names = "--bump-revision",
                 paramLabel = "COUNT",
+                defaultValue = "1000000000000",
                 description =
-                        "Raises the revision by COUNT. Choose more than the number of writes since the backup, for example 1000000000.")
+                        "Raises the revision by COUNT, so that clients get none again that they have seen, and read all keys"
+                                + " again (default: ${DEFAULT-VALUE}). If this file was restored before, choose a higher COUNT.")
         private long bump;
 
-        @Option(
-                names = "--mark-compacted",
-                description =
-                        "With --bump-revision: all earlier revisions count as compacted, so that clients read all keys again.")
+        @Option(names = "--mark-compacted", description = "As in etcd; a raised revision implies it.")
         private boolean marksCompacted;
 
         private Loaded bumped(Loaded backup) {
-            if (bump < 0 || bump > Long.MAX_VALUE / 2 - backup.state().revision() || (bump > 0) != marksCompacted) {
+            long least = marksCompacted ? 1 : 0;
+            long most = Long.MAX_VALUE / 2 - backup.state().revision();
+            if (bump < least || bump > most) {
                 throw new ParameterException(
-                        spec.commandLine(),
-                        "use both flags or neither: --bump-revision with a count such as 1000000000, and --mark-compacted");
+                        spec.commandLine(), "--bump-revision " + bump + ": must be from " + least + " to " + most);
             }
             return bump == 0
                     ? backup

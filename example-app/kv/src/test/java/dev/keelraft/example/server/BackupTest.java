@@ -73,10 +73,22 @@ class BackupTest {
             cluster.startAll();
             try (TestClient client = new TestClient(cluster.clientUrl(2))) {
                 assertThat(client.prefix("").getKvsList()).isEqualTo(saved);
-                assertThat(client.put("more", "1").getHeader().getRevision()).isEqualTo(302);
+                assertThat(client.put("more", "1").getHeader().getRevision()).isEqualTo(1_000_000_000_302L);
                 assertThat(client.members().getMembersCount()).isEqualTo(3);
             }
             cluster.awaitEqualStates();
+            assertThat(cluster.server(1).state().compacted()).isEqualTo(1_000_000_000_301L);
+        }
+    }
+
+    @Test
+    @LongRun
+    void a_user_can_keep_the_revision_of_the_backup() throws Exception {
+        try (TestCluster cluster = new TestCluster(directory.resolve("new"), 1, 1 << 20)) {
+            restore(file, cluster.options(1), "--bump-revision=0");
+            try (TestClient client = new TestClient(cluster.startAll().clientUrl(1))) {
+                assertThat(client.put("more", "1").getHeader().getRevision()).isEqualTo(302);
+            }
         }
     }
 
@@ -122,8 +134,9 @@ class BackupTest {
     @LongRun
     void the_directory_of_a_stopped_member_is_restored_with_a_higher_revision() throws Exception {
         Path stopped = directory.resolve("old").resolve("m1");
-        assertThat(run("restore", stopped.toString(), "--bump-revision=5")).isEqualTo(2);
-        assertThat(output.toString()).contains("--mark-compacted");
+        assertThat(run("restore", stopped.toString(), "--bump-revision=0", "--mark-compacted"))
+                .isEqualTo(2);
+        assertThat(output.toString()).contains("--bump-revision 0: must be from 1");
 
         try (TestCluster cluster = new TestCluster(directory.resolve("new"), 1, 1 << 20)) {
             restore(stopped, cluster.options(1), "--bump-revision=1000", "--mark-compacted");
