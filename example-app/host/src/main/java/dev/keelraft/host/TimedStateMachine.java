@@ -4,18 +4,18 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * A state machine whose commands need the time of day. The member that proposes an entry writes its wall clock into the
- * entry, so all members use the same time, also when they replay the log.
+ * A state machine whose commands need the time of day. The leader writes a time into each entry, so all members use the
+ * same time, also when they replay the log. That is the time of its wall clock, unless the clocks of a majority of the
+ * voters contradict it. Then it is their median.
  *
- * <p><b>The time can go backwards</b> from one command to the next, because the members have different clocks. A
- * member logs a warning if the time of an entry is far from its own clock.
+ * <p><b>The time can go backwards</b> from one command to the next, because the leader can change, and clocks differ.
  */
 public interface TimedStateMachine extends StateMachine {
     /**
      * Sets the time of the command, migration or split that follows. Once one of these has had a time, each later one has.
      *
-     * <p>This method may change the state. A {@link DiskStateMachine} gets no other calls, so it must store a time that its
-     * queries need. A new object on the heap also gets the time of the last command before {@link #restore}, which must
+     * <p>This method may change the state. If a {@link DiskStateMachine} is read before its first command after a start or a
+     * snapshot, all members get one more call, at the same place in the log and without a command. A new object on the heap also gets the time of the last command before {@link #restore}, which must
      * overwrite what that call has done to the state.
      *
      * <p>A group that still has a format below 6 makes one call for each entry, also for entries

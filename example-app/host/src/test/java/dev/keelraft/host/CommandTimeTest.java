@@ -4,6 +4,7 @@ import static dev.keelraft.host.fixtures.VirtualHosts.GROUP;
 import static dev.keelraft.host.fixtures.VirtualHosts.upTo;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 
 import dev.keelraft.host.fixtures.Diary;
 import dev.keelraft.host.fixtures.LogLines;
@@ -21,8 +22,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.logging.Level;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,8 +37,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 class CommandTimeTest {
     private final Map<Long, RaftGroup<Diary>> groups = new TreeMap<>();
     private boolean holdsBack;
-    private final VirtualHosts hosts =
-            new VirtualHosts(1, options -> options.snapshotLogBytes(2_000).holdBackNewFormats(holdsBack));
+    private boolean needsAll = true;
+    private final VirtualHosts hosts = new VirtualHosts(
+            1,
+            options -> options.snapshotLogBytes(2_000)
+                    .holdBackNewFormats(holdsBack)
+                    .requireAllFounders(needsAll));
 
     private static final class Timed extends Diary implements TimedStateMachine {
         final List<Optional<Instant>> calls = new ArrayList<>();
@@ -107,9 +114,39 @@ class CommandTimeTest {
         assertThat(callsAt(3)).containsExactly(calls.get(1));
     }
 
+    private RaftGroup<TimedStore> store(long id, long founders) throws IOException {
+        return id > founders
+                ? hosts.start(id).joinOnDisk(GROUP, TimedStore::new, upTo(id))
+                : hosts.start(id).groupOnDisk(GROUP, TimedStore::new, upTo(founders));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_restarted_store_has_the_time_for_its_first_read_and_all_members_get_that_call(boolean holds)
+            throws IOException {
+        holdsBack = holds;
+        List<RaftGroup<TimedStore>> stores = List.of(store(1, 3), store(2, 3), store(3, 3));
+        hosts.network.run(3_000);
+        hosts.answer(stores.get(0).propose(new byte[5_000]));
+        hosts.network.run(3_000);
+        int before = callsAt(stores.get(1)).size();
+        hosts.close(3);
+
+        RaftGroup<TimedStore> restarted = store(3, 3);
+        List<CompletableFuture<Integer>> reads = Stream.generate(() -> restarted.read(store -> store.calls.size()))
+                .limit(10)
+                .toList();
+
+        assertThat(reads.stream().map(hosts::answer)).containsOnly(1);
+        assertThat(callsAt(restarted).get(0)).isPresent();
+        assertThat(callsAt(stores.get(1)))
+                .hasSize(before + 1)
+                .endsWith(callsAt(restarted).get(0));
+    }
+
     @Test
-    void a_store_gets_no_call_for_a_restart_or_a_snapshot_and_the_host_keeps_its_time() throws IOException {
-        RaftGroup<TimedStore> first = hosts.start(1).groupOnDisk(GROUP, TimedStore::new, upTo(1));
+    void a_store_from_a_snapshot_gets_the_last_time_although_the_leader_needs_none() throws IOException {
+        RaftGroup<TimedStore> first = store(1, 1);
         hosts.answer(first.propose(new byte[5_000]));
         // These entries get no time, and move the command out of the log.
         for (int i = 0; i < 200; i++) {
@@ -119,16 +156,31 @@ class CommandTimeTest {
         List<Optional<Instant>> before = callsAt(first);
         hosts.close(1);
 
-        RaftGroup<TimedStore> restarted = hosts.start(1).groupOnDisk(GROUP, TimedStore::new, upTo(1));
-        assertThat(callsAt(restarted)).isEmpty();
-        hosts.close(1);
-
         RaftGroup<?> untimed = hosts.start(1).groupOnDisk(GROUP, NewFilesStore::new, upTo(1));
-        RaftGroup<TimedStore> joined = hosts.start(2).joinOnDisk(GROUP, TimedStore::new, upTo(2));
+        RaftGroup<TimedStore> joined = store(2, 1);
         hosts.answer(untimed.add(2, VirtualHosts.address(2)));
-        assertThat(callsAt(joined)).isEmpty();
-        hosts.answer(untimed.propose(new byte[1]));
-        assertThat(callsAt(joined)).hasSize(1).isEqualTo(before);
+
+        assertThat(hosts.answer(joined.awaitChange(store -> List.copyOf(store.calls), List.of())))
+                .isEqualTo(before);
+    }
+
+    @Test
+    void a_local_read_of_a_store_without_the_time_fails_until_the_group_takes_commands() throws IOException {
+        RaftGroup<TimedStore> first = store(1, 2);
+        store(2, 2);
+        hosts.answer(first.propose(new byte[5_000]));
+        hosts.network.run(3_000);
+        hosts.close(1);
+        hosts.close(2);
+
+        RaftGroup<TimedStore> alone = store(1, 2);
+        assertThat(hosts.thrown(alone.readLocal(0, store -> store.calls.size())))
+                .hasMessageContaining("the store has had no time since it was opened");
+
+        store(2, 2);
+        hosts.until(() -> alone.status().leader() != 0);
+        assertThat(hosts.answer(alone.readLocal(0, store -> store.calls.size())).value())
+                .isOne();
     }
 
     @Test
@@ -160,6 +212,7 @@ class CommandTimeTest {
 
     @Test
     void the_first_commands_have_a_time_although_a_founder_stores_entries_and_does_not_report() throws IOException {
+        needsAll = false;
         hosts.network.drop(message -> message.from() == 3 && message.type() != MessageType.APPEND_RESPONSE);
         startAll();
         hosts.until(() -> at(1).status().leader() != 0);
@@ -175,6 +228,7 @@ class CommandTimeTest {
     void a_new_cluster_holds_back_only_the_formats_after_5(boolean allHoldBack) throws IOException {
         holdsBack = allHoldBack;
         start(1, Timed::new);
+        start(3, Timed::new);
         holdsBack = true;
         start(2, Timed::new);
         write(2, "a");
@@ -191,6 +245,7 @@ class CommandTimeTest {
     void a_new_group_of_an_older_cluster_locks_out_no_absent_member_that_reads_only_format_5(boolean holds, int rises)
             throws IOException {
         holdsBack = holds;
+        needsAll = false;
         start(1, Diary::new);
         start(2, Diary::new);
         write(1, "a");
@@ -206,18 +261,77 @@ class CommandTimeTest {
         }
     }
 
+    private void assertLastTimeIsRight(long member) {
+        List<Optional<Instant>> calls = callsAt(member);
+        assertThat(calls.get(calls.size() - 1).orElseThrow().toEpochMilli())
+                .isCloseTo(hosts.network.millis(), within(1_000L));
+    }
+
     @ParameterizedTest
-    @CsvSource({"1, 30, 2", "2, 30, 2", "1, -90, 2", "2, -90, 2", "2, 5, 0"})
-    void the_other_members_warn_once_of_a_wrong_clock(long wrong, int seconds, int warnings) throws IOException {
+    @CsvSource({"1, 86400, 1", "2, 86400, 1", "1, -90, 1", "2, -90, 1", "1, 5, 0"})
+    void a_wrong_clock_gives_no_command_its_time_and_its_member_warns_once(long wrong, int seconds, int warnings)
+            throws IOException {
         hosts.clockOffsets.put(wrong, Duration.ofSeconds(seconds));
         try (LogLines log = new LogLines(GroupContext.class, Level.WARNING)) {
             startAll();
             letLead(1);
-            for (int i = 0; i < 5; i++) {
-                write(wrong, "a");
+            for (long id = 1; id <= 3; id++) {
+                write(id, "a");
+                assertLastTimeIsRight(id);
             }
+            hosts.network.run(5_000);
 
-            assertThat(log.count("check their clocks")).isEqualTo(warnings);
+            assertThat(log.count("that of the majority")).isEqualTo(warnings);
         }
+    }
+
+    @Test
+    void three_clocks_that_all_differ_give_the_median() throws IOException {
+        hosts.clockOffsets.putAll(Map.of(1L, Duration.ofHours(5), 3L, Duration.ofHours(-2)));
+        startAll();
+        letLead(1);
+        write(3, "a");
+
+        assertLastTimeIsRight(3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2})
+    void the_clock_of_a_member_that_has_failed_still_counts(long leader) throws IOException {
+        hosts.clockOffsets.put(1L, Duration.ofDays(1));
+        startAll();
+        letLead(leader);
+        hosts.network.run(2_000);
+        hosts.kill(3);
+        hosts.network.run(60_000);
+
+        write(1, "a");
+        assertLastTimeIsRight(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void two_clocks_that_contradict_each_other_give_no_time_until_one_is_corrected_or_a_third_decides(boolean corrects)
+            throws IOException {
+        startAll();
+        write(1, "a");
+        hosts.close(3);
+        groups.remove(3L);
+        hosts.clockOffsets.put(1L, Duration.ofDays(-1));
+        start(1, Timed::new);
+        start(2, Timed::new);
+
+        for (long id = 1; id <= 2; id++) {
+            assertThat(hosts.thrown(at(id).propose(Diary.bytes("b"))))
+                    .hasMessageContaining("the clocks of the voters are 86")
+                    .matches(thrown ->
+                            !((RequestFailedException) thrown).failure().mayBeExecuted());
+            assertThat(callsAt(id)).hasSize(1);
+        }
+
+        hosts.clockOffsets.clear();
+        start(corrects ? 1 : 3, Timed::new);
+        write(1, "c");
+        assertLastTimeIsRight(2);
     }
 }

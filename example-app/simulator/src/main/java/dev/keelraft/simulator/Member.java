@@ -40,11 +40,14 @@ final class Member<M extends StateMachine> {
 
     private static final int SEGMENT_BYTES = 64 << 10;
 
+    /** How far a clock that counts as right is off. The time of the commands can go back by twice as much. */
+    static final long SKEW_MILLIS = 20_000;
+
     private record Running(Wal wal, RaftHost host, RaftGroup<? extends Watched<?>> group, Watcher watcher) {}
 
     final long id;
     private final Run<M> run;
-    private final Path directory;
+    private final Path disk;
     private final Turns turns;
     private final List<JobThread> jobs = new ArrayList<>();
     private final List<WatchedStore<M>> stores = new ArrayList<>();
@@ -52,6 +55,8 @@ final class Member<M extends StateMachine> {
     /** For each directory that a crash has left, how many commands its store had synced. */
     private final Map<Path, Integer> synced = new HashMap<>();
 
+    private Path directory;
+    private Duration clockError = Duration.ZERO;
     private @Nullable Running running;
     private boolean hasRun;
     private boolean hasNewCode;
@@ -65,6 +70,7 @@ final class Member<M extends StateMachine> {
     Member(Run<M> run, long id, Path directory, boolean hasNewCode) {
         this.run = run;
         this.id = id;
+        this.disk = directory;
         this.directory = directory;
         this.hasNewCode = hasNewCode;
         this.turns =
@@ -76,7 +82,21 @@ final class Member<M extends StateMachine> {
     }
 
     private long clockMillis() {
-        return Service.START.plus(Duration.ofHours(id % 2 == 0 ? id : -id)).toEpochMilli() + run.network.millis();
+        return run.trueMillis() + (id % 3 - 1) * SKEW_MILLIS + clockError.toMillis();
+    }
+
+    /** Sets by how much the clock is wrong. Only while the process is down. */
+    void setClockError(Duration error) {
+        clockError = error;
+    }
+
+    boolean hasWrongClock() {
+        return !clockError.isZero();
+    }
+
+    /** Lets later starts find an empty directory, or the own one again. Only while the process is down. */
+    void setMounted(boolean isMounted) {
+        directory = isMounted ? disk : disk.resolveSibling(disk.getFileName() + "-empty-" + run.restarts);
     }
 
     private boolean needsTime() {

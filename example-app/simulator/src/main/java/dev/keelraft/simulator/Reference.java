@@ -79,6 +79,11 @@ final class Reference<M extends StateMachine> implements AutoCloseable {
         return original.needsTime();
     }
 
+    /** Returns whether the last of so many steps has had a time. */
+    boolean hadTime(int count) {
+        return events.get(count).step.time.isPresent();
+    }
+
     boolean hasHooks() {
         return StoreHooks.of(original.machine).isPresent();
     }

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -38,6 +39,12 @@ final class Run<M extends StateMachine> {
 
     /** How long a group may need for an answer while one member is broken: 30 election timeouts. */
     private static final int FAILOVER_MILLIS = 30_000;
+
+    /** Within this time, the members read each other's clocks. */
+    private static final int CLOCKS_MILLIS = 2_000;
+
+    /** Longer than a majority of empty founders would need for a bootstrap. */
+    private static final Duration WIPED_TIME = Duration.ofSeconds(5);
 
     private static final String RECOVERS = "the group does not recover from its faults";
 
@@ -182,6 +189,7 @@ final class Run<M extends StateMachine> {
     }
 
     private void recover() throws IOException {
+        correctClocks();
         settle();
         for (Member<M> member : members) {
             member.crash(false);
@@ -222,10 +230,69 @@ final class Run<M extends StateMachine> {
             case LOSE_MESSAGES -> network.lose(dice.between(10, 300));
             case HEAL -> heal();
             case REPLACE -> replace(step.place());
+            case WRONG_CLOCK -> misadjust(member);
+            case RESTART -> restart(member);
+            case WIPED_FOUNDERS -> wipeAllBut(member);
             case STAYS_DEAF -> link(member, true, false);
             case STAYS_MUTE -> link(member, false, true);
             case STAYS_FLAPPING -> flap(member, false);
         }
+    }
+
+    /** Returns what a right clock shows. */
+    long trueMillis() {
+        return Service.START.toEpochMilli() + network.millis();
+    }
+
+    /* One wrong clock at a time, so that the majority is right. */
+    private void misadjust(Member<M> member) throws IOException {
+        correctClocks();
+        member.crash(false);
+        member.setClockError(Duration.ofDays(dice.nextBoolean() ? 1 : -1));
+        heal();
+    }
+
+    /* The others must have read the corrected clock before the next one goes wrong. */
+    private void correctClocks() throws IOException {
+        for (Member<M> member : members) {
+            if (member.hasWrongClock()) {
+                member.crash(false);
+                member.setClockError(Duration.ZERO);
+                settle();
+                runUntil(CLOCKS_MILLIS, () -> false);
+            }
+        }
+    }
+
+    private void restart(Member<M> member) throws IOException {
+        settle();
+        member.crash(false);
+        settle();
+    }
+
+    private void wipeAllBut(Member<M> keeper) throws IOException {
+        settle();
+        List<Member<M>> wiped =
+                members.stream().filter(member -> member != keeper).toList();
+        for (Member<M> member : members) {
+            member.crash(false);
+        }
+        for (Member<M> member : wiped) {
+            member.setMounted(false);
+            member.start(addresses());
+        }
+        for (Member<M> member : wiped) {
+            CompletableFuture<?> read =
+                    member.group().orElseThrow().withTimeout(WIPED_TIME).read(Watched::query);
+            if (runUntil(PATIENCE_MILLIS, read::isDone) && !read.isCompletedExceptionally()) {
+                throw new Problem("members without their disks serve", member + " answers a read");
+            }
+        }
+        for (Member<M> member : wiped) {
+            member.stop();
+            member.setMounted(true);
+        }
+        heal();
     }
 
     private void link(Member<M> member, boolean sends, boolean receives) {
@@ -242,12 +309,16 @@ final class Run<M extends StateMachine> {
 
     private void heal() throws IOException {
         network.heal();
-        Map<Long, String> addresses = new TreeMap<>();
-        all().forEach(member -> addresses.put(member.id, Member.addressOf(member.id)));
         for (Member<M> member : all()) {
-            member.start(addresses);
+            member.start(addresses());
             member.forgetCrash();
         }
+    }
+
+    private Map<Long, String> addresses() {
+        Map<Long, String> addresses = new TreeMap<>();
+        all().forEach(member -> addresses.put(member.id, Member.addressOf(member.id)));
+        return addresses;
     }
 
     private List<Member<M>> all() {

@@ -34,7 +34,7 @@ record Service<M extends StateMachine>(
         Optional<Function<M, ?>> view,
         Optional<Service<StateMachine>> old,
         Jobs<M> jobs) {
-    /** The time before the first command. The clocks of the members are hours away from it, and from each other. */
+    /** The time before the first command. The clocks of the members differ a little from it. */
     static final Instant START = Instant.parse("2030-01-01T00:00:00Z");
 
     /** Makes a state machine. One on the heap ignores the directory. */

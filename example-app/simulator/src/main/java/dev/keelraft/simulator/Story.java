@@ -44,6 +44,9 @@ record Story(long seed, List<Step> steps) {
         LOSE_MESSAGES("and the others lose messages"),
         HEAL("and the others are connected, and start if they are down"),
         REPLACE("is replaced by a new member"),
+        WRONG_CLOCK("restarts with a clock that is a day wrong"),
+        RESTART("restarts, and is read before the next command"),
+        WIPED_FOUNDERS("is killed, and the other two run for a while without their disks"),
         STAYS_DOWN("is killed, and stays down"),
         STAYS_CUT_OFF("stays cut off"),
         STAYS_DEAF("stays deaf: it sends, and receives nothing"),
@@ -77,6 +80,7 @@ record Story(long seed, List<Step> steps) {
         List<Kind> faults = new ArrayList<>(List.of(
                 Kind.KILL, Kind.ISOLATE, Kind.LOSE_MESSAGES, Kind.REPLACE, Kind.HEAL, Kind.HEAL, Kind.HEAL, Kind.HEAL));
         faults.addAll(isOnDisk ? List.of(Kind.POWER_LOSS, Kind.POWER_LOSS, Kind.FAILED_COMMAND) : List.of(Kind.KILL));
+        faults.addAll(List.of(Kind.WRONG_CLOCK, Kind.RESTART, Kind.WIPED_FOUNDERS));
         faults.addAll(hasJobs ? List.of(Kind.PAUSE, Kind.PAUSE) : List.of());
         List<Step> steps = new ArrayList<>();
         for (int i = 0; i <= STEPS + LAST_COMMANDS; i++) {

@@ -102,6 +102,15 @@ class Watched<M extends StateMachine> implements VersionedStateMachine {
         run.reference.execute(++count, new Reference.Step(index, text, time, versionAfter, effect), member.toString());
     }
 
+    final int version() {
+        return version;
+    }
+
+    /** Returns whether this object has been told a time. */
+    final boolean hasTime() {
+        return time.isPresent();
+    }
+
     /** Returns how many commands a query sees. */
     int query() {
         return count;
@@ -110,6 +119,14 @@ class Watched<M extends StateMachine> implements VersionedStateMachine {
     /** See {@link TimedStateMachine#useTime}. */
     public void useTime(Optional<Instant> next) {
         time = next;
+        // A command can wait for its commit, but the time of none is in the future, or a day old.
+        long ahead = next.map(Instant::toEpochMilli).orElse(run.trueMillis()) - run.trueMillis();
+        if (ahead > 2 * Member.SKEW_MILLIS
+                || next.filter(Service.START.minusSeconds(3_600)::isAfter).isPresent()) {
+            run.found(
+                    new Problem("a command has the time of a wrong clock", next.orElseThrow() + " at " + member),
+                    member.id);
+        }
         if (machine instanceof TimedStateMachine timed) {
             watchAction("useTime", () -> timed.useTime(next));
         }

@@ -77,6 +77,10 @@ class WatchedStore<M extends StateMachine> extends Watched<M> implements DiskSta
     private final Optional<StoreHooks> hooks;
     private final DiskStateMachine store;
     private final Path directory;
+
+    /** The count at the last call of {@link #useTime}. */
+    private int countAtTime = -1;
+
     private int committed;
     private int synced;
 
@@ -97,14 +101,26 @@ class WatchedStore<M extends StateMachine> extends Watched<M> implements DiskSta
 
     @Override
     public void useTime(Optional<Instant> next) {
+        countLoneTime();
         hooks.ifPresent(own -> own.useTime(next));
         super.useTime(next);
+        countAtTime = hooks.isEmpty() ? count : -1;
+    }
+
+    /* The host tells all members the time if one store lacks it. That is a step too. */
+    private void countLoneTime() {
+        if (countAtTime == count) {
+            watchAction("useTime", () -> step(0, "the time alone", version(), other -> new byte[0]));
+        }
     }
 
     /* With hooks, a query runs in a view of the last commit, while later commands may be executed already. */
     @Override
     int query() {
         if (hooks.isEmpty()) {
+            if (this instanceof TimedStateMachine && !hasTime() && run.reference.hadTime(count)) {
+                run.found(new Problem("a store is read before it has the time", member.toString()), member.id);
+            }
             return count;
         }
         watchAction("a query", () -> checkInvariants("in a query at " + member));
@@ -167,6 +183,7 @@ class WatchedStore<M extends StateMachine> extends Watched<M> implements DiskSta
         if (hasCrashed) {
             return;
         }
+        countLoneTime();
         Map<Integer, byte[]> rows = Rows.withCount(count);
         hostRows.forEach((number, row) -> rows.put(number + 1, row));
         watchAction("commit", () -> {

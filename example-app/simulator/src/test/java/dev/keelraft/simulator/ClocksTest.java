@@ -57,7 +57,7 @@ class ClocksTest {
 
     @Test
     @LongRun
-    void all_members_use_the_clock_of_the_proposer_and_those_clocks_differ(@TempDir Path pages) {
+    void all_members_use_the_same_time_and_it_can_go_back(@TempDir Path pages) {
         GroupSimulation<Stamps> simulation =
                 GroupSimulation.of(Stamps::new).commands(random -> new byte[1]).pagesIn(pages);
         assertThat(simulation.run(1).commands()).isPositive();
@@ -65,7 +65,7 @@ class ClocksTest {
                         .invariant(
                                 "the time rises",
                                 stamps -> stamps.longestStepBack
-                                        < Duration.ofHours(1).toMillis())
+                                        < Duration.ofSeconds(10).toMillis())
                         .run(1))
                 .hasMessageContaining("the time rises");
     }

@@ -1,13 +1,14 @@
 package dev.keelraft.simulator;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.host.LeaderJob;
 import dev.keelraft.host.RaftGroup;
 import dev.keelraft.host.SnapshotWriter;
-import dev.keelraft.host.TimedStateMachine;
+import dev.keelraft.host.StateMachine;
 import dev.keelraft.host.internal.loop.GroupAccess;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
@@ -19,37 +20,35 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import locks.Locks;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The example {@link Locks} with its leader's job, on members whose clocks are hours apart, and which are paused. */
+/** The example {@link Locks} with its leader's job, on members whose clocks differ, and which are paused. */
 class LocksSimulationTest {
     @TempDir
     Path pages;
 
+    /** The run that goes on, and the true time at which it has first executed each index. */
+    private @Nullable Run<?> run;
+
+    private final Map<Long, Long> executions = new HashMap<>();
+
     /** Follows the claims by the true time, which the example does not know. */
-    static final class Judged implements TimedStateMachine {
+    final class Judged implements StateMachine {
         private final Locks locks = new Locks();
         /** Until when the client of each "OWNER NAME" may count on its claim, in the order of arrival. */
         private final Map<String, Long> ends = new LinkedHashMap<>();
-
-        private Optional<Instant> time = Optional.empty();
-
-        @Override
-        public void useTime(Optional<Instant> next) {
-            time = next;
-        }
 
         private String tokenOf(String claim) {
             return new String(locks.query(claim.getBytes(UTF_8)), UTF_8);
@@ -57,8 +56,8 @@ class LocksSimulationTest {
 
         @Override
         public byte[] apply(long index, byte[] command) {
-            // The clocks differ by whole hours, and a run is shorter.
-            long millis = time.orElseThrow().toEpochMilli() % 3_600_000;
+            long millis =
+                    executions.computeIfAbsent(index, any -> requireNonNull(run).trueMillis());
             byte[] answer = locks.apply(index, command);
             String[] words = new String(command, UTF_8).split(" ", -1);
             if (words[0].equals("tick")) {
@@ -115,12 +114,28 @@ class LocksSimulationTest {
                 .viewOf(group, state -> ((Judged) ((Watched<?>) state).machine).locks, Runnable::run));
     }
 
+    /* A member answers this read before it executes a command. */
+    private RaftGroup<Judged> followingRun(RaftGroup<Judged> group) {
+        RaftGroup<?> view = (RaftGroup<?>) GroupAccess.parts().viewOf(group, this::follow, Runnable::run);
+        var unused = view.readLocal(0, state -> true);
+        return group;
+    }
+
+    private Object follow(Object state) {
+        Run<?> present = ((Watched<?>) state).run;
+        if (run != present) {
+            run = present;
+            executions.clear();
+        }
+        return state;
+    }
+
     private GroupSimulation<Judged> simulation(Function<RaftGroup<Judged>, LeaderJob> job) {
         return GroupSimulation.of(Judged::new)
                 .commands(random -> (List.of("take", "take", "renew", "release").get(random.nextInt(4)) + " o"
                                 + random.nextInt(5) + " " + random.nextInt(200, 4_000) + "000000 n" + random.nextInt(2))
                         .getBytes(UTF_8))
-                .whileLeading(job)
+                .whileLeading(job.compose(this::followingRun))
                 .eventually("all claims expire", judged -> judged.ends.isEmpty())
                 .pagesIn(pages);
     }

@@ -1,7 +1,5 @@
 package dev.keelraft.sqlite;
 
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.lang.management.ManagementFactory;
 import java.sql.SQLException;
 import java.util.concurrent.TimeUnit;
@@ -12,14 +10,18 @@ import java.util.function.LongSupplier;
  * the same on all members.
  *
  * <p>A step can be slow or write much, as when a text grows in an endless recursion. So processor time and written bytes
- * have limits too. Members can disagree about a command that just reaches one of those two, and the digest then shows
- * it. Without them, such a command would stop all members, again after each restart.
+ * have limits too. Members can disagree about those two: see {@link OwnLimits}.
  */
 final class Budget {
     /** The limits. A migration gets more for more data. */
     record Limits(long steps, long processorNanos, long bytes) {
         static final Limits COMMAND = new Limits(250_000_000, TimeUnit.SECONDS.toNanos(30), 2L << 30);
         static final Limits NONE = new Limits(Long.MAX_VALUE / 2, Long.MAX_VALUE, Long.MAX_VALUE);
+
+        /** Returns only the limit that is the same on all members. */
+        Limits onSteps() {
+            return new Limits(steps, NONE.processorNanos, NONE.bytes);
+        }
 
         /** Returns four times the steps and the time, and more for each row and byte of a database. */
         Limits forData(long rows, long fileBytes) {
@@ -49,9 +51,8 @@ final class Budget {
 
     private static final long MEASURE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    private static final Logger LOG = System.getLogger(Budget.class.getName());
-
     private final Limits limits;
+    private final OwnLimits own;
     private final long tolerance;
     private final LongSupplier logBytes;
     private final boolean isWhole;
@@ -65,9 +66,10 @@ final class Budget {
     private boolean isUsedUp;
 
     /** The count is exact if no statement is cached. For {@code isWhole}, see {@link Rule#WHOLE_BUDGET}. */
-    Budget(Limits limits, boolean isExact, boolean isWhole, LongSupplier logBytes) {
+    Budget(Limits limits, OwnLimits own, boolean isExact, boolean isWhole, LongSupplier logBytes) {
         this.isWhole = isWhole;
-        this.limits = limits;
+        this.limits = own.areLifted() ? limits.onSteps() : limits;
+        this.own = own;
         this.tolerance = isExact ? 0 : TOLERANCE;
         this.logBytes = logBytes;
     }
@@ -114,10 +116,8 @@ final class Budget {
                         || bytes - firstBytes > limits.bytes
                         || hasLargeFiles())) {
             isUsedUp = true;
-            LOG.log(
-                    Level.WARNING,
-                    "SQL is refused after " + TimeUnit.NANOSECONDS.toSeconds(nanos - firstNanos)
-                            + " s of processor time and " + (bytes - firstBytes) + " bytes in the log of SQLite");
+            own.exceed("its SQL has taken " + TimeUnit.NANOSECONDS.toSeconds(nanos - firstNanos)
+                    + " s of processor time, and has written " + (bytes - firstBytes) + " bytes to the log of SQLite");
         }
     }
 

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import dev.keelraft.host.SnapshotWriter;
+import dev.keelraft.host.internal.state.Overrun;
 import dev.keelraft.host.internal.state.TimedEntry;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +59,8 @@ final class Database {
     private interface Change<T> {
         T run() throws SQLException;
     }
+
+    final OwnLimits ownLimits = new OwnLimits();
 
     private final Path directory;
     private final Schema schema;
@@ -120,7 +124,7 @@ final class Database {
         link().run("PRAGMA synchronous = " + (syncsEachCommit ? "FULL" : "NORMAL"));
         queryFormat = Math.max(arePresent ? format : 0, Rule.LISTED_FUNCTIONS.firstFormat());
         old = arePresent ? null : new OldCommands(link());
-        writer = arePresent ? new Writer(link(), format, limits, file::logBytes) : null;
+        writer = arePresent ? new Writer(link(), format, limits, ownLimits, file::logBytes) : null;
         commands = writer == null ? null : new Commands(writer, new Journal(file.path));
     }
 
@@ -214,6 +218,33 @@ final class Database {
         }
     }
 
+    /** As {@link #change}, for the SQL of an entry, whose result must not depend on the limits of this member. */
+    private <T> T changeAlike(String what, Change<T> change, Supplier<T> refusal) {
+        try {
+            if (ownLimits.isRefused()) {
+                return refusal.get();
+            }
+            T result = change(what, change);
+            Optional<String> limit = ownLimits.exceeded();
+            if (limit.isEmpty()) {
+                return result;
+            }
+            if (!Rule.AGREED_LIMITS.holdsIn(format)) {
+                LOG.log(Level.WARNING, "a command is refused that another member may execute: " + limit.get());
+                return result;
+            }
+            // The host cannot repeat the call of a wrapper, and cannot give this member more memory.
+            if (!hasGate || ownLimits.areLifted()) {
+                isHalfway = true;
+                throw new IllegalStateException(
+                        "this member has no result for a command that others may execute: " + limit.get());
+            }
+            throw new Overrun(limit.get());
+        } finally {
+            ownLimits.reset();
+        }
+    }
+
     // The schema
 
     /** Gives a new database its schema. A host begins at a later version only to restore a snapshot. */
@@ -285,20 +316,22 @@ final class Database {
 
     /** See {@link StoreHooks#follow}. */
     Migration.Result follow(int version, Plan plan) {
-        return change("migrate", () -> {
-            schema.checkRan(version, plan.before());
-            if (plan.texts().isEmpty()) {
-                passGate(version);
-                return new Migration.Result(0, Optional.empty());
-            }
-            Migration.Result result = migrate(version, plan.texts(), time());
-            long fingerprint = plan.before();
-            for (int i = 0; i < result.versions(); i++) {
-                fingerprint = Schema.fingerprint(fingerprint, plan.texts().get(i));
-                schema.checkRan(version + i + 1, fingerprint);
-            }
-            return result;
-        });
+        return changeAlike("migrate", () -> run(version, plan), () -> Migration.Result.failed(OwnLimits.REFUSAL));
+    }
+
+    private Migration.Result run(int version, Plan plan) throws SQLException {
+        schema.checkRan(version, plan.before());
+        if (plan.texts().isEmpty()) {
+            passGate(version);
+            return new Migration.Result(0, Optional.empty());
+        }
+        Migration.Result result = migrate(version, plan.texts(), time());
+        long fingerprint = plan.before();
+        for (int i = 0; i < result.versions(); i++) {
+            fingerprint = Schema.fingerprint(fingerprint, plan.texts().get(i));
+            schema.checkRan(version + i + 1, fingerprint);
+        }
+        return result;
     }
 
     private void passGate(int version) throws SQLException {
@@ -335,22 +368,28 @@ final class Database {
 
     /** Runs a command. If it throws, takes its changes back, and returns a refusal. */
     byte[] execute(SqliteStateMachine.Query<byte[]> command, Function<Exception, byte[]> refusal) {
-        return change("execute a command", () -> {
-            if (old != null) {
-                warnOfOldRules();
-                return old.execute(command, refusal);
-            }
-            if (hasGate && schema.needsTimeAtFirst() && !hasPassedGate()) {
-                return refusal.apply(new SQLException("version 1 of the schema waits for the time, which needs"
-                        + " format 5: run all members without holdBackNewFormats"));
-            }
-            // Only without a host, which commits after a migration.
-            if (hasMigrated) {
-                commit();
-                changing = Thread.currentThread();
-            }
-            return requireNonNull(commands).execute(new Commands.Command(time(), command), refusal);
-        });
+        return changeAlike(
+                "execute a command",
+                () -> run(command, refusal),
+                () -> refusal.apply(new SQLException(OwnLimits.REFUSAL)));
+    }
+
+    private byte[] run(SqliteStateMachine.Query<byte[]> command, Function<Exception, byte[]> refusal)
+            throws SQLException {
+        if (old != null) {
+            warnOfOldRules();
+            return old.execute(command, refusal);
+        }
+        if (hasGate && schema.needsTimeAtFirst() && !hasPassedGate()) {
+            return refusal.apply(new SQLException("version 1 of the schema waits for the time, which needs"
+                    + " format 5: run all members without holdBackNewFormats"));
+        }
+        // Only without a host, which commits after a migration.
+        if (hasMigrated) {
+            commit();
+            changing = Thread.currentThread();
+        }
+        return requireNonNull(commands).execute(new Commands.Command(time(), command), refusal);
     }
 
     private void warnOfOldRules() {

@@ -21,6 +21,7 @@ final class Hooks extends StoreHooks {
     private final Schema schema;
     private final Database database;
     private boolean hasVersion;
+    private volatile @Nullable Engine engine;
     private volatile int version = 1;
     private volatile int committedVersion = 1;
 
@@ -117,11 +118,26 @@ final class Hooks extends StoreHooks {
         return new Reached(version + result.versions(), result.failure().orElse(""));
     }
 
-    /* Libraries such as JDBI convert a LocalDateTime in the zone of the JVM, before any guard can see it. */
     @Override
-    public String engine() {
-        return "SQLite " + database.file().sqliteVersion + " in the time zone "
-                + ZoneId.systemDefault().normalized();
+    public void settle(boolean isRefused) {
+        database.ownLimits.settle(isRefused);
+    }
+
+    /* A program can set its zone at any time. */
+    @Override
+    public long engine() {
+        Engine known = engine;
+        ZoneId zone = ZoneId.systemDefault();
+        if (known == null || !known.zone().equals(zone)) {
+            known = Engine.of(database.file().sqliteVersion, zone);
+            engine = known;
+        }
+        return known.number();
+    }
+
+    @Override
+    public String describe(long number) {
+        return Engine.describe(number);
     }
 
     @Override

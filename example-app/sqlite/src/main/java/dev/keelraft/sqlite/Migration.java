@@ -47,7 +47,11 @@ final class Migration {
      *
      * @param versions how many have run; 0 after a failure
      */
-    record Result(int versions, Optional<String> failure) {}
+    record Result(int versions, Optional<String> failure) {
+        static Result failed(String reason) {
+            return new Result(0, Optional.of(reason));
+        }
+    }
 
     /** How a run treats foreign keys. */
     private enum Keys {
@@ -91,6 +95,10 @@ final class Migration {
         Result result = new Migration(writer, firstVersion, texts)
                 .run(texts.size(), writer.follows(Rule.IMMEDIATE_KEYS) ? Keys.IMMEDIATE : Keys.DEFERRED);
         writer.setMigrating(false);
+        // A trial that has exceeded a limit can have changed the way of the later ones.
+        if (result.failure.isEmpty() && writer.follows(Rule.AGREED_LIMITS)) {
+            result = writer.ownLimits.exceeded().map(Result::failed).orElse(result);
+        }
         if (result.failure.isPresent()) {
             writer.begin(true);
         }

@@ -41,7 +41,8 @@ final class OldRules {
         int accepted = 0;
         try (Link memory = Link.inMemory();
                 Statement statement = memory.connection.createStatement()) {
-            memory.stopWhen(new Budget(Budget.Limits.COMMAND.forData(0, 0), true, false, () -> 0)::check);
+            memory.stopWhen(
+                    new Budget(Budget.Limits.COMMAND.forData(0, 0), new OwnLimits(), true, false, () -> 0)::check);
             for (String sql : schema) {
                 check(sql);
                 checkDrops(sql, statement);

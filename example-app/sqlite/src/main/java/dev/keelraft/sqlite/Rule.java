@@ -32,9 +32,11 @@ enum Rule {
     /** A mistake in a statement that is not executed counts only if it may hide another statement. */
     HARMLESS_MISTAKES(7),
     /** A version may violate foreign keys until its end, unless it then loses {@link References}. */
-    LATE_KEYS(7);
+    LATE_KEYS(7),
+    /** The group decides about SQL that exceeds the {@link OwnLimits} of a member. */
+    AGREED_LIMITS(8);
 
-    /** The format that has all rules. A store without a host follows it. */
+    /** The format that has all rules that need no group. A store without a host follows it. */
     static final int NEWEST_FORMAT = ReplicatedState.SQL_FORMAT;
 
     private final int firstFormat;

@@ -81,7 +81,7 @@ final class Schema {
     /* Under the oldest rules, a version that OldRules accepts may have run, and passes. */
     private Optional<String> run(Link memory, int format) throws SQLException {
         memory.run(StoreFile.TABLES);
-        Writer writer = new Writer(memory, format, Budget.Limits.COMMAND, () -> 0);
+        Writer writer = new Writer(memory, format, Budget.Limits.COMMAND, new OwnLimits(), () -> 0);
         writer.functions.useTime(Optional.of(TRIAL_TIME));
         for (int version = 1; version <= size(); version++) {
             Optional<String> failure = Migration.run(writer, version, between(version - 1, version))

@@ -45,7 +45,8 @@ import java.util.regex.Pattern;
  * <p>The connection is valid only during the call, and its statements are closed afterwards. Each member runs the
  * same SQL with foreign keys on. {@code CURRENT_TIMESTAMP} and {@code 'now'} give the time of the entry. Known causes of
  * different results are refused, such as randomness and the local time zone, and a digest finds other differences. SQL
- * that would end the transaction is refused too. Names that begin with {@code keel_} are reserved.
+ * that would end the transaction is refused too. Names that begin with {@code keel_} are reserved. A member with another
+ * version of SQLite or another time zone than the majority executes nothing.
  *
  * <p><b>Keep all state in the database, and none in fields.</b> Reads run on other threads, concurrently with commands.
  */

@@ -1,7 +1,5 @@
 package dev.keelraft.sqlite;
 
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -35,8 +33,6 @@ final class Writer {
     private static final String TEMPORARIES = KEY_PROBE
             + "; CREATE TEMP TABLE keel_changes (id NOT NULL ON CONFLICT IGNORE PRIMARY KEY ON CONFLICT REPLACE) WITHOUT ROWID";
 
-    private static final Logger LOG = System.getLogger(Writer.class.getName());
-
     /** Runs a command or a migration again, and returns its last session. */
     interface Rerun {
         CommandSession run() throws SQLException;
@@ -46,6 +42,7 @@ final class Writer {
     final Statements statements;
     final LocalFunctions functions;
     final Budget.Limits limits;
+    final OwnLimits ownLimits;
     final int format;
 
     private final LongSupplier logBytes;
@@ -62,10 +59,12 @@ final class Writer {
     };
 
     /** Takes a connection without a transaction, and begins one. */
-    Writer(Link link, int format, Budget.Limits limits, LongSupplier logBytes) throws SQLException {
+    Writer(Link link, int format, Budget.Limits limits, OwnLimits ownLimits, LongSupplier logBytes)
+            throws SQLException {
         this.format = format;
         this.link = link;
         this.limits = limits;
+        this.ownLimits = ownLimits;
         this.logBytes = logBytes;
         this.statements = new Statements(link, this::judge);
         this.functions = new LocalFunctions(link, follows(Rule.BOUNDED_VALUES), this::spendCall);
@@ -203,7 +202,8 @@ final class Writer {
     }
 
     CommandSession newSession(Budget.Limits allowed, boolean isExact) {
-        session = new CommandSession(this, new Budget(allowed, isExact, follows(Rule.WHOLE_BUDGET), logBytes));
+        session =
+                new CommandSession(this, new Budget(allowed, ownLimits, isExact, follows(Rule.WHOLE_BUDGET), logBytes));
         return session;
     }
 
@@ -271,7 +271,7 @@ final class Writer {
                 ? "the SQL needs more memory than SQLite can get"
                 : "an AUTOINCREMENT has reached " + Long.MAX_VALUE + ": lower it in sqlite_sequence";
         if (failsAlike && code == Codes.SQLITE_NOMEM) {
-            LOG.log(Level.WARNING, "a command is refused: " + reason + ". A member with more memory may execute it");
+            ownLimits.exceed(reason);
         }
         return failsAlike ? Optional.of(new SQLException(reason)) : ended.refusal();
     }

@@ -3,7 +3,6 @@ package dev.keelraft.tool;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import bank.Bank;
-import bank.BankServer;
 import dev.keelraft.host.AdminPort;
 import dev.keelraft.host.HostOptions;
 import dev.keelraft.host.fixtures.Diary;
@@ -76,7 +75,7 @@ final class SqlPod extends Bank {
     public static void main(String[] arguments) throws IOException {
         Release.printSources();
         RaftNode.Builder builder = RaftNode.builder(
-                        BankServer.CLUSTER, Path.of(arguments[0]), arguments[1], List.of(arguments[2]))
+                        StatefulSet.CLUSTER, Path.of(arguments[0]), arguments[1], List.of(arguments[2]))
                 .options(HostOptions.builder()
                         .raiseVersionOnRequest(true)
                         .holdBackNewFormats(Boolean.getBoolean(HOLDS_BACK))

@@ -106,8 +106,18 @@ public class ObservedHooks extends StoreHooks {
     }
 
     @Override
-    public String engine() {
+    public void settle(boolean isRefused) {
+        store.settle(isRefused);
+    }
+
+    @Override
+    public long engine() {
         return store.engine();
+    }
+
+    @Override
+    public String describe(long engine) {
+        return store.describe(engine);
     }
 
     @Override

@@ -37,6 +37,7 @@ final class Effects implements Applier.Group {
     private final Members members;
     private final Writes writes;
     private final Snapshots snapshots;
+    private final Storing storing;
     private final Forwarding forwarding;
 
     /** Null unless the state machine has a digest or versions. */
@@ -71,6 +72,7 @@ final class Effects implements Applier.Group {
         this.members = members;
         this.writes = writes;
         this.snapshots = snapshots;
+        this.storing = storing;
         this.forwarding = forwarding;
         this.probes = probes;
         this.missing = applied.state().isPresent() ? null : new MissingState(context, view, storing);
@@ -217,6 +219,13 @@ final class Effects implements Applier.Group {
         return missing != null && missing.covers(entry);
     }
 
+    @Override
+    public void giveUp(String reason) {
+        context.log(Level.ERROR, "this member serves no clients until it gets the state from the leader: " + reason);
+        applied.giveUp(reason);
+        missing = new MissingState(context, view, storing);
+    }
+
     private void takeMissingStateIfDue() {
         if (missing != null) {
             missing.due().ifPresent(snapshot -> {
@@ -261,7 +270,6 @@ final class Effects implements Applier.Group {
 
     /** Lets a tick pass. */
     void tick() {
-
         if (missing != null) {
             missing.tick();
         }

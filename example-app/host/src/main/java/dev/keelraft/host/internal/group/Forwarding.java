@@ -14,6 +14,7 @@ import dev.keelraft.host.internal.state.TimedEntry;
 import dev.keelraft.model.NodeId;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +37,11 @@ final class Forwarding implements Writes.Proposer, Reads.Question {
     private final GroupView view;
     private final Storing storing;
 
+    /** Null unless the state machine needs the time. */
+    private final @Nullable GroupTime time;
+
+    private final @Nullable Engines engines;
+
     private final Backlog backlog = new Backlog();
 
     /** By their numbers; null if there are none. */
@@ -48,10 +54,12 @@ final class Forwarding implements Writes.Proposer, Reads.Question {
 
     private int silentTicks;
 
-    Forwarding(GroupContext context, GroupView view, Storing storing) {
+    Forwarding(GroupContext context, GroupView view, Storing storing, @Nullable Engines engines) {
         this.context = context;
         this.view = view;
         this.storing = storing;
+        this.time = context.applied().state().needsTime() ? new GroupTime(context) : null;
+        this.engines = engines;
     }
 
     /** Returns whether the leader has answered all proposals. */
@@ -60,23 +68,34 @@ final class Forwarding implements Writes.Proposer, Reads.Question {
     }
 
     @Override
-    public void propose(byte[] untimed, Writes.Answer answer) {
-        byte[] data = withTime(untimed);
+    public void propose(byte[] data, Writes.Answer answer) {
         if (view.leads()) {
-            answer.attempted(attemptOf(context.node().propose(data)));
+            answer.attempted(attemptOf(append(data)));
         } else {
             forward(data, answer);
         }
     }
 
-    /** Adds the time of this member to an entry that needs one, and has none. */
-    byte[] withTime(byte[] data) {
-        return writesTime() ? TimedEntry.stamp(data, context.host().clock().epochMillis()) : data;
+    /** Gives the own kernel an entry of any member, with the time of the group if it needs one. */
+    ProposalResult append(byte[] data) {
+        if (time == null || data.length == 0 || !view.leads()) {
+            return context.node().propose(data);
+        }
+        OptionalLong now = time.now();
+        if (now.isEmpty() || !admitsCommands()) {
+            return new ProposalResult(ProposalResult.Outcome.NO_LEADER, 0, 0, NodeId.NONE);
+        }
+        return context.node().propose(writesTime() ? TimedEntry.stamp(data, now.getAsLong()) : data);
     }
 
     private boolean writesTime() {
-        return context.applied().format() >= TimedEntry.FORMAT
-                && context.applied().state().needsTime();
+        return time != null && context.applied().format() >= TimedEntry.FORMAT;
+    }
+
+    /* A leader that still replays its log may not know yet that the time has begun. */
+    private boolean admitsCommands() {
+        return (engines == null || engines.admitsCommands())
+                && (time == null || writesTime() || !view.leads() || appliedTerm() == view.leaderTerm());
     }
 
     private void forward(byte[] data, Writes.Answer answer) {
@@ -117,6 +136,9 @@ final class Forwarding implements Writes.Proposer, Reads.Question {
 
     /** Lets a tick pass. */
     void tick(long nowNanos) {
+        if (time != null) {
+            time.tick(nowNanos);
+        }
         long election = context.timing().electionNanos();
         backlog.tick(Math.max(view.commit(), view.knownCommit()), appliedIndex(), nowNanos, election);
         // A transport may mix the order of answers a little.
@@ -171,10 +193,17 @@ final class Forwarding implements Writes.Proposer, Reads.Question {
 
     @Override
     public boolean canPropose() {
-        if (view.leader() == NodeId.NONE || context.disk().isFull()) {
+        if (view.leader() == NodeId.NONE || context.disk().isFull() || !admitsCommands()) {
             return false;
         }
-        return view.leads() || LeaderCalls.canPropose(context, view);
+        return view.leads() ? time == null || time.now().isPresent() : LeaderCalls.canPropose(context, view);
+    }
+
+    @Override
+    public Optional<String> reasonToHold() {
+        return context.refusal()
+                .or(context.applied().state()::engineMismatch)
+                .or(() -> time == null ? Optional.empty() : time.disagreement());
     }
 
     @Override

@@ -64,6 +64,9 @@ final class LocalReads {
         if (!state.state().isPresent()) {
             return "this member has lost its store, and waits for the state from the leader";
         }
+        if (state.state().lacksTime()) {
+            return "the store has had no time since it was opened, and gets one only from a group that takes commands";
+        }
         long has = state.commandIndex();
         long needs = Math.max(read.index, read.logIndex + has - state.index());
         return has < needs

@@ -11,14 +11,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Gets the state for a member whose store is behind its released log: the store was deleted, or is an old copy, or its
- * sync has failed. Belongs to the loop thread.
+ * sync has failed. A member that has given its state up gets it in the same way. Belongs to the loop thread.
  *
  * <p>The log is whole, so the member continues to store entries and to vote. It executes nothing, and serves no client.
  * It asks the leader for a snapshot, which the kernel would never do, as the log lacks nothing. When that has arrived,
  * the member passes over the commands up to its index, and takes its state.
  */
 final class MissingState {
-
     private final GroupContext context;
     private final GroupView view;
     private final Storing storing;
@@ -35,6 +34,8 @@ final class MissingState {
         this.context = context;
         this.view = view;
         this.storing = storing;
+        // The leader must first hear of another engine, or it would send a snapshot in vain.
+        this.pauseTicks = context.applied().objection().isPresent() ? 3 : 0;
     }
 
     /** Lets a tick pass. */

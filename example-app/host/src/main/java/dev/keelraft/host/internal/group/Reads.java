@@ -126,6 +126,11 @@ public final class Reads {
         return waiting.isEmpty() && asked.isEmpty() && confirmed.isEmpty() && (local == null || local.isIdle());
     }
 
+    /** Returns whether a read waits, also for a change. */
+    boolean areAwaited() {
+        return !isIdle() || (waiters != null && !waiters.isEmpty());
+    }
+
     /** Returns how many reads wait. */
     int size() {
         return waiting.size() + asked.size() + confirmedReads();

@@ -60,7 +60,7 @@ public final class Surveys {
                 .flatMap(this::awaitedBy)
                 .distinct()
                 .forEach(id -> context.transport()
-                        .send(context.group(), new ReportRequest(context.member(), id, 0, List.of()).encode()));
+                        .send(context.group(), new ReportRequest(context.member(), id, 0, List.of(), 0).encode()));
     }
 
     void heard(Report report) {
@@ -77,7 +77,7 @@ public final class Surveys {
                 .toList();
         open.removeAll(complete);
         for (Open survey : complete) {
-            survey.reports.put(context.member(), reporter.reportTo(context.member(), driver.hasEnded()));
+            survey.reports.put(context.member(), reporter.reportTo(context.member(), driver.hasEnded(), 0));
             long commit = survey.reports.values().stream()
                     .mapToLong(Report::appliedIndex)
                     .reduce(driver.view().commit(), Math::max);

@@ -155,8 +155,15 @@ public final class Waiters implements WaiterShare.Group {
         }
     }
 
+    boolean isEmpty() {
+        return queue.size() == 0;
+    }
+
     private boolean canQuery() {
-        return isStateFree && state().isPresent() && context.refusal().isEmpty();
+        return isStateFree
+                && state().isPresent()
+                && !state().lacksTime()
+                && context.refusal().isEmpty();
     }
 
     private void requestSlice() {

@@ -101,6 +101,11 @@ public final class Writes {
         /** Returns the trouble that keeps this member from writing, if there is any that lasts. */
         Optional<Obstacle> obstacle();
 
+        /** Returns why commands reach no log although there may be a leader; empty if no reason is known. */
+        default Optional<String> reasonToHold() {
+            return Optional.empty();
+        }
+
         /** Returns the index up to which this member has applied the log. */
         long appliedIndex();
 
@@ -224,6 +229,11 @@ public final class Writes {
         return waiting == null && (out.isEmpty() || (!registered && proposer.mayRegisterLater()));
     }
 
+    /** Returns whether the commands of this process have a session. */
+    boolean hasSession(long number) {
+        return session == number;
+    }
+
     /** Returns how many commands wait for their result. */
     int size() {
         return out.size() + (waiting == null ? 0 : waiting.size());
@@ -241,7 +251,7 @@ public final class Writes {
         write.deadlineNanos = nowNanos + write.timeoutNanos;
         Optional<Obstacle> obstacle = proposer.obstacle();
         if (obstacle.isPresent()) {
-            write.fail(obstacle.get().notExecuted);
+            fail(write, obstacle.get().notExecuted);
         } else if (proposer.backlogNanos() > write.timeoutNanos) {
             write.fail(
                     RequestFailure.TOO_MANY_REQUESTS,
@@ -475,7 +485,7 @@ public final class Writes {
             }
         }
         if (waiting != null && obstacle.isPresent()) {
-            takeWaiting().forEach(write -> write.fail(obstacle.get().notExecuted));
+            takeWaiting().forEach(write -> fail(write, obstacle.get().notExecuted));
         } else if (waiting != null) {
             List<Write> late = waiting.removeLate(nowNanos);
             dropEmptyWaiting();
@@ -498,9 +508,15 @@ public final class Writes {
             // The timeout does not take it out of the log, so it keeps its place in the window.
             write.isAbandoned = true;
             write.fail(RequestFailure.TIMEOUT);
+        } else if (write.mayBeExecuted()) {
+            end(write, RequestFailure.TIMEOUT);
         } else {
-            end(write, write.mayBeExecuted() ? RequestFailure.TIMEOUT : RequestFailure.NO_LEADER);
+            end(write, failureOfUnsent());
         }
+    }
+
+    private RequestFailure failureOfUnsent() {
+        return proposer.reasonToHold().isPresent() ? RequestFailure.NOT_READY : RequestFailure.NO_LEADER;
     }
 
     private void giveUpWaiting(Write write) {
@@ -513,7 +529,7 @@ public final class Writes {
         } else if (registered && proposer.canPropose()) {
             WaitingWrites.refuse(write);
         } else {
-            write.fail(RequestFailure.NO_LEADER);
+            fail(write, failureOfUnsent());
         }
     }
 
@@ -603,7 +619,12 @@ public final class Writes {
 
     private void end(Write write, RequestFailure failure) {
         remove(write);
-        write.fail(failure);
+        fail(write, failure);
+    }
+
+    private void fail(Write write, RequestFailure failure) {
+        Optional<String> reason = failure == RequestFailure.NOT_READY ? proposer.reasonToHold() : Optional.empty();
+        reason.ifPresentOrElse(text -> write.fail(failure, text), () -> write.fail(failure));
     }
 
     private void remove(Write write) {

@@ -25,6 +25,9 @@
  *   <li>{@link dev.keelraft.host.internal.group.Reporter} tells it that.
  *   <li>{@link dev.keelraft.host.internal.group.DigestProbes} compares the digests of the members.
  *   <li>{@link dev.keelraft.host.internal.group.Versions} raises the version of a state machine.
+ *   <li>{@link dev.keelraft.host.internal.group.GroupTime} chooses the time of commands.
+ *   <li>{@link dev.keelraft.host.internal.group.Engines} chooses the SQLite and the time zone that execute them.
+ *   <li>{@link dev.keelraft.host.internal.group.Overruns} decides about a command that exceeds a limit of this member.
  *   <li>{@link dev.keelraft.host.internal.group.Removal} decides when this member is removed.
  *   <li>{@link dev.keelraft.host.internal.group.MemberChanges} chooses the steps of a change of the members.
  *   <li>{@link dev.keelraft.host.internal.group.Members} lets the leader refuse a step after which the group would

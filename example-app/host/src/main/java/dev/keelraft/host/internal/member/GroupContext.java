@@ -132,6 +132,9 @@ public final class GroupContext {
         if (differs()) {
             return Optional.of(DIFFERS);
         }
+        if (applied.objection().isPresent()) {
+            return applied.objection();
+        }
         if (host.greetings().isCopy()) {
             return Optional.of(
                     "this process runs on a copy of another process's directory, and takes no part: stop it");

@@ -14,7 +14,7 @@ public final class LoopParts {
     private final DiskSpace disk;
     private final IntSupplier groups;
     private final int manyGroups;
-    private final ClockSkew clockSkew = new ClockSkew();
+    private final Clocks clocks = new Clocks();
     private List<GroupMember> lastMembers = List.of();
     /** Null until the first wait for a change. */
     private @Nullable WaiterShare waiterShare;
@@ -37,8 +37,8 @@ public final class LoopParts {
         return inbox;
     }
 
-    public ClockSkew clockSkew() {
-        return clockSkew;
+    public Clocks clocks() {
+        return clocks;
     }
 
     public DiskSpace disk() {

@@ -13,7 +13,7 @@ import java.util.OptionalLong;
  * @param call the index of the probe that this answers; 0 in a probe
  * @param highestVersion 0 in a probe; in an answer the highest version that the member's code knows
  * @param digest in a probe any number, if digests are wanted
- * @param detail only with a digest. In a probe where the part to hash begins, and in an answer the engine of the store
+ * @param detail only with a digest. In a probe where the part to hash begins; ignored in an answer
  */
 public record DigestProbe(long member, long call, int highestVersion, OptionalLong digest, byte[] detail) {
     private static final byte REGISTRATION = 2;

@@ -20,6 +20,7 @@ record Envelope(long from, long to, byte kind, long[] fields, List<Long> list) {
     static final byte STILL_RECEIVING = 5;
     static final byte LEADERSHIP_CLAIM = 6;
     static final byte APPOINTMENT = 7;
+    static final byte FATE = 8;
 
     private static final short MARK = 0x4b48; // "KH"
     private static final int HEAD_BYTES = Short.BYTES + 2;
@@ -61,13 +62,14 @@ record Envelope(long from, long to, byte kind, long[] fields, List<Long> list) {
 
     private HostMessage open() {
         return switch (kind) {
-            case REPORT_REQUEST -> new ReportRequest(from, to, field(0), list);
+            case REPORT_REQUEST -> new ReportRequest(from, to, field(0), list, field(1));
             case REPORT -> Report.of(this);
             case MEMBERSHIP_QUESTION -> new MembershipQuestion(from, to, field(0), field(1), field(2), field(3));
             case NOT_A_MEMBER -> new NotAMember(from, to, field(0));
             case STILL_RECEIVING -> new StillReceiving(from, to, field(0));
             case LEADERSHIP_CLAIM -> new LeadershipClaim(from, to, field(0), (int) field(1), field(2));
             case APPOINTMENT -> new Appointment(from, to, field(0));
+            case FATE -> Fate.of(this);
             default -> new HostMessage.Unknown();
         };
     }

@@ -27,7 +27,8 @@ public record Hindrance(Reason reason, long member) {
                         + " processes with clusterExists, or with a longer list"),
         REMOVED(
                 11,
-                "was removed, and a node never gets its id back. Restart its process, which then joins under a new id");
+                "was removed, and a node never gets its id back. Restart its process, which then joins under a new id"),
+        OTHER_ENGINE(12, "has another SQLite or time zone than the group; its log says which");
 
         private final int number;
         private final String text;

@@ -15,6 +15,7 @@ public sealed interface HostMessage
                 StillReceiving,
                 LeadershipClaim,
                 Appointment,
+                Fate,
                 HostMessage.Unknown {
     /** A message that is malformed, or of a later release. */
     record Unknown() implements HostMessage {}

@@ -6,13 +6,16 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What a member says about itself to its leader.
+ * What a member says about itself to another one.
  *
  * @param highestVersion the highest version of the state machine that its code knows
  * @param highestFormat the highest format of the host's entries that its code reads
  * @param holdsFormatsBack whether its operator wants no new format to begin
  * @param raisesVersionOnRequest whether its operator wants the version to rise only on request
  * @param fingerprints the hashes of its migrations up to its present version, and up to each later one
+ * @param engine what computes its rows; 0 without keel-sqlite
+ * @param askedNanos from the {@link ReportRequest} that this answers at once; otherwise 0
+ * @param epochMillis its wall clock
  */
 public record Report(
         long from,
@@ -24,10 +27,16 @@ public record Report(
         boolean holdsFormatsBack,
         int priority,
         boolean raisesVersionOnRequest,
-        List<Long> fingerprints)
+        List<Long> fingerprints,
+        long engine,
+        long askedNanos,
+        long epochMillis)
         implements HostMessage {
     /** The highest format of entries that this release reads: see {@code docs/reference/compatibility.md}. */
-    public static final int HIGHEST_FORMAT = 7;
+    public static final int HIGHEST_FORMAT = 8;
+
+    /** A release that reads this format also tells its clock. */
+    public static final int CLOCK_FORMAT = 8;
 
     /** Whether the member can serve the group. */
     public enum Condition {
@@ -69,7 +78,10 @@ public record Report(
             highestFormat,
             holdsFormatsBack ? 1 : 0,
             priority,
-            raisesVersionOnRequest ? 1 : 0
+            raisesVersionOnRequest ? 1 : 0,
+            engine,
+            askedNanos,
+            epochMillis
         };
         return new Envelope(from, to, Envelope.REPORT, fields, fingerprints).encode();
     }
@@ -89,6 +101,9 @@ public record Report(
                 in.field(4) != 0,
                 (int) in.field(5),
                 in.field(6) != 0,
-                in.list());
+                in.list(),
+                in.field(7),
+                in.field(8),
+                in.field(9));
     }
 }

@@ -28,15 +28,17 @@
  *
  * <pre>
  * kind  type                fields                                                    list
- * 1     ReportRequest       index                                                     members lost in a rescue
+ * 1     ReportRequest       index, steady clock                                       members lost in a rescue
  * 2     Report              condition, applied index, highest version and format,
  *                           whether it holds formats back, priority,
- *                           whether the version rises only on request
+ *                           whether the version rises only on request, engine,
+ *                           steady clock of the request, wall clock
  * 3     MembershipQuestion  last term, last index, known commit, incarnation
  * 4     NotAMember          last index
  * 5     StillReceiving      term
  * 6     LeadershipClaim     term, priority, nanoseconds since the start
  * 7     Appointment         term
+ * 8     Fate                index of the command, kind
  * </pre>
  */
 @NullMarked

@@ -43,6 +43,12 @@ public final class AppliedState {
 
     private int executedCommands;
 
+    /** Null unless a command has no result yet, and is the next to be executed. */
+    private volatile @Nullable Overrun held;
+
+    /** Why this member has given its state up, until it gets another one. */
+    private volatile Optional<String> objection = Optional.empty();
+
     /** What the group knew about its members when the state was lent; null if it is not lent. */
     private @Nullable Map<Long, MemberInfo> membersWhenLent;
 
@@ -154,7 +160,9 @@ public final class AppliedState {
      * Executes a command, which changes nothing here before {@link #moveTo}. The thread that has the state calls this.
      */
     Execution execute(Entry entry, boolean isFirst) {
-        if (isFirst) {
+        if (held != null) {
+            held = null;
+        } else if (isFirst) {
             begunIndex = entry.index();
             executedCommands = 0;
             state.prepare(entry);
@@ -164,10 +172,29 @@ public final class AppliedState {
             Execution outcome = state.execute(entry);
             executedCommands++;
             return outcome;
+        } catch (Overrun overrun) {
+            held = overrun;
+            throw overrun;
         } catch (Throwable thrown) {
             failedIndex = entry.index() + state.extraIndexes();
             throw thrown;
         }
+    }
+
+    /** Returns the command that has no result yet; null if there is none. Any thread. */
+    public @Nullable Overrun held() {
+        return held;
+    }
+
+    /** Gives the state up, for a reason from {@link ReplicatedState#objectionTo}. */
+    public void giveUp(String reason) {
+        state.giveUp();
+        objection = Optional.of(reason);
+    }
+
+    /** Returns why the state was given up; empty if it was not. Any thread. */
+    public Optional<String> objection() {
+        return objection;
     }
 
     /** Returns the index of the last entry whose execution has begun. No other thread may have the state. */
@@ -183,6 +210,10 @@ public final class AppliedState {
     /** Applies an entry that changes no members, outside of a running group. */
     public void replay(Entry entry) {
         int commands = entry.data().length == 0 ? 0 : state.commandsIn(entry);
+        Optional<String> refusal = commands == 0 ? Optional.empty() : state.objectionTo(entry);
+        if (refusal.isPresent()) {
+            throw new IllegalStateException(refusal.get());
+        }
         for (int i = 0; i < commands; i++) {
             if (execute(entry, i == 0).result() instanceof LaterDigest digest) {
                 digest.drop();
@@ -201,7 +232,9 @@ public final class AppliedState {
      * stores such as LMDB bind a transaction to the thread that has begun it.
      */
     void lend() {
-        state.commit();
+        if (held == null) {
+            state.commit();
+        }
         membersWhenLent = Map.copyOf(state.members());
     }
 
@@ -256,7 +289,7 @@ public final class AppliedState {
     public void install(ReplicatedState next, Snapshot snapshot) {
         next.replaces(state, snapshot);
         state = next;
-
+        objection = Optional.empty();
         index = snapshot.index();
         term = snapshot.term();
         confState = snapshot.confState();

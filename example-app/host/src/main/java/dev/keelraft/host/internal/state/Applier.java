@@ -1,11 +1,14 @@
 package dev.keelraft.host.internal.state;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.keelraft.Ready;
 import dev.keelraft.host.internal.threads.Clock;
 import dev.keelraft.model.Entry;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -27,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  * members wait until they are back. They are away for about the time of a turn, or for one entry.
  *
  * <p>A turn can end inside a {@link Batch}, so that a slow one stops no heartbeat. Nothing else looks at the state then
- * either. The clients get their answers as the commands are executed.
+ * either. The clients get their answers as the commands are executed. The same holds after an {@link Overrun}, until the
+ * group has {@linkplain #resume settled} it.
  */
 public final class Applier {
     /** How long a group may apply entries before the others get their turn. */
@@ -67,6 +71,9 @@ public final class Applier {
          * is not {@linkplain ReplicatedState#isPresent present}.
          */
         boolean covers(Entry entry);
+
+        /** Gives the state up, for a reason from {@link ReplicatedState#objectionTo}. */
+        void giveUp(String reason);
 
         /**
          * All committed entries of a Ready are applied. Each command of a batch counts, and each other entry as one.
@@ -117,6 +124,7 @@ public final class Applier {
     private CompletableFuture<Boolean> executed = NONE_AWAY;
 
     private boolean isAway;
+    private boolean awaitsGroup;
 
     /** Read by the group's own thread. */
     private volatile boolean isStopped;
@@ -154,12 +162,24 @@ public final class Applier {
 
     /** Returns whether nothing else may use the state: commands are on another thread, or a batch is half executed. */
     public boolean isBusy() {
-        return isAway || position > 0;
+        return isAway || position > 0 || state.held() != null;
+    }
+
+    /** Returns the command that waits for {@link #resume}; null if none does. */
+    public @Nullable Overrun unsettled() {
+        return awaitsGroup ? state.held() : null;
+    }
+
+    /** Continues with the {@link #unsettled} command: see {@link StoreHooks#settle}. */
+    public void resume(boolean isRefused) {
+        state.state().settle(requireNonNull(unsettled()), isRefused);
+        awaitsGroup = false;
     }
 
     /** Returns whether {@link #run} has something to do. */
     public boolean canRun() {
         return !isAway
+                && !awaitsGroup
                 && !readys.isEmpty()
                 && (state.state().isPresent()
                         || group.covers(readys.element().committedEntries().get(next)));
@@ -208,7 +228,13 @@ public final class Applier {
             Entry entry = entries.get(next);
             if (!isCommand(entry) || !state.state().isPresent()) {
                 apply(entry, null);
-            } else if (hasOwnThread && position == 0) {
+                continue;
+            }
+            Optional<String> objection =
+                    isBusy() ? Optional.empty() : state.state().objectionTo(entry);
+            if (objection.isPresent()) {
+                group.giveUp(objection.get());
+            } else if (hasOwnThread && (position == 0 || state.held() != null)) {
                 sendAway(entries);
             } else {
                 execute(entry, now);
@@ -225,7 +251,8 @@ public final class Applier {
         long now = begin;
         try {
             do {
-                Execution outcome = state.execute(entry, position++ == 0);
+                Execution outcome = state.execute(entry, position == 0);
+                position++;
                 long end = clock.nanos();
                 owe(slowPart(end - now));
                 now = end;
@@ -235,6 +262,9 @@ public final class Applier {
                     earlier.add(outcome);
                 }
             } while (last == null && now - deadline < 0 && !isStopped);
+        } catch (Overrun overrun) {
+            awaitsGroup = true;
+            owe(slowPart(clock.nanos() - now));
         } finally {
             // Even if a later command has thrown something, as if each had its own entry.
             earlier.forEach(group::executed);
@@ -299,6 +329,9 @@ public final class Applier {
         private long now = clock.nanos();
         private long slowNanos;
 
+        /** How many commands of the present entry are executed. */
+        private int done = position;
+
         Trip(List<Entry> entries) {
             this.entries = entries;
         }
@@ -307,13 +340,22 @@ public final class Applier {
         Runnable run() {
             long begin = now;
             try {
-                while (outcomes.size() < entries.size() && now - begin < TURN_NANOS) {
+                do {
                     if (!execute(entries.get(outcomes.size()))) {
                         return () -> {};
                     }
-                }
+                } while (outcomes.size() < entries.size()
+                        && now - begin < TURN_NANOS
+                        && state.state()
+                                .objectionTo(entries.get(outcomes.size()))
+                                .isEmpty());
                 state.state().commit();
                 return this::takeBack;
+            } catch (Overrun overrun) {
+                return () -> {
+                    awaitsGroup = true;
+                    takeBack();
+                };
             } catch (Throwable thrown) {
                 return () -> group.fail(thrown);
             }
@@ -322,7 +364,6 @@ public final class Applier {
         /** Returns false if the group has ended in the middle of a batch. */
         private boolean execute(Entry entry) {
             int count = state.state().commandsIn(entry);
-            int done = 0;
             while (done < count - 1) {
                 List<Execution> earlier = new ArrayList<>();
                 try {
@@ -337,6 +378,7 @@ public final class Applier {
                 }
             }
             outcomes.add(executeNext(entry, done == 0));
+            done = 0;
             return true;
         }
 
@@ -350,6 +392,7 @@ public final class Applier {
 
         private void takeBack() {
             isAway = false;
+            position = done;
             state.takeBack();
             for (int i = 0; i < outcomes.size(); i++) {
                 apply(entries.get(i), outcomes.get(i));

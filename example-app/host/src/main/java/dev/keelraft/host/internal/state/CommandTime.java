@@ -22,12 +22,19 @@ final class CommandTime {
     private boolean isKept;
     private Optional<Instant> ofEntry = Optional.empty();
     private Optional<Instant> last;
+    private volatile boolean isOwed;
 
     CommandTime(@Nullable Consumer<Optional<Instant>> receiver, List<StoreHooks> wrapped, HostData data) {
         this.receiver = receiver;
         this.wrapped = wrapped;
         this.isKept = data.hasHistory();
         this.last = data.time();
+        this.isOwed = receiver != null && (isKept ? last.isPresent() : data.format() >= TimedEntry.FORMAT);
+    }
+
+    /** Returns whether the group has had a time that the receiver has not been told. Any thread. */
+    boolean isOwed() {
+        return isOwed;
     }
 
     /** Any thread. */
@@ -40,13 +47,13 @@ final class CommandTime {
         return last;
     }
 
-    /** Comes before each entry, except for registrations. */
+    /** Comes before each entry, except for those that no state machine gets. */
     void beginEntry(byte[] data) {
         ofEntry = TimedEntry.timeOf(data);
         if (!isKept
                 && receiver != null
                 && (ofEntry.isPresent() || Proposal.formatIn(data) < ReplicatedState.HISTORY_FORMAT)) {
-            receiver.accept(ofEntry);
+            tell(receiver, ofEntry);
         }
     }
 
@@ -78,7 +85,14 @@ final class CommandTime {
             wrapped.forEach(store -> store.useTime(last));
         }
         if (receiver != null) {
-            receiver.accept(last);
+            tell(receiver, last);
+        }
+    }
+
+    private void tell(Consumer<Optional<Instant>> machine, Optional<Instant> time) {
+        machine.accept(time);
+        if (isOwed) {
+            isOwed = false;
         }
     }
 

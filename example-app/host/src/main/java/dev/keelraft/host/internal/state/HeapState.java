@@ -106,7 +106,8 @@ public final class HeapState extends MachineState {
                 format(),
                 extraIndexes(),
                 MemberHistory.NONE,
-                data().time());
+                data().time(),
+                SqlFacts.NONE);
         return Split.of(group, new HeapState(part, data, maker));
     }
 

@@ -26,7 +26,8 @@ record HostData(
         int format,
         long extraIndexes,
         MemberHistory history,
-        Optional<Instant> time) {
+        Optional<Instant> time,
+        SqlFacts facts) {
     static final int FIRST_VERSION = 1;
 
     /** Describes a group that has no batches yet. */
@@ -39,11 +40,16 @@ record HostData(
                 ReplicatedState.UNGATED_FORMAT,
                 0,
                 MemberHistory.NONE,
-                Optional.empty());
+                Optional.empty(),
+                SqlFacts.NONE);
     }
 
     boolean hasHistory() {
         return format >= ReplicatedState.HISTORY_FORMAT;
+    }
+
+    boolean hasFacts() {
+        return format >= ReplicatedState.FACTS_FORMAT;
     }
 
     boolean hasBatches() {

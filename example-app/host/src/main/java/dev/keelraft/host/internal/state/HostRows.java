@@ -21,23 +21,25 @@ import java.util.TreeMap;
  */
 /*
  * Row 0, the head:                                        Each other row is empty, or see SessionRows.
- *   format 1 to 3                          4 bytes
+ *   format 1 to 4                          4 bytes
  *   the place, what is known of members    see SnapshotFormat
  *   member, incarnation                    8 each
  *   version of the state machine           4
  *   from format 2: host's format, extra    4, 8
- *   in format 3: the MemberHistory, the CommandTime
+ *   from format 3: the MemberHistory, the CommandTime
+ *   in format 4: the SqlFacts
  *   last removal of a process, a client    8 each
  *   sum of the CRC-32C of all other rows   8
  *   CRC-32C of the bytes so far            4
  *
  * The sum shows a store that has lost rows, or has rows of different commits.
- * Format 2 is written only when the group has batches, and 3 from the host's format 6 on.
+ * Format 2 is written only when the group has batches, 3 from the host's format 6 on, and 4 from its format 8 on.
  */
 final class HostRows {
     private static final int FIRST = 1;
     private static final int WITH_BATCHES = 2;
     private static final int WITH_HISTORY = 3;
+    private static final int WITH_FACTS = 4;
     private static final int HEAD = 0;
 
     private final Owner owner;
@@ -77,7 +79,7 @@ final class HostRows {
         sessions.addChanges(now.index(), changed);
         ByteArrayOutputStream head = new ByteArrayOutputStream();
         DataOutputStream out = new DataOutputStream(head);
-        out.writeInt(present.hasHistory() ? WITH_HISTORY : present.hasBatches() ? WITH_BATCHES : FIRST);
+        out.writeInt(formatOf(present));
         SnapshotFormat.write(AppliedState.pointOf(owner.cluster(), owner.group(), now), out);
         SnapshotFormat.write(data.members(), out);
         out.writeLong(owner.member());
@@ -91,6 +93,9 @@ final class HostRows {
             present.history().write(out);
             CommandTime.write(present.time(), out);
         }
+        if (present.hasFacts()) {
+            present.facts().write(out);
+        }
         out.writeLong(data.sessions().removedAt());
         out.writeLong(data.clients().removedAt());
         out.writeLong(sessions.sum());
@@ -99,6 +104,13 @@ final class HostRows {
         place = now;
         areStored = true;
         return changed;
+    }
+
+    private static int formatOf(HostData data) {
+        if (data.hasHistory()) {
+            return data.hasFacts() ? WITH_FACTS : WITH_HISTORY;
+        }
+        return data.hasBatches() ? WITH_BATCHES : FIRST;
     }
 
     /** Reads the rows of a store that has some. */
@@ -114,7 +126,7 @@ final class HostRows {
             throw damaged();
         }
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(head));
-        int own = SnapshotFormat.readFormat(in, "head of the host's rows", WITH_HISTORY);
+        int own = SnapshotFormat.readFormat(in, "head of the host's rows", WITH_FACTS);
         boolean hasBatches = own >= WITH_BATCHES;
         SnapshotPoint point = SnapshotFormat.readPoint(in);
         Map<Long, MemberInfo> members = SnapshotFormat.readKnown(in);
@@ -128,7 +140,8 @@ final class HostRows {
                 hasBatches ? in.readInt() : empty.format(),
                 hasBatches ? in.readLong() : 0,
                 own >= WITH_HISTORY ? MemberHistory.read(in) : MemberHistory.NONE,
-                own >= WITH_HISTORY ? CommandTime.read(in) : Optional.empty());
+                own >= WITH_HISTORY ? CommandTime.read(in) : Optional.empty(),
+                own >= WITH_FACTS ? SqlFacts.read(in) : SqlFacts.NONE);
         data.sessions().removedAt(in.readLong());
         data.clients().removedAt(in.readLong());
         if (in.readLong() != SessionRows.sumOf(others.values())) {

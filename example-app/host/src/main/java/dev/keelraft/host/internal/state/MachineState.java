@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,10 +50,14 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
     private int format;
     private long extraIndexes;
     private MemberHistory history;
+    private volatile SqlFacts facts;
     private volatile PlannedRise.Result lastRise = PlannedRise.Result.NONE;
 
     /** Null unless some commands of a batch are executed, and others are not. */
     private Batch.@Nullable Reader batch;
+
+    /** Repeats the command that has thrown an {@link Overrun}; otherwise null. */
+    private @Nullable Supplier<Execution> again;
 
     /**
      * Tells the machine its version.
@@ -73,6 +78,7 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
         this.format = knownFormat(data.format());
         this.extraIndexes = data.extraIndexes();
         this.history = data.history();
+        this.facts = data.facts();
         this.hooks = StoreHooks.of(machine).orElse(null);
         this.wrapped = wrapped;
         this.time = new CommandTime(
@@ -113,7 +119,7 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
 
     /** Returns the data of the host. It changes with the next command. */
     final HostData data() {
-        return new HostData(sessions, clients, members, version, format, extraIndexes, history, time.last());
+        return new HostData(sessions, clients, members, version, format, extraIndexes, history, time.last(), facts);
     }
 
     @Override
@@ -144,7 +150,27 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
     }
 
     @Override
+    public final Optional<String> objectionTo(Entry entry) {
+        if (facts.engine() == 0) {
+            return Optional.empty();
+        }
+        byte[] data = entry.data();
+        if (data[0] == Proposal.REFUSAL) {
+            long command = ByteBuffer.wrap(data).getLong(Proposal.NAME_BYTES);
+            return facts.refused().contains(command)
+                    ? Optional.empty()
+                    : Optional.of("this member has executed command " + command + ", which the group has refused");
+        }
+        return Proposal.isForMachine(data[0]) ? engineMismatch() : Optional.empty();
+    }
+
+    @Override
     public Execution execute(Entry entry) {
+        if (again != null) {
+            Supplier<Execution> held = again;
+            again = null;
+            return held.get();
+        }
         if (batch != null) {
             extraIndexes++;
             return executeNext(batch, entry.index());
@@ -157,11 +183,14 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
         ByteBuffer in = ByteBuffer.wrap(data);
         byte kind = in.get();
         CommandName name = new CommandName(in.getLong(), in.getLong(), in.getLong());
-        if (kind != Proposal.REGISTRATION) {
+        if (Proposal.isForMachine(kind)) {
             time.beginEntry(entry.data());
         }
         if (kind == Proposal.PLANNED_RISE) {
-            lastRise = new PlannedRise.Result(index, rise(PlannedRise.decode(data)));
+            return follow(index, name, PlannedRise.decode(data));
+        }
+        if (kind == Proposal.ENGINE || kind == Proposal.REFUSAL) {
+            facts = kind == Proposal.ENGINE ? facts.withEngine(in.getLong()) : facts;
             return new Execution(name, Outcome.Kind.NOT_EXECUTED, NO_RESULT);
         }
         if (kind == Proposal.RISE) {
@@ -182,6 +211,22 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
                 : executeOnce(index, kind, name, in);
     }
 
+    private Execution follow(long index, CommandName name, PlannedRise rise) {
+        try {
+            lastRise = new PlannedRise.Result(index, rise(rise));
+        } catch (Overrun overrun) {
+            again = () -> follow(index, name, rise);
+            throw overrun.at(index + extraIndexes, name.session());
+        }
+        return new Execution(name, Outcome.Kind.NOT_EXECUTED, NO_RESULT);
+    }
+
+    @Override
+    public final void settle(Overrun overrun, boolean isRefused) {
+        requireNonNull(hooks).settle(isRefused);
+        facts = isRefused ? facts.withRefused(overrun.command()) : facts;
+    }
+
     private Execution executeNext(Batch.Reader commands, long index) {
         ByteBuffer in = commands.next();
         batch = commands.hasNext() ? commands : null;
@@ -190,20 +235,26 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
 
     /* The sessions of processes count in indexes of the log, and those of clients in indexes of commands. */
     private Execution executeOnce(long index, byte kind, CommandName name, ByteBuffer in) {
-
         SessionTable.Verdict verdict = sessions.verdict(name);
         if (!verdict.mustExecute()) {
             return new Execution(name, verdict.kind(), requireNonNullElse(verdict.result(), NO_RESULT));
         }
         if (kind == Proposal.SPLIT) {
             time.beginCommand();
-            Split split = split(in.getLong(), rest(in));
+            long group = in.getLong();
+            Split split = group == Proposal.NO_GROUP ? Split.UNSUPPORTED : split(group, rest(in));
             sessions.executed(name, index, split.result());
             return new Execution(name.session(), name.sequence(), verdict.kind(), split.result(), split.part());
         }
-        byte[] result = execute(index + extraIndexes, kind, name, in);
-        sessions.executed(name, index, result);
-        return new Execution(name, verdict.kind(), result);
+        int start = in.position();
+        try {
+            byte[] result = execute(index + extraIndexes, kind, name, in);
+            sessions.executed(name, index, result);
+            return new Execution(name, verdict.kind(), result);
+        } catch (Overrun overrun) {
+            again = () -> executeOnce(index, kind, name, in.position(start));
+            throw overrun.at(index + extraIndexes, name.session());
+        }
     }
 
     private byte[] execute(long index, byte kind, CommandName name, ByteBuffer in) {
@@ -316,7 +367,7 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
     /* A failure costs only this comparison: the state has not changed. */
     final byte[] ownDigest() {
         try {
-            if (machine instanceof DigestingStateMachine digesting) {
+            if (machine instanceof DigestingStateMachine digesting && !lacksTime()) {
                 return Proposal.bytesOf(digesting.digest());
             }
         } catch (Throwable thrown) {
@@ -378,12 +429,38 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
 
     @Override
     public final int newestFormat() {
-        return hooks == null && wrapped.isEmpty() ? HISTORY_FORMAT : SQL_FORMAT;
+        return hooks == null && wrapped.isEmpty() ? HISTORY_FORMAT : FACTS_FORMAT;
     }
 
     @Override
     public final boolean needsTime() {
         return time.isNeeded();
+    }
+
+    @Override
+    public final SqlFacts facts() {
+        return facts;
+    }
+
+    private @Nullable StoreHooks anyStore() {
+        return wrapped.isEmpty() ? hooks : wrapped.get(0);
+    }
+
+    @Override
+    public final long ownEngine() {
+        StoreHooks store = anyStore();
+        return store == null ? 0 : store.engine();
+    }
+
+    @Override
+    public final Optional<String> engineMismatch() {
+        StoreHooks store = anyStore();
+        long needed = facts.engine();
+        return store == null || needed == 0 || needed == store.engine()
+                ? Optional.empty()
+                : Optional.of("this member has " + store.describe(store.engine()) + ", but the next commands need "
+                        + store.describe(needed) + ". It could compute other rows, so it executes none."
+                        + " Restart it with that driver and time zone, or give a majority of the voters the new ones");
     }
 
     @Override

@@ -180,7 +180,8 @@ public final class NewCluster {
                 format,
                 0,
                 data.history().restoredWith(founders.keySet()),
-                data.time());
+                data.time(),
+                new SqlFacts(data.facts().engine(), List.of()));
         SnapshotFormat.writerOf(next, in::transferTo, point).writeTo(out);
     }
 

@@ -2,6 +2,7 @@ package dev.keelraft.host.internal.state;
 
 import dev.keelraft.host.CommandName;
 import dev.keelraft.host.GroupMember;
+import dev.keelraft.host.internal.protocol.PeerHeartbeat;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -19,7 +20,7 @@ import java.util.TreeSet;
  *   1 command          the command
  *   2 registration     u64 appliedIndex, member, incarnation; the address. A DigestProbe has this form too
  *   3 client command   u64 session, number; the command
- *   4 new client       nothing; its session is the index
+ *   4 new client       nothing; its session is the index. Only in stored logs, and from 0.12.0
  *   5 split            u64 new group; what to take
  *   6 rise             u32 version; u64 for each member. It has no session. The rise of the host's format has
  *                      the highest version, and then u32 format: a reader without formats asks for newer code there
@@ -29,6 +30,8 @@ import java.util.TreeSet;
  *  10 batch            see Batch
  *  11 with the time    see TimedEntry. It has no name of its own
  *  12 planned rise     see PlannedRise
+ *  13 engine           u64 engine; see SqlFacts. It has no session
+ *  14 refusal          u64 index of a command that the group has refused. It has no session
  */
 public final class Proposal implements Command {
     static final byte COMMAND = 1;
@@ -43,6 +46,11 @@ public final class Proposal implements Command {
     static final byte BATCH = 10;
     static final byte TIMED = 11;
     static final byte PLANNED_RISE = 12;
+    static final byte ENGINE = 13;
+    static final byte REFUSAL = 14;
+
+    /** No group has this id, so a split with it only tells the time. */
+    static final long NO_GROUP = PeerHeartbeat.GROUP;
 
     /** The version in a rise of the format. */
     static final int OF_FORMAT = Integer.MAX_VALUE;
@@ -84,11 +92,6 @@ public final class Proposal implements Command {
         return new Proposal(put(name, data).put(command), name.session());
     }
 
-    /** Returns the proposal of format 1 that opens a session. The number of that session is its index. */
-    public static Proposal newClient() {
-        return new Proposal(entry(NEW_CLIENT, 0), 0);
-    }
-
     /** The limit is in the entry, because members with different settings must remove the same sessions. */
     public static Proposal drawnClient(int maxSessions) {
         return new Proposal(entry(DRAWN_CLIENT, Integer.BYTES).putInt(maxSessions), 0);
@@ -101,6 +104,26 @@ public final class Proposal implements Command {
     public static Proposal split(long newGroup, byte[] part) {
         return new Proposal(
                 entry(SPLIT, Long.BYTES + part.length).putLong(newGroup).put(part), 0);
+    }
+
+    /** Returns an entry whose only effect is that all members tell their state machines the time, in any format. */
+    public static Proposal timeAlone() {
+        return split(NO_GROUP, new byte[0]);
+    }
+
+    /** Encodes the entry that gives the group an engine. */
+    public static byte[] encodeEngine(long engine) {
+        return entry(ENGINE, Long.BYTES).putLong(engine).array();
+    }
+
+    /** Encodes the entry by which a later member notices that it has executed a command that the group has refused. */
+    public static byte[] encodeRefusal(long command) {
+        return entry(REFUSAL, Long.BYTES).putLong(command).array();
+    }
+
+    /** Returns whether the entries of a kind can reach a state machine. */
+    static boolean isForMachine(byte kind) {
+        return kind != REGISTRATION && kind != ENGINE && kind != REFUSAL;
     }
 
     /** Returns the command that opens the session of a process. */
@@ -194,7 +217,7 @@ public final class Proposal implements Command {
             case NEW_CLIENT -> rest == 0;
             case ONE_OF_MANY -> rest >= CLIENT_BYTES + Long.BYTES;
             case DRAWN_CLIENT -> rest == Integer.BYTES;
-            case END_OF_CLIENT -> rest == Long.BYTES;
+            case END_OF_CLIENT, ENGINE, REFUSAL -> rest == Long.BYTES;
             case SPLIT -> rest >= Long.BYTES;
             case REGISTRATION -> rest >= REGISTRATION_BYTES;
             case RISE -> rest >= Integer.BYTES;

@@ -38,6 +38,9 @@ public interface ReplicatedState {
     /** The format that only changes the rules of keel-sqlite. */
     int SQL_FORMAT = 7;
 
+    /** The format from which a group of keel-sqlite has its {@link SqlFacts}. */
+    int FACTS_FORMAT = 8;
+
     /** The two ways in which a member can send the state. */
     interface Sender {
         /** Sends the snapshot that the log refers to. */
@@ -76,8 +79,25 @@ public interface ReplicatedState {
     /**
      * Executes the next command of an entry, unless a copy of it was executed before. Until the last command of the
      * entry, nothing else may use the state.
+     *
+     * @throws Overrun if the command has no result yet. The next call, after {@link #settle}, repeats it
      */
     Execution execute(Entry entry);
+
+    /** See {@link StoreHooks#settle}. */
+    default void settle(Overrun overrun, boolean isRefused) {
+        throw new UnsupportedOperationException();
+    }
+
+    /** Returns why this member must not execute an entry with commands, nor any later one; empty if it may. */
+    default Optional<String> objectionTo(Entry entry) {
+        return Optional.empty();
+    }
+
+    /** Commits, and is then no longer {@linkplain #isPresent present}. The next start finds the state as it is now. */
+    default void giveUp() {
+        throw new UnsupportedOperationException();
+    }
 
     /**
      * Returns by how much the index of the last command is above that of its entry. Each command of a {@link Batch}
@@ -103,9 +123,29 @@ public interface ReplicatedState {
         return HISTORY_FORMAT;
     }
 
-    /** Returns whether entries should have the time of their proposer. Any thread. */
+    /** Returns whether entries should have a time. Any thread. */
     default boolean needsTime() {
         return false;
+    }
+
+    /** Returns whether queries must wait, because this object has yet to be told the group's time. Any thread. */
+    default boolean lacksTime() {
+        return false;
+    }
+
+    /** Any thread. */
+    default SqlFacts facts() {
+        return SqlFacts.NONE;
+    }
+
+    /** See {@link StoreHooks#engine}; 0 without keel-sqlite. Any thread. */
+    default long ownEngine() {
+        return 0;
+    }
+
+    /** Says how the engine of this member differs from that in the {@link #facts}; empty if it does not. Any thread. */
+    default Optional<String> engineMismatch() {
+        return Optional.empty();
     }
 
     /** Any thread. */

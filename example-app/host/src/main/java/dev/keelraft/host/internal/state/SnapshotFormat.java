@@ -40,7 +40,7 @@ import java.util.TreeMap;
  * Format 2 is written only when the version of the state machine has risen, and 3 when the group has batches.
  *
  * From the host's format 6 on, what is known of members begins with rows of the id 0, whose incarnations count down to 0.
- * Their addresses together are the MemberHistory and the CommandTime, in Base64.
+ * Their addresses together are the MemberHistory, the CommandTime, and from format 8 on the SqlFacts, in Base64.
  */
 final class SnapshotFormat {
     private static final long SNAPSHOT = 0x4b45454c_484f5354L; // "KEELHOST"
@@ -100,6 +100,9 @@ final class SnapshotFormat {
         DataOutputStream out = new DataOutputStream(bytes);
         data.history().write(out);
         CommandTime.write(data.time(), out);
+        if (data.hasFacts()) {
+            data.facts().write(out);
+        }
         return Base64.getEncoder().encodeToString(bytes.toByteArray());
     }
 
@@ -136,9 +139,10 @@ final class SnapshotFormat {
                 .wrap(new ByteArrayInputStream(text.toString().getBytes(StandardCharsets.US_ASCII))));
         MemberHistory history = text.isEmpty() ? MemberHistory.NONE : MemberHistory.read(rows);
         Optional<Instant> time = text.isEmpty() ? Optional.empty() : CommandTime.read(rows);
+        SqlFacts facts = format >= ReplicatedState.FACTS_FORMAT ? SqlFacts.read(rows) : SqlFacts.NONE;
         SessionTable sessions = SessionTable.read(in, SessionTable.MAX_PROCESSES);
         SessionTable clients = SessionTable.read(in, SessionTable.MAX_CLIENTS);
-        return new HostData(sessions, clients, known, version, format, extraIndexes, history, time);
+        return new HostData(sessions, clients, known, version, format, extraIndexes, history, time, facts);
     }
 
     /** Returns the {@link HostData#extraIndexes} of a snapshot, and leaves a stream that supports marks where it is. */

@@ -34,7 +34,8 @@ public final class StoreBackups {
                 ReplicatedState.SQL_FORMAT,
                 0,
                 MemberHistory.NONE,
-                Optional.empty());
+                Optional.empty(),
+                SqlFacts.NONE);
         return BackupFile.write(
                 file,
                 new BackupFile.Source(point, point.index(), true, Lineage.NONE),

@@ -138,6 +138,16 @@ public abstract class StoreHooks {
     /** Opens a view of the last commit. Any thread, but not during a commit. */
     public abstract View view() throws IOException;
 
-    /** Describes what all members should have alike, such as the version of the library. */
-    public abstract String engine();
+    /**
+     * Says what the group has made of the command or plan that has thrown an {@link Overrun}, and that comes again next.
+     *
+     * @param isRefused false if another member has executed it, so that it now runs without the limits of this member
+     */
+    public abstract void settle(boolean isRefused);
+
+    /** Returns a number, not 0, that differs between members that can compute different rows. Any thread. */
+    public abstract long engine();
+
+    /** Describes the {@link #engine} of any member. Any thread. */
+    public abstract String describe(long engine);
 }

@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** An entry with the wall clock of its proposer: u8 kind, i64 milliseconds since 1970, and then another entry. */
+/** An entry with the time of its group: u8 kind, i64 milliseconds since 1970, and then another entry. */
 public final class TimedEntry {
     /** The format of the host with which such entries begin, and {@link PlannedRise}s. */
     public static final int FORMAT = 5;
@@ -14,19 +14,16 @@ public final class TimedEntry {
 
     private TimedEntry() {}
 
-    /** Adds the time to the data of an entry that can change the user's state, and has none. Returns other data as it is. */
+    /** Sets the time in the data of an entry that can change the user's state. Returns other data as it is. */
     public static byte[] stamp(byte[] data, long epochMillis) {
-        return !takesTime(data)
+        int head = headOf(data);
+        return data.length == 0 || !Proposal.isForMachine(data[head])
                 ? data
-                : ByteBuffer.allocate(HEAD_BYTES + data.length)
+                : ByteBuffer.allocate(HEAD_BYTES + data.length - head)
                         .put(Proposal.TIMED)
                         .putLong(epochMillis)
-                        .put(data)
+                        .put(data, head, data.length - head)
                         .array();
-    }
-
-    private static boolean takesTime(byte[] data) {
-        return data.length > 0 && data[0] != Proposal.TIMED && data[0] != Proposal.REGISTRATION;
     }
 
     /** Returns how many bytes come before the inner entry; 0 if the data has no time. */
@@ -39,7 +36,7 @@ public final class TimedEntry {
     }
 
     /** Returns the time in the data of an entry, if it has one. */
-    public static Optional<Instant> timeOf(byte[] data) {
+    static Optional<Instant> timeOf(byte[] data) {
         return headOf(data) == 0
                 ? Optional.empty()
                 : Optional.of(Instant.ofEpochMilli(ByteBuffer.wrap(data).getLong(1)));

@@ -107,8 +107,8 @@ class FormatsRulesTest {
         formats.proceed();
         parts.report(9, APPLIED, Batch.FORMAT - 1);
         formats.proceed();
-        parts.reports.heard(
-                new Report(9, SELF, Report.Condition.SOUND, APPLIED, 1, Batch.FORMAT, true, 0, false, List.of()));
+        parts.reports.heard(new Report(
+                9, SELF, Report.Condition.SOUND, APPLIED, 1, Batch.FORMAT, true, 0, false, List.of(), 0, 0, 0));
         formats.proceed();
         assertThat(proposed).isEmpty();
     }

@@ -147,8 +147,8 @@ final class GroupParts implements Scheduler, NoTransport {
 
     /** Lets a sound member report. */
     void report(long from, long appliedIndex, int format) {
-        reports.heard(
-                new Report(from, SELF, Report.Condition.SOUND, appliedIndex, 1, format, false, 0, false, List.of()));
+        reports.heard(new Report(
+                from, SELF, Report.Condition.SOUND, appliedIndex, 1, format, false, 0, false, List.of(), 0, 0, 0));
     }
 
     /** Lets too many Readys wait for a full disk. */

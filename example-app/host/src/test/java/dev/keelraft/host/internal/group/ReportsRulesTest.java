@@ -119,11 +119,11 @@ class ReportsRulesTest {
 
     @Test
     void the_version_and_the_condition_in_a_report_are_hindrances() {
-        reports.heard(
-                new Report(8, SELF, Report.Condition.SOUND, APPLIED, 0, Batch.FORMAT, false, 0, false, List.of()));
+        reports.heard(new Report(
+                8, SELF, Report.Condition.SOUND, APPLIED, 0, Batch.FORMAT, false, 0, false, List.of(), 0, 0, 0));
         assertThat(reason(Need.RUNS)).contains(Reason.OLD_CODE);
-        reports.heard(
-                new Report(8, SELF, Report.Condition.BAD_DISK, APPLIED, 1, Batch.FORMAT, false, 0, false, List.of()));
+        reports.heard(new Report(
+                8, SELF, Report.Condition.BAD_DISK, APPLIED, 1, Batch.FORMAT, false, 0, false, List.of(), 0, 0, 0));
         assertThat(reason(Need.RUNS)).contains(Reason.BAD_DISK);
     }
 

@@ -85,13 +85,14 @@ class ProtocolTest {
 
     @Test
     void an_envelope_keeps_its_bytes() {
-        ReportRequest request = new ReportRequest(8, 9, 1, List.of(2L, 3L));
-        Report report = new Report(8, 9, Report.Condition.NO_STATE, 2, 1, 3, true, 2, true, List.of());
+        ReportRequest request = new ReportRequest(8, 9, 1, List.of(2L, 3L), 1);
+        Report report = new Report(8, 9, Report.Condition.NO_STATE, 2, 1, 3, true, 2, true, List.of(), 3, 2, 1);
         MembershipQuestion question = new MembershipQuestion(8, 9, 1, 2, 3, 1);
         NotAMember answer = new NotAMember(8, 9, 2);
         StillReceiving sign = new StillReceiving(8, 9, 3);
         LeadershipClaim claim = new LeadershipClaim(8, 9, 1, 2, 3);
         Appointment appointment = new Appointment(8, 9, 1);
+        Fate fate = new Fate(8, 9, 1, Fate.Kind.EXECUTED);
 
         assertThat(List.of(
                         request.encode(),
@@ -100,17 +101,19 @@ class ProtocolTest {
                         answer.encode(),
                         sign.encode(),
                         claim.encode(),
-                        appointment.encode()))
+                        appointment.encode(),
+                        fate.encode()))
                 .containsExactly(
-                        response("4b480101" + ONE + TWO + THREE),
-                        response("4b480207" + ONE + TWO + ONE + THREE + ONE + TWO + ONE),
+                        response("4b480102" + ONE + ONE + TWO + THREE),
+                        response("4b48020a" + ONE + TWO + ONE + THREE + ONE + TWO + ONE + THREE + TWO + ONE),
                         response("4b480304" + ONE + TWO + THREE + ONE),
                         response("4b480401" + TWO),
                         response("4b480501" + THREE),
                         response("4b480603" + ONE + TWO + THREE),
-                        response("4b480701" + ONE))
+                        response("4b480701" + ONE),
+                        response("4b480802" + ONE + THREE))
                 .map(message -> Protocol.classify(1, message))
-                .containsExactly(request, report, question, answer, sign, claim, appointment);
+                .containsExactly(request, report, question, answer, sign, claim, appointment, fate);
     }
 
     @Test

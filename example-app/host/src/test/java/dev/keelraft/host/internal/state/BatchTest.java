@@ -45,7 +45,7 @@ class BatchTest {
 
     @Test
     void large_commands_and_those_of_the_host_travel_alone() {
-        assertThat(List.of(Proposal.of(new byte[4_097]), Proposal.newClient(), Proposal.split(1, new byte[1])))
+        assertThat(List.of(Proposal.of(new byte[4_097]), Proposal.drawnClient(1), Proposal.split(1, new byte[1])))
                 .allMatch(proposal -> proposal.bytesInBatch() == 0);
     }
 }

@@ -232,7 +232,8 @@ class HostEntriesTest {
     @Test
     void the_new_group_does_not_execute_a_command_of_a_client_again() {
         register();
-        long client = ByteBuffer.wrap(resultOf(execute(Proposal.newClient()))).getLong();
+        long client = ByteBuffer.wrap(resultOf(execute(Proposal.drawnClient(SessionTable.MAX_CLIENTS))))
+                .getLong();
         execute(Proposal.of(client, 1, new byte[] {1}));
         execute(Proposal.of(client, 2, new byte[] {2}));
         state = requireNonNull(split().splitOff()).state();

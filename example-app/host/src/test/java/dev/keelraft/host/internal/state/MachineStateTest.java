@@ -61,6 +61,13 @@ class MachineStateTest {
         return Proposal.of(Store.put("a", 10)).encode(name);
     }
 
+    /** Returns the entry with which stored logs open a session. */
+    private static byte[] newClient(CommandName name) {
+        byte[] data = Proposal.of(new byte[0]).encode(name);
+        data[0] = Proposal.NEW_CLIENT;
+        return data;
+    }
+
     @Test
     void a_member_that_has_registered_after_its_removal_is_added_without_that_incarnation() {
         register(1);
@@ -90,7 +97,6 @@ class MachineStateTest {
                         + hex("host:1".getBytes(StandardCharsets.UTF_8)));
         assertThat(hex(Proposal.of(6, 7, command).encode(name)))
                 .isEqualTo("03" + encodedName + "0000000000000006" + "0000000000000007" + "aabb");
-        assertThat(hex(Proposal.newClient().encode(name))).isEqualTo("04" + encodedName);
         assertThat(hex(Proposal.split(6, command).encode(name)))
                 .isEqualTo("05" + encodedName + "0000000000000006" + "aabb");
     }
@@ -152,8 +158,7 @@ class MachineStateTest {
     void a_command_of_a_client_is_executed_once_under_whatever_name_members_propose_it() {
         register(7);
         register(8);
-        Object opened =
-                apply(20, Proposal.newClient().encode(new CommandName(7, 2, 2))).result();
+        Object opened = apply(20, newClient(new CommandName(7, 2, 2))).result();
         assertThat(opened).isEqualTo(new byte[] {0, 0, 0, 0, 0, 0, 0, 20});
         Proposal first = Proposal.of(20, 1, Store.put("a", 10));
         byte[] answer = {1, 0, 0, 0, 0, 0, 0, 0, 1};
@@ -176,7 +181,7 @@ class MachineStateTest {
         CommandName name = new CommandName(7, 2, 2);
         byte[] command = Proposal.of(new byte[0]).encode(name);
         byte[] ofClient = Proposal.of(20, 1, new byte[0]).encode(name);
-        byte[] newClient = Proposal.newClient().encode(name);
+        byte[] newClient = newClient(name);
         byte[] registration = SingleMember.emptyStore().encodeRegistration(name, 0);
         assertThat(List.of(command, ofClient, newClient, registration)).allMatch(state::isCommand);
         byte[] otherKind = command.clone();
@@ -213,7 +218,7 @@ class MachineStateTest {
     @Test
     void a_snapshot_holds_the_state_the_sessions_and_the_members() throws IOException {
         register(7);
-        apply(20, Proposal.newClient().encode(new CommandName(7, 3, 2)));
+        apply(20, newClient(new CommandName(7, 3, 2)));
         byte[] ofClient = Proposal.of(20, 1, Store.put("b", 10)).encode(new CommandName(7, 4, 2));
         apply(21, ofClient);
         byte[] command = put(new CommandName(7, 2, 2));

@@ -58,7 +58,8 @@ class MemberHistoryTest {
         MemberHistory many =
                 new MemberHistory(Set.copyOf(LongStream.range(-7_000, 0).boxed().toList()), Set.of(5L), true);
         Map<Long, MemberInfo> known = Map.of(0L, new MemberInfo("", 0), -1L, new MemberInfo("a:1", 7));
-        HostData data = new HostData(empty.sessions(), empty.clients(), known, 1, format, 9, many, Optional.empty());
+        HostData data = new HostData(
+                empty.sessions(), empty.clients(), known, 1, format, 9, many, Optional.empty(), SqlFacts.NONE);
         MemberHistory expected = format == 6 ? many : MemberHistory.NONE;
         SnapshotPoint point = new SnapshotPoint(1, 2, 8, 1, THREE);
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
