@@ -61,20 +61,25 @@ class BootstrapTest {
     }
 
     private RaftGroup<Scripted> strict(long member) throws IOException {
-        return members.open(member, TcpMembers.options()).group(GROUP, new Scripted.Script()::machine, members.upTo(3));
+        return members.start(member, members.upTo(3));
+    }
+
+    private RaftGroup<Scripted> lenient(long member) throws IOException {
+        return members.open(member, TcpMembers.options().requireAllFounders(false))
+                .group(GROUP, new Scripted.Script()::machine, members.upTo(3));
     }
 
     @Test
-    void a_majority_founds_the_group_and_a_late_founder_gets_the_data_and_votes() throws IOException {
-        members.start(1, members.upTo(3));
-        assertThat(write(members.start(2, members.upTo(3)))).isEqualTo(1);
+    void on_request_a_majority_founds_the_group_and_a_late_founder_gets_the_data_and_votes() throws IOException {
+        lenient(1);
+        assertThat(write(lenient(2))).isEqualTo(1);
         members.host(1).close();
 
         assertThat(write(members.start(3, members.upTo(3)))).isEqualTo(2);
     }
 
     @Test
-    void with_the_option_a_majority_waits_for_all_founders() throws IOException {
+    void a_majority_waits_for_all_founders() throws IOException {
         RaftGroup<Scripted> first = strict(1);
         strict(2);
         assertHasNoLeader(first);
@@ -92,15 +97,16 @@ class BootstrapTest {
         assertHasNoLeader(second);
 
         members.host(2).close();
-        members.start(2, members.upTo(3));
+        strict(2);
+        strict(3);
 
         assertThat(write(first)).isEqualTo(1);
     }
 
     @Test
     void a_late_founder_with_a_wrong_list_gets_the_members_of_the_group() throws IOException {
-        members.start(1, members.upTo(3));
-        write(members.start(2, members.upTo(3)));
+        lenient(1);
+        write(lenient(2));
 
         RaftGroup<Scripted> late = members.start(3, Map.of(2L, members.address(2), 3L, members.address(3)));
 

@@ -221,6 +221,8 @@ class OnDiskTest {
     void a_leader_that_cannot_write_a_snapshot_lets_another_member_send_it() throws IOException {
         RaftGroup<ScriptedStore> first = start(1, 3, SHORT_LOG);
         RaftGroup<ScriptedStore> second = start(2, 3, SHORT_LOG);
+        read(start(3, 3, SHORT_LOG));
+        members.host(3).close();
         int commands = writeUntilReleased(first, 1) + writeUntilReleased(second, 2);
         script(first.status().leader()).before.put("write", () -> {
             throw new IllegalStateException("planned failure");

@@ -128,6 +128,7 @@ class SqliteGroupTest {
 
     @Test
     void the_first_commands_have_the_time_although_a_founder_starts_much_later() throws IOException {
+        hosts.allowBootstrapByMajority();
         start(1, USERS);
         start(2, USERS);
         pass(1);
@@ -217,7 +218,7 @@ class SqliteGroupTest {
 
         assertThat(run(1, "SELECT mode(1)")).isEqualTo("ok");
         assertThat(log.count("format 6")).isZero();
-        assertThat(log.count("format 7")).isOne();
+        assertThat(log.count("format 8")).isOne();
     }
 
     @Test
@@ -320,25 +321,22 @@ class SqliteGroupTest {
     }
 
     @Test
-    void a_member_with_another_engine_says_so_once() throws IOException {
+    void a_zone_that_a_running_program_sets_is_noticed() throws IOException {
         startAll(USERS);
         run(1, "SELECT 1");
         pass(5);
-        assertThat(log.count("can compute different results")).isZero();
-        long leader = hosts.leaderOf(groups);
-        hosts.pause(leader % 3 + 1, 5_000);
-        run(leader, "SELECT 1");
-        pass(4);
-        // The paused member now reads the answers that the others have given in the usual zone.
         TimeZone usual = TimeZone.getDefault();
         try {
-            TimeZone.setDefault(TimeZone.getTimeZone("GMT+01:23"));
+            TimeZone.setDefault(TimeZone.getTimeZone("GMT+01:15"));
             pass(5);
+
+            assertThat(log.count("this member has SQLite 3.", "UTC+01:15", "executes none"))
+                    .isEqualTo(3);
+            assertThat(log.count("which the group uses from now on")).isOne();
+            assertThat(run(2, "SELECT 1")).isEqualTo("ok");
         } finally {
             TimeZone.setDefault(usual);
         }
-        assertThat(log.count("this member has SQLite 3.", "+01:23, and member", "can compute different results"))
-                .isOne();
     }
 
     @Test
