@@ -144,6 +144,17 @@ class CommandTimeTest {
                 .endsWith(callsAt(restarted).get(0));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_new_store_has_the_time_for_a_read_before_the_first_command(boolean holds) throws IOException {
+        holdsBack = holds;
+        for (RaftGroup<TimedStore> store : List.of(store(1, 3), store(2, 3), store(3, 3))) {
+            assertThat(callsAt(store.withTimeout(Duration.ofSeconds(20))))
+                    .last()
+                    .matches(Optional::isPresent);
+        }
+    }
+
     @Test
     void a_store_from_a_snapshot_gets_the_last_time_although_the_leader_needs_none() throws IOException {
         RaftGroup<TimedStore> first = store(1, 1);
@@ -327,6 +338,8 @@ class CommandTimeTest {
                     .matches(thrown ->
                             !((RequestFailedException) thrown).failure().mayBeExecuted());
             assertThat(callsAt(id)).hasSize(1);
+            assertThat(hosts.answer(at(id).health()).reason()).contains("the clocks of the voters");
+            assertThat(hosts.answer(at(id).health()).isReady()).isFalse();
         }
 
         hosts.clockOffsets.clear();

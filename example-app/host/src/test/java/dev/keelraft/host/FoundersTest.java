@@ -145,7 +145,7 @@ class FoundersTest {
         assertThat(warnings)
                 .singleElement()
                 .asString()
-                .endsWith("1 of the founders [1, 2, 3] have started it, and it needs " + needed);
+                .endsWith("needs " + needed + " of its 3 founders. These have not started it: [2, 3]");
     }
 
     @Test

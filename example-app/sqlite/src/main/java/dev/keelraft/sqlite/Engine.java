@@ -5,7 +5,10 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.zone.ZoneOffsetTransition;
 import java.time.zone.ZoneRules;
+import java.util.Comparator;
 import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -22,6 +25,10 @@ record Engine(ZoneId zone, long number) {
 
     /** The rules that repeat each year are compared in this one. */
     private static final int LATE_YEAR = 2200;
+
+    private static final int MAX_EXAMPLES = 3;
+    private static final int VERSION_BITS = 24;
+    private static final Map<Long, String> DESCRIPTIONS = new ConcurrentHashMap<>();
 
     static Engine of(String sqliteVersion, ZoneId zone) {
         long number = 0;
@@ -46,6 +53,21 @@ record Engine(ZoneId zone, long number) {
     }
 
     static String describe(long number) {
+        return DESCRIPTIONS.computeIfAbsent(number, any -> detailsOf(number) + exampleOf(number));
+    }
+
+    /* An operator needs a name for -Duser.timezone. */
+    private static String exampleOf(long number) {
+        return ZoneId.getAvailableZoneIds().stream()
+                .sorted(Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder()))
+                .filter(name -> (of("0.0.0", ZoneId.of(name)).number ^ number) << VERSION_BITS == 0)
+                .limit(MAX_EXAMPLES)
+                .reduce((names, next) -> names + " or " + next)
+                .map(names -> ", such as " + names)
+                .orElse("");
+    }
+
+    private static String detailsOf(long number) {
         int offset = (byte) (number >>> 32) * QUARTER_SECONDS;
         return String.format(
                 Locale.ROOT,

@@ -36,6 +36,8 @@ class EngineTest {
         assertThat(numberOf("3.50.1", "UTC")).isEqualTo(0x03_32_01_00_00000000L);
         assertThat(Engine.describe(numberOf("3.45.3.1", "-03:30")))
                 .isEqualTo("SQLite 3.45.3 and a time zone with UTC-03:30 in January (rules ffffcec8)");
+        assertThat(Engine.describe(numberOf("3.50.1", "Europe/Berlin"))).contains(", such as ", "Europe/Berlin");
+        assertThat(Engine.describe(numberOf("3.50.1", "GMT"))).contains("UTC in January", " or UTC");
     }
 
     @Test

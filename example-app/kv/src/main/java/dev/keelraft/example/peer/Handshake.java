@@ -156,9 +156,10 @@ final class Handshake {
                     + MIN_VERSION + " to " + VERSION + "; upgrade the older of the two");
         }
         if (hello.getClusterId() != clusterId) {
-            throw mismatch("cluster id differs: " + described(hello) + " belongs to " + Peer.hex(hello.getClusterId())
-                    + ", " + self.described() + " to " + Peer.hex(clusterId)
-                    + "; compare the initial clusters of both, and check whether one has the data of another cluster");
+            throw mismatch(
+                    "cluster id differs: " + described(hello) + " belongs to " + Peer.hex(hello.getClusterId())
+                            + ", " + self.described() + " to " + Peer.hex(clusterId)
+                            + "; compare the initial clusters of both, and check whether one has the data of another cluster, or was restored with another file or --bump-revision");
         }
         Peer sender = others.get(hello.getFrom());
         if (removed.contains(hello.getFrom())) {

@@ -97,7 +97,8 @@ record DataDirectory(Cluster cluster, boolean isJoined, boolean isNew, Wal wal) 
                 Kind.DAMAGED,
                 what + " is missing, although this member has already taken part in its cluster: it may have voted, and"
                         + " acknowledged entries that are lost now. If a disk is not mounted, mount it. Otherwise remove"
-                        + " the member from the cluster, and add it as a new one with an empty directory.",
+                        + " the member from the cluster, and add it as a new one with an empty directory."
+                        + " If a majority has lost its data, run 'snapshot restore' with the directory of a member that has it.",
                 null);
     }
 

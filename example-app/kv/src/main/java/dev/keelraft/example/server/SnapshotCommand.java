@@ -85,7 +85,7 @@ public final class SnapshotCommand implements Runnable {
             sortOptions = false,
             description = {
                 "Writes the data directory of one member of a new cluster, which begins with the data of a backup."
-                        + " Repeat it for each member with the same file, --initial-cluster and token. Then start"
+                        + " Repeat it for each member with the same file, --initial-cluster, token and --bump-revision. Then start"
                         + " the members with the same flags."
             })
     static final class Restore implements Callable<Integer> {

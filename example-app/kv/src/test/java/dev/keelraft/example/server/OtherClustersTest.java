@@ -109,8 +109,11 @@ class OtherClustersTest {
     @Test
     void a_second_bootstrap_and_the_last_member_with_data_do_not_change_each_other() throws Exception {
         cluster.stopAll();
-        moveAway("lost", 1, 2);
-        run("other", 1, 2);
+        moveAway("lost", 1, 2, 3);
+        run("other", 1, 2, 3);
+        cluster.stop(3);
+        moveAway("other", 3);
+        Files.move(directory.resolve("lost3"), data(3));
 
         assertThirdIsRefused("the clusters differ");
 

@@ -57,8 +57,7 @@ class SecureClusterTest {
         TestCluster others =
                 new TestCluster(directory, 3, 1 << 20).secured(new TlsOptions(Optional.of(right), Optional.of(right)));
         try (others) {
-            others.start(1);
-            others.start(2);
+            others.startAll().stop(3);
             others.awaitLeader();
             others.secured(new TlsOptions(Optional.of(right), Optional.of(wrong)));
             KeelServer third = others.start(3);

@@ -238,6 +238,7 @@ class ShardNodeTest {
         Map<Long, Node> nodes = threeNodes();
         start(1, nodes);
         start(2, nodes);
+        start(3, nodes);
         try (ShardClient client = new ShardClient(nodes, Await.PATIENCE);
                 Asker late = new Asker(nodes)) {
             client.change(join(3, List.of(1L)));

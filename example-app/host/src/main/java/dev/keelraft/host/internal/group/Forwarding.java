@@ -201,8 +201,13 @@ final class Forwarding implements Writes.Proposer, Reads.Question {
 
     @Override
     public Optional<String> reasonToHold() {
-        return context.refusal()
-                .or(context.applied().state()::engineMismatch)
+        return context.refusal().or(this::engineOrClockProblem);
+    }
+
+    Optional<String> engineOrClockProblem() {
+        return context.applied()
+                .state()
+                .engineMismatch()
                 .or(() -> time == null ? Optional.empty() : time.disagreement());
     }
 

@@ -65,7 +65,7 @@ final class LocalReads {
             return "this member has lost its store, and waits for the state from the leader";
         }
         if (state.state().lacksTime()) {
-            return "the store has had no time since it was opened, and gets one only from a group that takes commands";
+            return "the store has had no time since it was opened, and gets one only from a leader whose clock a majority confirms";
         }
         long has = state.commandIndex();
         long needs = Math.max(read.index, read.logIndex + has - state.index());

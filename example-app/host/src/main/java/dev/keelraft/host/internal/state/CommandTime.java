@@ -29,10 +29,10 @@ final class CommandTime {
         this.wrapped = wrapped;
         this.isKept = data.hasHistory();
         this.last = data.time();
-        this.isOwed = receiver != null && (isKept ? last.isPresent() : data.format() >= TimedEntry.FORMAT);
+        this.isOwed = receiver != null;
     }
 
-    /** Returns whether the group has had a time that the receiver has not been told. Any thread. */
+    /** Returns whether the receiver has not yet been told the time, or that the group has none. Any thread. */
     boolean isOwed() {
         return isOwed;
     }
@@ -53,7 +53,9 @@ final class CommandTime {
         if (!isKept
                 && receiver != null
                 && (ofEntry.isPresent() || Proposal.formatIn(data) < ReplicatedState.HISTORY_FORMAT)) {
-            tell(receiver, ofEntry);
+            receiver.accept(ofEntry);
+            // The entry with which the time begins has none itself.
+            isOwed = isOwed && ofEntry.isEmpty() && Proposal.formatIn(data) > 0;
         }
     }
 
@@ -85,14 +87,10 @@ final class CommandTime {
             wrapped.forEach(store -> store.useTime(last));
         }
         if (receiver != null) {
-            tell(receiver, last);
-        }
-    }
-
-    private void tell(Consumer<Optional<Instant>> machine, Optional<Instant> time) {
-        machine.accept(time);
-        if (isOwed) {
-            isOwed = false;
+            receiver.accept(last);
+            if (isOwed) {
+                isOwed = false;
+            }
         }
     }
 

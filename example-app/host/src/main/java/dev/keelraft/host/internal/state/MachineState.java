@@ -458,9 +458,11 @@ public abstract sealed class MachineState implements ReplicatedState permits Hea
         long needed = facts.engine();
         return store == null || needed == 0 || needed == store.engine()
                 ? Optional.empty()
-                : Optional.of("this member has " + store.describe(store.engine()) + ", but the next commands need "
-                        + store.describe(needed) + ". It could compute other rows, so it executes none."
-                        + " Restart it with that driver and time zone, or give a majority of the voters the new ones");
+                : Optional.of(
+                        "this member has " + store.describe(store.engine()) + ", but the next commands need "
+                                + store.describe(needed) + ". It could compute other rows, so it executes none."
+                                + " Restart it with the needed driver and time zone. To change those of the group, restart a majority"
+                                + " with the new ones, while one member with the needed ones runs. A sole member needs a clean stop in between");
     }
 
     @Override
