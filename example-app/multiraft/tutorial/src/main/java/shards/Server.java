@@ -25,7 +25,7 @@ public record Server(int id, MultiRaft raft, ScheduledExecutorService timer, Map
                 MultiRaft raft = MultiRaft.builder(id, data.resolve("keel"), Map.of(1, args[3], 2, args[4], 3, args[5]))
                         .address(args[2])
                         .open(store)) {
-            Runtime.getRuntime().addShutdownHook(new Thread(raft::close));
+            raft.closeAtShutdown(Duration.ofSeconds(20));
             Server server = new Server(id, raft, timer, new HashMap<>());
             raft.watchLeaders(server::leaderChanged);
             http.createContext("/", server::serve);
@@ -53,9 +53,7 @@ public record Server(int id, MultiRaft raft, ScheduledExecutorService timer, Map
         try {
             switch (path[1]) {
                 case "ready" ->
-                    raft.status()
-                            .thenApply(Status::problem)
-                            .join()
+                    raft.problem()
                             .ifPresentOrElse(
                                     problem -> reply(exchange, 503, problem), () -> reply(exchange, 200, "ready"));
                 case "metrics" -> metrics(exchange);
@@ -100,7 +98,7 @@ public record Server(int id, MultiRaft raft, ScheduledExecutorService timer, Map
 
     private void metrics(HttpExchange exchange) {
         exchange.getResponseHeaders().set("Content-Type", "text/plain; version=0.0.4");
-        reply(exchange, 200, raft.metrics().stream().map(Metric::toString).collect(Collectors.joining("\n")));
+        reply(exchange, 200, raft.metricsText().strip());
     }
 
     private static void answer(HttpExchange exchange, Outcome outcome) {

@@ -26,8 +26,8 @@ public interface Status {
 
     /**
      * Returns why this process serves nothing, and whether a restart helps. It waits for the founders, its disk is full or
-     * hangs, or it is closing. Or it has groups, and has served none of them since its start or for three election
-     * timeouts. Use this for a readiness probe: a restart of each process with a problem can make an outage longer.
+     * hangs, it has no file descriptor, or it is closing. Or it has groups, and has served none of them since its start or for three election
+     * timeouts. A readiness probe should call {@link MultiRaft#problem}, which is cheaper.
      */
     Optional<String> problem();
 

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.Garbage;
-import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -18,14 +17,9 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** What a process no longer needs, the garbage collector can free. */
 class LeaksTest {
@@ -133,51 +127,24 @@ class LeaksTest {
         assertThat(kept).allMatch(CompletableFuture::isDone);
     }
 
-    static Stream<Named<Consumer<CompletableFuture<Void>>>> probes() {
-        return Stream.of(
-                Named.of("nothing", future -> {}),
-                Named.of("isDone", CompletableFuture::isDone),
-                Named.of("cancel", future -> future.cancel(false)),
-                Named.of(
-                        "a cancelled callback",
-                        future -> future.thenRun(() -> {}).cancel(false)),
-                Named.of("anyOf", future -> {
-                    CompletableFuture<Void> request = new CompletableFuture<>();
-                    CompletableFuture<Object> either = CompletableFuture.anyOf(future, request);
-                    request.complete(null);
-                    either.join();
-                }));
-    }
-
-    @ParameterizedTest
-    @MethodSource("probes")
-    @LongRun
-    void only_the_newest_futures_of_a_probe_stay(Consumer<CompletableFuture<Void>> probe) {
-        for (int i = 0; i < 4 * MANY; i++) {
-            probe.accept(garbage.watch("future", cluster.process(1).closed()));
-        }
-
-        assertThat(garbage.reachable()).hasSizeLessThan(MANY);
-    }
-
     @Test
-    void an_old_future_completes_however_it_is_used() throws Exception {
+    void all_probes_share_one_future_which_only_the_close_completes() {
         MultiRaft raft = cluster.process(1);
-        CompletableFuture<Void> callback = raft.closed().thenRun(() -> {});
-        CompletableFuture<Void> early = CompletableFuture.allOf(raft.closed(), CompletableFuture.completedFuture(1));
-        List<CompletableFuture<Void>> kept =
-                Stream.generate(raft::closed).limit(5).toList();
-        assertThat(kept.subList(1, 5)).noneMatch(CompletableFuture::isDone);
-        Stream.generate(raft::closed).limit(MANY).forEach(future -> future.cancel(false));
-        CompletableFuture<Void> late = CompletableFuture.allOf(kept.get(0), CompletableFuture.completedFuture(1));
-        CompletableFuture<Void> lateCallback = kept.get(1).thenRun(() -> {});
-        garbage.reachable();
+        CompletableFuture<Void> closed = raft.closed();
+        CompletableFuture<Void> callback = closed.thenRun(() -> {});
+        CompletableFuture<Void> all = CompletableFuture.allOf(closed, CompletableFuture.completedFuture(1));
+
+        assertThat(List.of(closed.cancel(true), closed.complete(null), closed.completeExceptionally(new Error())))
+                .containsOnly(false);
+        closed.obtrudeValue(null);
+        closed.completeOnTimeout(null, 0, TimeUnit.SECONDS).join();
+        closed.completeAsync(() -> null).join();
+        assertThat(closed.orTimeout(0, TimeUnit.SECONDS)).failsWithin(Await.PATIENCE);
+        assertThat(raft.closed()).isSameAs(closed).isNotDone();
 
         raft.close();
-
-        assertThat(List.of(callback, early, late, lateCallback, kept.get(2))).allMatch(CompletableFuture::isDone);
-        kept.get(3).join();
-        kept.get(4).get(0, TimeUnit.SECONDS);
+        assertThat(List.of(closed, callback, all))
+                .allSatisfy(future -> assertThat(future).isCompleted());
     }
 
     @Test

@@ -44,6 +44,54 @@ class MetricsTest {
     }
 
     @Test
+    void promtool_accepts_the_text_and_each_family_has_one_type() throws IOException {
+        try (LocalCluster cluster = new LocalCluster(directory, 1, false)) {
+            MultiRaft raft = cluster.start(1);
+            cluster.start(2);
+            cluster.start(3);
+            Await.that(
+                    "two peers",
+                    () -> raft.metricsText().contains("keel_peer_stopped{peer=\"3\"}")
+                            && raft.metricsText().contains("keel_peer_stopped{peer=\"2\"}"));
+            String text = raft.metricsText();
+
+            assertThat(text.lines().filter(line -> line.startsWith("# TYPE ")))
+                    .doesNotHaveDuplicates()
+                    .contains(
+                            "# TYPE keel_sync_seconds histogram",
+                            "# TYPE keel_copies_total counter",
+                            "# TYPE keel_groups gauge");
+            assertThat(text)
+                    .containsPattern("(?m)^keel_peer_stopped.*\nkeel_peer_stopped")
+                    .endsWith("\n");
+            Promtool.check(Files.writeString(directory.resolve("metrics"), text), "check", "metrics");
+        }
+    }
+
+    @Test
+    void a_closed_process_exports_no_group_and_a_mistyped_id_no_peer() throws IOException {
+        try (LocalCluster cluster = new LocalCluster(directory, 1, false)) {
+            MultiRaft raft = cluster.start(1);
+            raft.meet(77, "nowhere:1");
+            cluster.start(2);
+            cluster.create(7);
+            Await.that(
+                    "a leader and a peer",
+                    () -> raft.metricsText().contains("LEADING\"} 1")
+                            && raft.metricsText().contains("peer=\"2\""));
+            assertThat(raft.metricsText()).doesNotContain("peer=\"77\"");
+            assertThat(raft.problem()).isEmpty();
+
+            raft.close();
+
+            assertThat(namesOf(raft))
+                    .doesNotContain("keel_groups", "keel_members", "keel_peer_silent_seconds")
+                    .contains("keel_elections_total");
+            assertThat(raft.problem()).contains("the process is closed");
+        }
+    }
+
+    @Test
     void each_request_counts_once_with_its_outcome() throws IOException {
         try (LocalCluster cluster = new LocalCluster(directory, 1, false)) {
             MultiRaft raft = cluster.start(1, cluster.patientBuilder(5));
@@ -110,6 +158,7 @@ class MetricsTest {
                 assertThat(lines.with("LocalCluster$Counter.query").get(0)).contains("its loop is blocked for");
                 assertThat(read(raft).of("keel_loop_blocked_seconds")).isGreaterThanOrEqualTo(0.4);
                 assertThat(read(raft).of("keel_ready")).isZero();
+                assertThat(raft.problem()).get().asString().contains("blocks the thread of the groups");
                 assertThat(read(raft).of("keel_open_requests")).isPositive();
                 Await.that(
                         "the refusals",

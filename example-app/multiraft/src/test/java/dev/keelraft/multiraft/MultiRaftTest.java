@@ -279,6 +279,7 @@ class MultiRaftTest {
 
             assertThat(raft.create(1).join().kind()).isEqualTo(Kind.UNAVAILABLE);
             assertThat(raft.status().join().problem().orElseThrow()).contains("A new cluster needs all founders");
+            assertThat(raft.problem().orElseThrow()).contains("A new cluster needs all founders");
             assertThat(raft.started()).isNotDone();
 
             cluster.start(2);

@@ -1,5 +1,7 @@
 package dev.keelraft.multiraft;
 
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
 import java.io.IOException;
@@ -7,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -15,15 +18,12 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
-import java.util.function.ToDoubleFunction;
 
 /** The code of the manual's pages. {@link RecipesTest} runs it. */
 final class Recipes {
@@ -40,39 +40,13 @@ final class Recipes {
         }
     }
 
-    /** Repeats a request that is safe to repeat, until it is OK. Throws with the reason if it is wrong, or takes too long. */
-    static byte[] insist(Duration limit, Supplier<CompletableFuture<Outcome>> request) throws InterruptedException {
-        long end = System.nanoTime() + limit.toNanos();
-        while (true) {
-            Outcome outcome = request.get().join();
-            if (outcome.kind() == Outcome.Kind.OK
-                    || outcome.kind() == Outcome.Kind.INVALID
-                    || System.nanoTime() - end > 0) {
-                return outcome.result();
-            }
-            Thread.sleep(200);
-        }
-    }
-
     static void retire(MultiRaft raft, int process, Runnable destroyMachine) throws InterruptedException {
-        insist(Duration.ofHours(1), () -> raft.empty(process));
+        raft.retry(Duration.ofHours(1), () -> raft.empty(process)).result();
         destroyMachine.run();
     }
 
-    static boolean closeWhenSafe(MultiRaft raft, Duration limit) throws InterruptedException {
-        long end = System.nanoTime() + limit.toNanos();
-        while (!raft.status().join().isSafeToStop()) {
-            if (System.nanoTime() - end > 0) {
-                return false; // Stop the rollout: another process is down or behind.
-            }
-            Thread.sleep(200);
-        }
-        raft.close();
-        return true;
-    }
-
     static int readiness(MultiRaft raft) {
-        return raft.status().join().problem().isEmpty() ? 200 : 503;
+        return raft.problem().isEmpty() ? 200 : 503;
     }
 
     static int liveness(MultiRaft raft) {
@@ -80,48 +54,70 @@ final class Recipes {
     }
 
     static Future<?> bind(MultiRaft raft, MeterRegistry registry, ScheduledExecutorService timer) {
+        keepBuckets(registry);
         Map<String, Double> values = new ConcurrentHashMap<>();
+        Map<String, Meter> meters = new HashMap<>();
+        CompletableFuture<Void> binding = raft.closed().copy();
         Runnable copy = () -> {
-            Set<String> ended = new HashSet<>(values.keySet());
-            for (Metric metric : raft.metrics()) {
-                String key = metric.name() + metric.labels();
-                ended.remove(key);
-                if (values.put(key, metric.value()) == null) {
-                    List<Tag> tags = new ArrayList<>();
-                    metric.labels().forEach((name, value) -> tags.add(Tag.of(name, value)));
-                    ToDoubleFunction<Map<String, Double>> value = all -> all.getOrDefault(key, Double.NaN);
-                    if (metric.name().endsWith("_total")) {
-                        registry.more().counter(metric.name(), tags, values, value);
-                    } else {
-                        registry.gauge(metric.name(), tags, values, value);
-                    }
+            synchronized (meters) {
+                Set<String> ended = new HashSet<>(meters.keySet());
+                for (Metric metric : binding.isDone() ? List.<Metric>of() : raft.metrics()) {
+                    String key = metric.name() + metric.labels();
+                    ended.remove(key);
+                    values.put(key, metric.value());
+                    meters.computeIfAbsent(key, any -> register(metric, () -> values.get(key), registry));
                 }
+                ended.forEach(key -> registry.remove(meters.remove(key)));
             }
-            ended.forEach(key -> values.put(key, Double.NaN)); // A retired peer must raise no alert.
         };
-        return timer.scheduleAtFixedRate(copy, 0, 1, TimeUnit.SECONDS);
+        Future<?> job = timer.scheduleAtFixedRate(copy, 0, 1, TimeUnit.SECONDS);
+        var unused = binding.whenComplete((none, failure) -> {
+            job.cancel(false);
+            copy.run();
+        });
+        return binding;
+    }
+
+    static Meter register(Metric metric, Supplier<Double> value, MeterRegistry registry) {
+        List<Tag> tags = new ArrayList<>();
+        metric.labels().forEach((name, text) -> tags.add(Tag.of(name, text)));
+        // A counter holds its object only weakly, so the function must not need it.
+        return metric.name().endsWith("_total")
+                ? registry.more().counter(metric.name(), tags, registry, any -> value.get())
+                : Gauge.builder(metric.name(), value).tags(tags).register(registry);
+    }
+
+    /** The registry for Prometheus would cut "_bucket" from the names. */
+    static void keepBuckets(MeterRegistry registry) {
+        var usual = registry.config().namingConvention();
+        registry.config().namingConvention(new io.micrometer.core.instrument.config.NamingConvention() {
+            @Override
+            public String name(String name, Meter.Type type, String unit) {
+                return name.matches("keel_.*_bucket") ? name : usual.name(name, type, unit);
+            }
+
+            @Override
+            public String tagKey(String key) {
+                return usual.tagKey(key);
+            }
+
+            @Override
+            public String tagValue(String value) {
+                return usual.tagValue(value);
+            }
+        });
     }
 
     static void move(MultiRaft raft, long group, List<Integer> processes) throws InterruptedException {
-        insist(Duration.ofHours(1), () -> raft.forwardSetVoters(group, processes));
-    }
-
-    static void closeAtShutdown(MultiRaft raft, Duration grace) {
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> {
-            try {
-                CompletableFuture.runAsync(raft::close, job -> new Thread(job).start())
-                        .get(grace.toMillis(), TimeUnit.MILLISECONDS);
-            } catch (InterruptedException | ExecutionException | TimeoutException e) {
-                Thread.getAllStackTraces()
-                        .forEach((thread, calls) -> System.err.println(thread + " " + List.of(calls)));
-            }
-        }));
+        raft.retry(Duration.ofHours(1), () -> raft.forwardSetVoters(group, processes))
+                .result();
     }
 
     static List<byte[]> backUp(MultiRaft raft, long group, byte[] anyQuery, Function<UUID, List<byte[]>> export)
             throws InterruptedException {
         Optional<UUID> name = raft.status(group).join().flatMap(GroupStatus::stateName);
-        insist(Duration.ofMinutes(1), () -> raft.read(group, anyQuery)); // This state now has each acknowledged write.
+        // After this read, the state has each acknowledged write.
+        raft.retry(Duration.ofMinutes(1), () -> raft.read(group, anyQuery)).result();
         List<byte[]> commands = export.apply(name.orElseThrow());
         if (!name.equals(raft.status(group).join().flatMap(GroupStatus::stateName))) {
             throw new IllegalStateException("the state was replaced or deleted meanwhile: try again");
@@ -132,12 +128,18 @@ final class Recipes {
     static void restore(
             MultiRaft raft, long group, List<Integer> processes, List<byte[]> commands, byte[] size, byte[] zero)
             throws InterruptedException {
-        insist(Duration.ofMinutes(1), () -> raft.createOn(group, processes));
-        if (!Arrays.equals(insist(Duration.ofMinutes(1), () -> raft.forwardRead(group, size)), zero)) {
+        Duration limit = Duration.ofMinutes(1);
+        raft.retry(limit, () -> raft.createOn(group, processes)).result();
+        if (!Arrays.equals(
+                raft.retry(limit, () -> raft.forwardRead(group, size)).result(), zero)) {
             throw new IllegalStateException("group " + group + " has data: restore into an empty or a new group");
         }
         for (byte[] command : commands) {
-            insist(Duration.ofMinutes(1), () -> raft.forwardWrite(group, command));
+            // retry repeats no write that is UNKNOWN, but these commands allow that.
+            Outcome first = raft.retry(limit, () -> raft.forwardWrite(group, command));
+            if (first.kind() != Outcome.Kind.OK) {
+                raft.retry(limit, () -> raft.forwardWrite(group, command)).result();
+            }
         }
     }
 }

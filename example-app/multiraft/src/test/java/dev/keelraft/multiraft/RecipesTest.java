@@ -4,17 +4,19 @@ import static dev.keelraft.multiraft.LocalCluster.INCREMENT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.keelraft.multiraft.internal.wire.Response;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.testsupport.Ports;
-import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -22,6 +24,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -57,12 +60,14 @@ class RecipesTest {
             MultiRaft raft = cluster.process(1);
 
             Recipes.retire(raft, 3, cluster.process(3)::close);
-            assertThat(Recipes.closeWhenSafe(cluster.process(2), Await.PATIENCE))
-                    .isTrue();
-            assertThat(Recipes.closeWhenSafe(raft, Duration.ZERO)).isFalse();
-            assertThatThrownBy(() -> Recipes.insist(Await.PATIENCE, () -> raft.createOn(8, List.of(3))))
+            assertThat(cluster.process(2).closeWhenSafe(Await.PATIENCE)).isTrue();
+            assertThat(cluster.process(2).closed()).isDone();
+            assertThat(raft.closeWhenSafe(Duration.ZERO)).isFalse();
+            assertThatThrownBy(() -> raft.retry(Await.PATIENCE, () -> raft.createOn(8, List.of(3)))
+                            .result())
                     .hasMessageContaining("retired");
-            assertThatThrownBy(() -> Recipes.insist(Duration.ZERO, () -> raft.empty(77)))
+            assertThatThrownBy(() ->
+                            raft.retry(Duration.ZERO, () -> raft.empty(77)).result())
                     .hasMessageContaining("unknown process 77");
 
             assertThat(cluster.status(1).retired()).containsExactly(3);
@@ -89,7 +94,7 @@ class RecipesTest {
             MultiRaft raft = cluster.start(3);
             cluster.acquaint();
             cluster.create(7);
-            MeterRegistry registry = new SimpleMeterRegistry();
+            PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
             Future<?> binding = Recipes.bind(raft, registry, timer);
 
             Recipes.move(raft, 7, List.of(2));
@@ -109,14 +114,54 @@ class RecipesTest {
                                     == 2);
             Recipes.retire(raft, 1, cluster.process(1)::close);
             Await.that(
-                    "the peer has no value",
-                    () -> Double.isNaN(registry.get("keel_peer_silent_seconds")
-                            .tag("peer", "1")
-                            .gauge()
-                            .value()));
+                    "the same series, without the peer",
+                    () -> seriesOf(registry.scrape()).equals(seriesOf(raft.metricsText()))
+                            && !registry.scrape().contains("peer=\"1\""));
+            assertThat(seriesOf(registry.scrape())).contains("keel_write_seconds_bucket{le=\"+Inf\"}");
             assertThat(binding).isNotDone();
+
+            raft.close();
+            assertThat(registry.getMeters()).isEmpty();
         } finally {
             timer.shutdown();
+        }
+    }
+
+    private static List<String> seriesOf(String text) {
+        return text.lines()
+                .filter(line -> !line.startsWith("#"))
+                .map(line -> line.replaceAll(" .*", ""))
+                .sorted()
+                .toList();
+    }
+
+    @Test
+    void retry_repeats_a_refusal_and_a_harmless_request_but_no_write_that_may_be_applied() throws Exception {
+        try (LocalCluster cluster = new LocalCluster(directory, 1, false)) {
+            MultiRaft raft = cluster.start(1, cluster.patientBuilder(2));
+            AtomicInteger attempts = new AtomicInteger();
+            raft.retry(ChronoUnit.FOREVER.getDuration(), () -> {
+                        if (attempts.incrementAndGet() == 2) {
+                            raft.createOn(7, List.of(1)).join();
+                        }
+                        return raft.forwardWrite(7, INCREMENT);
+                    })
+                    .result();
+            assertThat(cluster.read(1, 7)).isOne();
+
+            attempts.set(0);
+            Outcome unknown = raft.retry(Await.PATIENCE, () -> {
+                attempts.incrementAndGet();
+                return raft.forwardWrite(7, INCREMENT).thenApply(any -> Response.unknown("planted"));
+            });
+            assertThat(unknown.kind()).isEqualTo(Outcome.Kind.UNKNOWN);
+            assertThat(attempts).hasValue(1);
+
+            raft.close();
+            assertThat(raft.retry(ChronoUnit.FOREVER.getDuration(), () -> raft.empty(1))
+                            .toString())
+                    .contains("clos");
+            assertThat(raft.closeWhenSafe(Duration.ZERO)).isTrue();
         }
     }
 
@@ -178,7 +223,7 @@ class RecipesTest {
         public static void main(String[] args) throws IOException {
             LocalCluster cluster = new LocalCluster(Path.of(args[0]), 1, false);
             Counters database = new Counters();
-            Recipes.closeAtShutdown(cluster.start(1, cluster.builder(1), database), Duration.ofSeconds(1));
+            cluster.start(1, cluster.builder(1), database).closeAtShutdown(Duration.ofSeconds(1));
             cluster.create(1);
             CompletableFuture<Boolean> hangs = new CompletableFuture<>();
             database.hook = call -> {

@@ -55,6 +55,7 @@ public final class LogWriter {
     private boolean isWriting;
     private boolean isFull;
     private String fullCause = "";
+    private boolean lacksFiles;
     private long fullTick;
     private long beginTick;
 
@@ -151,8 +152,24 @@ public final class LogWriter {
         return waitingBytes + batchBytes >= MAX_BYTES;
     }
 
+    /** Returns whether the log refuses writes, because it lacks space or a file descriptor. */
     public boolean isFull() {
         return isFull;
+    }
+
+    public boolean lacksSpace() {
+        return isFull && !lacksFiles;
+    }
+
+    public boolean lacksFiles() {
+        return isFull && lacksFiles;
+    }
+
+    /** Returns why it {@link #isFailing}. */
+    public String problem() {
+        return lacksFiles()
+                ? "the process has no file descriptor left for its log. Raise the limit on open files, or mend the leak"
+                : "the disk is " + (isFull ? "full" : "too slow");
     }
 
     /** Returns whether the disk has been full for an election timeout, and no attempt to write runs now. */
@@ -170,7 +187,7 @@ public final class LogWriter {
         return isStuck() || clock.now() < doubtEndTick;
     }
 
-    /** Returns what the log has said when the disk became full. */
+    /** Returns what the log has said when it last refused a write. */
     public String fullCause() {
         return fullCause;
     }
@@ -267,10 +284,9 @@ public final class LogWriter {
     }
 
     private void refused(WalSpaceExhausted cause) {
-        if (!isFull) {
-            fullTick = clock.now();
-            fullCause = String.valueOf(cause.getMessage());
-        }
+        fullTick = isFull ? fullTick : clock.now();
+        fullCause = String.valueOf(cause.getMessage());
+        lacksFiles = cause.lacksFileDescriptor();
         isWriting = false;
         isFull = true;
     }

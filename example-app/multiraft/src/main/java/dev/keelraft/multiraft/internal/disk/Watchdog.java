@@ -2,7 +2,9 @@ package dev.keelraft.multiraft.internal.disk;
 
 import dev.keelraft.multiraft.internal.model.Events;
 import dev.keelraft.multiraft.internal.model.Ids;
+import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +27,7 @@ public final class Watchdog {
     /** A failure is named again after it was absent for so long. */
     private static final int QUIET_TIMEOUTS = 60;
 
+    private static final int PLACE_CALLS = 3;
     private static final String NO_WORK = "";
 
     private final int timeoutTicks;
@@ -36,6 +39,7 @@ public final class Watchdog {
 
     /* The lock guards these. Each action that was named has the tick of its last failure. */
     private final Map<String, Long> failedTicks = new HashMap<>();
+    private final Set<List<StackTraceElement>> failedPlaces = new HashSet<>();
     private long now;
     private int freeLines = MAX_LINES_AT_ONCE;
 
@@ -74,12 +78,20 @@ public final class Watchdog {
     }
 
     /** Returns whether the log takes a further line about one group now. */
-    public synchronized boolean takeLine() {
+    synchronized boolean takeLine() {
         if (freeLines == 0) {
             return false;
         }
         freeLines--;
         return true;
+    }
+
+    /** Does the same for a failure. The first one from each place in the code gets a line in any case, for its stack trace. */
+    public synchronized boolean takeLine(Exception failure) {
+        return failedPlaces.add(Arrays.stream(failure.getStackTrace())
+                        .limit(PLACE_CALLS)
+                        .toList())
+                || takeLine();
     }
 
     public void tick() {
@@ -89,7 +101,7 @@ public final class Watchdog {
         running.forEach(Watch::check);
         for (Watch watch : List.copyOf(hanging.keySet())) {
             if (watch.isClosed || watch.idleTimeouts == 0) {
-                events.warn(hanging.remove(watch) + " no longer hangs");
+                events.inform(hanging.remove(watch) + " no longer hangs");
             }
         }
     }

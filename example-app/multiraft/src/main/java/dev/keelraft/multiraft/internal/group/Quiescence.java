@@ -299,6 +299,7 @@ public final class Quiescence {
         if (group.leader() == peer) {
             group.call(RawNode::forgetLeader); // A learner would otherwise never notice.
             alert(group);
+            hurry(group);
         }
     }
 

@@ -18,6 +18,7 @@ import java.util.Queue;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** The open writes and reads of one member. Each gets exactly one {@link Response}. */
@@ -37,6 +38,8 @@ public final class Requests {
 
     private static final Response BACKLOG = Response.unavailable(
             Reason.REPLICATION, "earlier writes wait for the lines to the other voters, or for the disks");
+    private static final Response BUSY_STATE =
+            Response.unavailable(Reason.BUSY_STATE, "too many commands wait for the state");
     private static final Response NO_MAJORITY =
             Response.unavailable(Reason.NO_MAJORITY, "cannot write now: no majority of the voters answers");
     private static final Response LAGS =
@@ -86,7 +89,7 @@ public final class Requests {
     private record Write(
             long term, long index, long proposedTick, long endTick, int largeBytes, Consumer<Response> reply) {}
 
-    /** A write that waits for the lines, or after one that does. */
+    /** A write that waits for the lines or the state, or after one that does. */
     private record Queued(byte[] command, long arrivalTick, long endTick, Consumer<Response> reply) {}
 
     private record Confirmed(Read read, long index, long tick) {}
@@ -97,6 +100,10 @@ public final class Requests {
     private final WriteGate.Writer writer;
     private final WriteWindow window;
     private final BooleanSupplier usesWindow;
+
+    /** Returns whether the state can take a further write, beside so many proposed ones. */
+    private final IntPredicate stateTakes;
+
     private final Queue<Write> writes = new ArrayDeque<>(0);
     private final Queue<Queued> queued = new ArrayDeque<>(0);
     private final NavigableMap<Long, Read> unconfirmed = new TreeMap<>();
@@ -120,13 +127,15 @@ public final class Requests {
             WriteGate gate,
             WriteGate.Writer writer,
             WriteWindow window,
-            BooleanSupplier usesWindow) {
+            BooleanSupplier usesWindow,
+            IntPredicate stateTakes) {
         this.clock = clock;
         this.node = node;
         this.gate = gate;
         this.writer = writer;
         this.window = window;
         this.usesWindow = usesWindow;
+        this.stateTakes = stateTakes;
     }
 
     public void write(byte[] command, Consumer<Response> reply) {
@@ -142,6 +151,7 @@ public final class Requests {
 
     private boolean admits(byte[] command, boolean hasTurn) {
         return (command.length < WriteWindow.LARGE_BYTES || window.admits(largeBytes) || !usesWindow.getAsBoolean())
+                && stateTakes.test(writes.size())
                 && gate.admits(writer, bytesOf(command), hasTurn);
     }
 
@@ -225,11 +235,23 @@ public final class Requests {
         return !writes.isEmpty();
     }
 
+    /** Returns whether the state has yet to reach the index of a write, which is not after this one. */
+    boolean awaitsResultsUpTo(long index) {
+        return !writes.isEmpty() && writes.element().index() <= index;
+    }
+
     public void applied(Entry entry, byte @Nullable [] result) {
-        while (!writes.isEmpty() && writes.element().index() <= entry.index()) {
+        while (!writes.isEmpty()
+                && (writes.element().index() <= entry.index()
+                        || writes.element().term() < entry.term())) {
             Write write = removeWrite();
-            boolean isOwn = write.index() == entry.index() && write.term() == entry.term();
-            write.reply().accept(isOwn ? Response.ok(result == null ? NO_RESULT : result) : noLongerLeads());
+            if (write.index() < entry.index()) {
+                write.reply().accept(noLongerLeads()); // A snapshot has hidden its entry.
+            } else if (write.term() == entry.term()) {
+                write.reply().accept(Response.ok(result == null ? NO_RESULT : result));
+            } else {
+                write.reply().accept(Response.redirect(node.leader())); // No log has its entry after this one.
+            }
         }
     }
 
@@ -252,11 +274,12 @@ public final class Requests {
         }
     }
 
-    void tick(boolean leads) {
+    void tick(boolean leads, long committedIndex) {
         ticks++;
         if (leads) {
             ledTick = ticks;
-        } else if (ticks - ledTick >= (node.leader() == 0 ? SUCCESSOR_TICKS : WRITE_TIMEOUT_TICKS)) {
+        } else if (ticks - ledTick >= (node.leader() == 0 ? SUCCESSOR_TICKS : WRITE_TIMEOUT_TICKS)
+                && !awaitsResultsUpTo(committedIndex)) {
             abandonWrites();
         }
     }
@@ -268,7 +291,7 @@ public final class Requests {
         }
         while (!queued.isEmpty()
                 && clock.now() - queued.element().arrivalTick() >= (long) QUEUED_TIMEOUTS * clock.timeout) {
-            removeQueued().reply().accept(BACKLOG);
+            removeQueued().reply().accept(stateTakes.test(writes.size()) ? BACKLOG : BUSY_STATE);
         }
         while (!unconfirmed.isEmpty() && unconfirmed.firstEntry().getValue().endTick <= clock.now()) {
             reads--;

@@ -7,6 +7,7 @@ import dev.keelraft.multiraft.internal.peers.Outbox;
 import dev.keelraft.multiraft.internal.wire.Report;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.ToLongFunction;
 
 /** Judges by its own delays and by the reports of its peers whether this process should lead. */
@@ -20,18 +21,26 @@ public final class Reporter {
     private final Outbox outbox;
     private final Delay syncs;
     private final Delay commands;
+    private final BooleanSupplier sendsCopy;
     private final Health disk = new Health(SYNC_MARGIN_MICROS);
     private final Health states = new Health(COMMAND_MARGIN_MICROS);
     private final Health network = new Health(ROUND_TRIP_MARGIN_TICKS);
     private Report.Delays delays = Report.NONE.delays();
     private boolean isStopping;
 
-    public Reporter(Clock clock, FailureDetector detector, Outbox outbox, Delay syncs, Delay commands) {
+    public Reporter(
+            Clock clock,
+            FailureDetector detector,
+            Outbox outbox,
+            Delay syncs,
+            Delay commands,
+            BooleanSupplier sendsCopy) {
         this.clock = clock;
         this.detector = detector;
         this.outbox = outbox;
         this.syncs = syncs;
         this.commands = commands;
+        this.sendsCopy = sendsCopy;
     }
 
     public void tick() {
@@ -50,10 +59,10 @@ public final class Reporter {
         health.tick(now, figure.applyAsLong(delays), ofPeers);
     }
 
-    /** Returns the round trip to the faster half of the peers, which a commit needs. */
+    /** Returns the round trip to the faster half of the peers, which a commit needs. The queue of an own copy is no fault of the network. */
     private long roundTripTicks(List<Long> peers) {
         long[] ticks = peers.stream().mapToLong(outbox::roundTripTicks).sorted().toArray();
-        return ticks.length == 0 ? Delay.UNKNOWN : ticks[(ticks.length - 1) / 2];
+        return ticks.length == 0 || sendsCopy.getAsBoolean() ? Delay.UNKNOWN : ticks[(ticks.length - 1) / 2];
     }
 
     public void stop() {

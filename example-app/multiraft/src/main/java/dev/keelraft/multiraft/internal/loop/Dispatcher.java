@@ -25,18 +25,23 @@ final class Dispatcher {
                 || !parts.detector.accepts(packet.from(), packet.boot())) {
             return;
         }
-        // A stop is final, so its report also counts if a later packet has overtaken it.
-        if ((parts.outbox.receive(packet) && !packet.report().isNone())
-                || packet.report().stance() == Report.Stance.STOPPING) {
-            parts.detector.reported(packet.from(), packet.report());
-            parts.placement.learn(packet);
-            parts.messenger.reported(packet);
-            parts.catalog.learn(packet);
+        if (parts.outbox.receive(packet)) {
+            parts.pings.pingOf(packet).ifPresent(this::learn);
+        } else if (packet.report().stance() == Report.Stance.STOPPING) {
+            learn(packet); // A stop is final, so its report also counts if a later packet has overtaken it.
         }
         if (parts.outbox.acknowledge(packet)) {
+            parts.pings.acknowledged(packet);
             parts.detector.answered(packet.from());
         }
         parts.outbox.unpack(packet, item -> receive(packet.from(), item));
+    }
+
+    private void learn(Packet ping) {
+        parts.detector.reported(ping.from(), ping.report());
+        parts.placement.learn(ping);
+        parts.messenger.reported(ping);
+        parts.catalog.learn(ping);
     }
 
     private void step(long id, Message message) {
@@ -104,7 +109,7 @@ final class Dispatcher {
                     .or(() -> parts.groups.stopped(gone.group()))
                     .ifPresent(group -> {
                         if (group.member == gone.member()) {
-                            parts.groups.delete(group);
+                            parts.groups.dismiss(group);
                         } else {
                             parts.quiescence.peerDeleted(group, gone.member());
                         }

@@ -58,6 +58,11 @@ public interface Environment extends Events {
         return Limits.DEFAULT_OPEN_REQUESTS;
     }
 
+    /** Returns how many bytes of results may wait for all lines together. */
+    default long maxResultBytes() {
+        return 256 << 20;
+    }
+
     /** Returns the tokens of the founders that this directory knows. */
     default Map<Long, Long> tokens() {
         return Map.of();
@@ -90,4 +95,7 @@ public interface Environment extends Events {
 
     /** Offers a snapshot to its receiver's {@code GroupLoop.admit}, and streams the file. Reports once, on any thread. */
     void stream(Offer offer, Path file, Consumer<Offer.Result> done);
+
+    /** Says at each tick whether the streams of large snapshots should leave the network to the packets. */
+    default void pauseCopies(boolean pauses) {}
 }

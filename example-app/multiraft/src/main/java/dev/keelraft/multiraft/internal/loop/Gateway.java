@@ -485,8 +485,7 @@ public final class Gateway {
     /** A process whose log is stuck also sends no packet. */
     private boolean hasDisk(Consumer<Response> reply) {
         if (log.isStuck()) {
-            reply.accept(Response.unavailable(
-                    Reason.DISK, "the disk is " + (log.isFull() ? "full" : "too slow") + ": ask another member"));
+            reply.accept(Response.unavailable(Reason.DISK, log.problem() + ": ask another member"));
         }
         return !log.isStuck();
     }

@@ -57,7 +57,7 @@ public final class GroupLoop {
         if (wal.recovered().bootCount() == 1) {
             parts.catalogFounder.beginNewCluster();
         }
-        parts.probe.check();
+        parts.monitor.noteProblem(problem());
         isPingDue = true;
         planTurn();
     }
@@ -89,8 +89,10 @@ public final class GroupLoop {
         parts.hellos.tick();
         parts.detector.tick();
         parts.outbox.tick();
+        environment.pauseCopies(parts.outbox.needsWay());
         parts.gate.tick();
         parts.quiescence.tick();
+        parts.groups.tick();
         parts.reads.tick();
         parts.laggards.tick();
         parts.healer.tick(parts.groups.all(), parts.groups::delete);
@@ -122,11 +124,9 @@ public final class GroupLoop {
         parts.reporter.tick();
         balance();
         if (parts.clock.isTimeToPing()) {
+            parts.monitor.noteProblem(problem());
             parts.monitor.check(
-                    parts.groups,
-                    problem().isEmpty(),
-                    parts.catalog.problem(),
-                    parts.healer.damage().isPresent());
+                    parts.groups, parts.catalog.problem(), parts.healer.damage().isPresent());
         }
         planTurn();
     }
@@ -195,6 +195,7 @@ public final class GroupLoop {
         whenHandedOver = then;
         parts.reporter.stop();
         parts.gateway.stop();
+        parts.monitor.noteProblem(problem());
         isPingDue = true;
         planTurn();
         post(this::balance); // After the turn, so that the others learn of the stop although it leads nothing.
@@ -218,7 +219,7 @@ public final class GroupLoop {
     /** Returns why this process cannot serve, or nothing. */
     public Optional<String> problem() {
         if (parts.log.isFailing()) {
-            return Optional.of("the disk is " + (parts.log.isFull() ? "full" : "too slow"));
+            return Optional.of(parts.log.problem());
         }
         return whenHandedOver == null ? parts.probe.problem() : Optional.of("the process is stopping");
     }
@@ -241,7 +242,7 @@ public final class GroupLoop {
                 parts.placement.orders().retired(),
                 parts.elections.count(),
                 parts.healer.damage(),
-                parts.log.isFull(),
+                parts.log.lacksSpace(),
                 parts.ownWatch.isSlow(),
                 parts.redundancy.canSpare(members, own),
                 parts.faults());
@@ -333,9 +334,10 @@ public final class GroupLoop {
             parts.laggards.check(group);
             parts.redundancy.noteWork();
             if (!group.isMember() && group.node.isRemoved()) {
-                parts.groups.delete(group);
-            } else if (group.failure() != null) {
-                if (parts.watchdog.takeLine()) { // A database fails for all groups at once.
+                parts.groups.dismiss(group);
+            }
+            if (!group.hasEnded() && group.failure() != null) {
+                if (parts.watchdog.takeLine(group.failure())) { // A database fails for all groups at once.
                     environment.warn(
                             "the member of " + Ids.nameOf(group.id)
                                     + " stops until the next start, because its state has failed",

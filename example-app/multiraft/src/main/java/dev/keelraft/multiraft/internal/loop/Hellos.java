@@ -37,6 +37,7 @@ final class Hellos {
     private final LogWriter log;
     private final Environment environment;
     private final Gateway.Loop loop;
+    private final Pings pings;
     private final BooleanSupplier isEmptied;
 
     /** The start that has sent the last hello of each process. */
@@ -66,12 +67,14 @@ final class Hellos {
             LogWriter log,
             Environment environment,
             Gateway.Loop loop,
+            Pings pings,
             BooleanSupplier isEmptied) {
         this.store = store;
         this.clock = clock;
         this.log = log;
         this.environment = environment;
         this.loop = loop;
+        this.pings = pings;
         this.isEmptied = isEmptied;
         boot = wal.recovered().bootCount();
         run = Ids.mix(Ids.mix(clock.micros()) + boot) | 1;
@@ -131,7 +134,8 @@ final class Hellos {
             List<Packet.Item> items = new ArrayList<>(List.of(helloFor(process)));
             items.addAll(packet.items());
             environment.send(
-                    new Packet(store, process, boot, packet.receipt(), packet.report(), items), bytes + HELLO_BYTES);
+                    pings.shorten(new Packet(store, process, boot, packet.receipt(), packet.report(), items)),
+                    bytes + HELLO_BYTES);
         } else {
             sendBare(process);
         }

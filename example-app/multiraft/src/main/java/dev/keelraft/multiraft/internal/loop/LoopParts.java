@@ -104,6 +104,7 @@ final class LoopParts
     final Clock clock;
     final Groups groups;
     final LogWriter log;
+    final Pings pings = new Pings();
     final Hellos hellos;
     final Outbox outbox;
     final WriteGate gate;
@@ -170,8 +171,8 @@ final class LoopParts
         this.loop = loop;
         clock = new Clock(config.electionTicks(), environment.tickMicros(), environment::micros);
         log = new LogWriter(wal, clock, config.diskStallTicks(), environment::onLog, loop::post, environment);
-        hellos = new Hellos(store, wal, clock, log, environment, loop, this::isEmptied);
-        outbox = new Outbox(store, boot, clock, this::transmit, this);
+        hellos = new Hellos(store, wal, clock, log, environment, loop, pings, this::isEmptied);
+        outbox = new Outbox(store, boot, clock, environment.maxResultBytes(), this::transmit, this);
         detector = new FailureDetector(store, clock, this);
         gate = new WriteGate(detector, outbox);
         inventory = new Inventory(clock, detector, outbox, id -> tellIfRemoved(Ids.process(store), id));
@@ -211,7 +212,7 @@ final class LoopParts
                         this::stream,
                         loop::post));
         Delay commands = new Delay();
-        reporter = new Reporter(clock, detector, outbox, log.syncs, commands);
+        reporter = new Reporter(clock, detector, outbox, log.syncs, commands, copies::isSending);
         names = new MemberFile(Founders.directoryOf(wal), environment::onDisk, loop::post, environment);
         Group.Shared shared = new Group.Shared(wal, log, clock, gate, new WriteWindow(), commands, environment, this);
         jobs = new StateJobs(clock, commands, environment::onDatabase, loop::post, environment);
@@ -249,7 +250,7 @@ final class LoopParts
         ownWatch = new OwnWatch(clock, log, reporter, environment);
         groupWatch = new GroupWatch(clock, detector, redundancy, () -> faults().size(), environment);
         elections = new Elections(clock, detector, balancer::transfers, environment);
-        PeerWatch peerWatch = new PeerWatch(clock, detector, outbox, placement.orders(), environment);
+        PeerWatch peerWatch = new PeerWatch(clock, detector, outbox, placement, redundancy, founders, environment);
         monitor = new Monitor(clock, log, commands, ownWatch, peerWatch, groupWatch, elections, copies, environment);
         gateway = new Gateway(
                 clock,
@@ -286,6 +287,7 @@ final class LoopParts
     }
 
     private void stream(Offer offer, Path file, Consumer<Offer.Result> done) {
+        copies.noteBegin();
         environment.stream(offer, file, result -> {
             copies.noteSent(offer, result);
             done.accept(result);
@@ -542,6 +544,7 @@ final class LoopParts
         redundancy.noteWork();
         laggards.peerFailed(process);
         outbox.abandon(process);
+        pings.forget(process);
         messenger.peerFailed(process);
         environment.reconnect(process);
         nameLeadersOn(process);

@@ -15,6 +15,9 @@ public final class Clock {
 
     public final long tickMicros;
 
+    /** Shows whether this loop lacks processor time. */
+    public final Pace pace;
+
     private long now;
 
     /* The real time of the last tick, and the tick until which a pause counts. */
@@ -27,6 +30,7 @@ public final class Clock {
         this.tickMicros = tickMicros;
         this.timeout = timeout;
         this.micros = micros;
+        pace = new Pace(timeout, tickMicros);
     }
 
     public void tick() {
@@ -35,6 +39,7 @@ public final class Clock {
         }
         now++;
         tickedMicros = micros();
+        pace.note(now, tickedMicros);
     }
 
     private boolean isTickLate() {

@@ -3,6 +3,7 @@ package dev.keelraft.multiraft.internal.peers;
 import dev.keelraft.multiraft.internal.model.Clock;
 import dev.keelraft.multiraft.internal.model.Delay;
 import dev.keelraft.multiraft.internal.model.Ids;
+import dev.keelraft.multiraft.internal.model.Pace;
 import dev.keelraft.multiraft.internal.wire.Packet;
 import dev.keelraft.multiraft.internal.wire.Report;
 import java.util.ArrayDeque;
@@ -60,6 +61,9 @@ final class Channel {
 
     private record Sent(long number, Batch batch, Window.Departure departure, boolean metNoQueue) {}
 
+    /** Of the peer's loop. */
+    final Pace pace;
+
     private final int process;
     private final Sender sender;
     private final Clock clock;
@@ -110,6 +114,7 @@ final class Channel {
         this.sender = sender;
         this.lost = lost;
         clock = sender.clock;
+        pace = new Pace(clock.timeout, clock.tickMicros);
         window = new Window(clock);
         number = firstNumber(sender.store, sender.boot);
         acknowledged = number;
@@ -274,6 +279,9 @@ final class Channel {
         Packet.Sequence sequence = packet.sequence();
         isReceiptDue |= sequence.wantsReceipt() || packet.report().stance() == Report.Stance.STOPPING;
         delayMicros = sequence.isNone() ? Packet.Sequence.NO_DELAY : clock.micros() - sequence.micros();
+        if (!sequence.isNone()) {
+            pace.note(packet.receipt().tick(), sequence.micros());
+        }
         return true;
     }
 

@@ -38,6 +38,7 @@ public final class FailureDetector {
         long receivedTick;
         long answeredTick;
         long upSinceTick;
+        long silences;
         boolean isDown;
         boolean hasEnded;
 
@@ -66,10 +67,20 @@ public final class FailureDetector {
     public void tick() {
         for (int i = 0; i < peers.size(); i++) {
             if (clock.now() - peers.get(i).answeredTick >= clock.timeout && !peers.get(i).isDown) {
-                peers.get(i).isDown = true;
+                setDown(peers.get(i));
                 listener.failed(peers.get(i).process, false);
             }
         }
+    }
+
+    private static void setDown(Peer peer) {
+        peer.silences += peer.isDown || peer.isStopping || peer.store == 0 ? 0 : 1;
+        peer.isDown = true;
+    }
+
+    /** Returns how often a running process has fallen silent or has ended, without having announced its stop. */
+    public long silencesOf(long process) {
+        return peerOf(process).silences;
     }
 
     /** Notes the sender of a packet. Returns false if another start of that process, or another store, has its place. */
@@ -99,7 +110,7 @@ public final class FailureDetector {
         peer.receivedTick = clock.now() - clock.timeout;
         peer.report = Report.NONE;
         if (!peer.hasEnded) {
-            peer.isDown = true;
+            setDown(peer);
             peer.hasEnded = true;
             listener.failed(peer.process, true);
         }

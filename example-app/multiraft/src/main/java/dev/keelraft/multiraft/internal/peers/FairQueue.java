@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,9 +73,15 @@ final class FairQueue {
     /** The first one has its turn. */
     private final Map<Long, Flow> flows = new LinkedHashMap<>();
 
+    private final LongConsumer resultBytes;
     private long bytes;
     private long unrefusableBytes;
     private int unrefusableItems;
+
+    /** Creates a queue that reports each change of the bytes of its results. */
+    FairQueue(LongConsumer resultBytes) {
+        this.resultBytes = resultBytes;
+    }
 
     boolean isEmpty() {
         return flows.isEmpty();
@@ -120,6 +127,9 @@ final class FairQueue {
         flow.bytes += change;
         bytes += change;
         unrefusableBytes += waiting.isRefusable ? 0 : change;
+        if (waiting.item instanceof Packet.Reply) {
+            resultBytes.accept(change);
+        }
     }
 
     /** Takes the next part. An item of more than {@code maxWholeBytes} leaves in pieces of one turn. */

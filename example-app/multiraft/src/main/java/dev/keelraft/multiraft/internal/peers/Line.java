@@ -4,6 +4,7 @@ import dev.keelraft.multiraft.internal.model.Clock;
 import dev.keelraft.multiraft.internal.wire.Packet;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Shares the way to one process. What does not fit the {@link Window} waits here, where it can be ordered and refused.
@@ -36,8 +37,13 @@ public final class Line {
     private final int process;
     private final Clock clock;
     private final Listener listener;
-    private final FairQueue entries = new FairQueue();
-    private final FairQueue calls = new FairQueue();
+    private final FairQueue entries = new FairQueue(change -> {});
+    private final FairQueue calls = new FairQueue(this::countResults);
+
+    /** What is left of the one budget for the results that wait for any line, and what this line has of it. */
+    private final AtomicLong freeResultBytes;
+
+    private long resultBytes;
 
     /** How many bytes the entries have had more than the calls, while both have waited. */
     private long entriesLead;
@@ -45,7 +51,8 @@ public final class Line {
     /** The last tick at which nothing has waited. */
     private long emptyTick;
 
-    Line(int process, Channel.Sender sender, Listener listener) {
+    Line(int process, Channel.Sender sender, AtomicLong freeResultBytes, Listener listener) {
+        this.freeResultBytes = freeResultBytes;
         this.process = process;
         this.listener = listener;
         clock = sender.clock;
@@ -66,16 +73,27 @@ public final class Line {
         return !isLate;
     }
 
-    /** Adds a request or a result, which must have left at a tick. Returns false if it is refusable and late. */
+    /** Adds a request or a result, which must have left at a tick. Returns false if it is refusable and late, or a result without space. */
     boolean addCall(long group, Packet.Item item, long endTick, boolean isRefusable) {
         long bytes = Items.bytesOf(item);
         if (sendsAtOnce(calls, ~group, item, bytes)) {
             return true;
-        } else if (isRefusable && isLate(calls, calls.bytesBefore(~group, bytes))) {
+        } else if ((item instanceof Packet.Reply && !hasSpaceForResult())
+                || (isRefusable && isLate(calls, calls.bytesBefore(~group, bytes)))) {
             return false;
         }
         enqueue(calls, new FairQueue.Waiting(item, ~group, bytes, endTick, isRefusable));
         return true;
+    }
+
+    /** A line may take only as much as is still free, so a thin one leaves space for the others. */
+    private boolean hasSpaceForResult() {
+        return resultBytes < freeResultBytes.get();
+    }
+
+    private void countResults(long change) {
+        resultBytes += change;
+        freeResultBytes.addAndGet(-change);
     }
 
     private boolean sendsAtOnce(FairQueue queue, long flow, Packet.Item item, long bytes) {
@@ -129,7 +147,8 @@ public final class Line {
             return false;
         }
         long bytes = calls.bytesBefore(~group, calls.usualUnrefusableBytes());
-        return isLate(calls, bytes)
+        return !hasSpaceForResult()
+                || isLate(calls, bytes)
                 || (calls.usualUnrefusableBytes() > 0
                         && 2 * (clock.now() - emptyTick) >= clock.timeout
                         && channel.presentMicrosOf(bytes) > 2 * clock.timeoutMicros());
@@ -139,7 +158,8 @@ public final class Line {
         return calls.isEmpty() && channel.hasDelivered();
     }
 
-    /** What an operator sees of a line. {@code fullTicks} says for how long items have waited without a break. */
+    /** What an operator sees of a line. {@code fullTicks} says for how long items have waited without a break.
+     * It is 0 while either process lacks processor time, because that delays packets just as a queue does. */
     public record Figures(long roundTripMicros, long sentBytes, long waitingBytes, long fullTicks) {}
 
     public Figures figures() {
@@ -147,7 +167,7 @@ public final class Line {
                 channel.roundTripMicros(),
                 channel.sentBytes(),
                 entries.bytes() + calls.bytes(),
-                hasBacklog() ? clock.now() - emptyTick : 0);
+                hasBacklog() && !clock.pace.isBusy() && !channel.pace.isBusy() ? clock.now() - emptyTick : 0);
     }
 
     /** Returns how many bytes of entries wait. */

@@ -173,11 +173,28 @@ public final class Messenger {
             byte[] content,
             long endTick,
             Consumer<Map<Integer, Response>> then) {
+        askUntil(reply -> false, processes, operation, group, content, endTick, then);
+    }
+
+    /** Does the same, but waits for no further reply after one that suffices. */
+    public void askUntil(
+            Predicate<Response> suffices,
+            List<Integer> processes,
+            Operation operation,
+            long group,
+            byte[] content,
+            long endTick,
+            Consumer<Map<Integer, Response>> then) {
         Map<Integer, Response> replies = new TreeMap<>();
+        boolean[] hasEnded = {false};
         for (int process : processes) {
             ask(process, operation, group, content, endTick, reply -> {
+                if (hasEnded[0]) {
+                    return;
+                }
                 replies.put(process, reply);
-                if (replies.size() == processes.size()) {
+                hasEnded[0] = replies.size() == processes.size() || suffices.test(reply);
+                if (hasEnded[0]) {
                     onLoop.execute(() -> then.accept(replies));
                 }
             });
@@ -224,7 +241,7 @@ public final class Messenger {
         if (Items.isSignOfLife(reply)) {
             outbox.add(to, reply);
         } else if (!outbox.lineTo(to).addCall(group, reply, leaveTick, isRead)) {
-            late(reply, Ids.process(to), true);
+            late(reply, Ids.process(to), isRead);
         }
     }
 

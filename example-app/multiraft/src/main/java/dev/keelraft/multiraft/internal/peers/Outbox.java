@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -17,15 +18,26 @@ public final class Outbox {
     /** Each start has so many bits for its numbers. */
     public static final int BOOT_SHIFT = Channel.BOOT_SHIFT;
 
+    /** A shorter pause of a copy would only empty its socket. */
+    private static final int TURN_TIMEOUTS = 2;
+
     private final Channel.Sender sender;
     private final Line.Listener listener;
+    private final AtomicLong freeResultBytes;
     private final @Nullable Line[] byProcess = new Line[Ids.MAX_PROCESSES];
     private final List<Line> lines = new ArrayList<>();
 
     /** By store. One stays when its process changes its store, or seems to. */
     private final Map<Long, Sequencer> sequencers = new HashMap<>();
 
-    public Outbox(long store, long boot, Clock clock, ObjLongConsumer<Packet> network, Line.Listener listener) {
+    public Outbox(
+            long store,
+            long boot,
+            Clock clock,
+            long maxResultBytes,
+            ObjLongConsumer<Packet> network,
+            Line.Listener listener) {
+        freeResultBytes = new AtomicLong(maxResultBytes);
         sender = new Channel.Sender(store, boot, clock, network);
         this.listener = listener;
     }
@@ -66,6 +78,15 @@ public final class Outbox {
         }
     }
 
+    /** Returns whether copies should make way, because items wait for a line. If that lasts, they get every other turn. */
+    public boolean needsWay() {
+        long fullTicks = 0;
+        for (int i = 0; i < lines.size(); i++) {
+            fullTicks = Math.max(fullTicks, lines.get(i).figures().fullTicks());
+        }
+        return fullTicks > 1 && fullTicks / ((long) TURN_TIMEOUTS * sender.clock.timeout) % 2 == 0;
+    }
+
     /** Notes the number of a packet. Returns false if a later packet has arrived before it. */
     public boolean receive(Packet packet) {
         return lineTo(packet.from()).channel.receive(packet);
@@ -101,7 +122,7 @@ public final class Outbox {
     public Line lineTo(long id) {
         Line line = byProcess[Ids.process(id)];
         if (line == null) {
-            line = new Line(Ids.process(id), sender, listener);
+            line = new Line(Ids.process(id), sender, freeResultBytes, listener);
             byProcess[Ids.process(id)] = line;
             lines.add(line);
         }

@@ -9,6 +9,9 @@ import dev.keelraft.multiraft.internal.model.Clock;
  * <p>That queue shows in the delay of a packet, above the lowest recent delay. As in LEDBAT (RFC 6817), the delay is that of
  * one direction, so the traffic of the other direction does not count, and the two clocks need not agree. A delay counts as
  * the lowest only if several packets in a row have stayed below it, so that jitter does not look like a queue.
+ *
+ * <p>A queue can also be that of other traffic, to which a smaller window would only yield. So while nothing waits here, the
+ * window follows the load, up to a round trip of half an election timeout. Only the line's own overload soon exceeds that.
  */
 final class Window {
     /** A line of 20 Mbit/s carries this within the target. */
@@ -133,7 +136,11 @@ final class Window {
         // The root gives a smaller window more, so lines that share an uplink approach equal shares.
         long fitting = (long) (rate * (roundTrip - queuedMicros + targetMicros) + 32 * Math.sqrt((double) bytes));
         long doubled = Math.min(2 * sent.inFlightBytes(), MAX_BYTES);
-        if (queuedMicros < targetMicros) {
+        if (!sent.hadBacklog() && queuedMicros >= targetMicros / 4 && 2 * roundTripMicros < clock.timeoutMicros()) {
+            lateMicros = NEVER;
+            bytes = Math.max(bytes, doubled);
+            isMeasured = false;
+        } else if (queuedMicros < targetMicros) {
             lateMicros = NEVER;
             double calmMicros = sent.micros() - CALM_ROUND_TRIPS * roundTrip;
             boolean doubles = queuedMicros < targetMicros / 4 && calmMicros >= Math.max(lastLateMicros, periodMicros);

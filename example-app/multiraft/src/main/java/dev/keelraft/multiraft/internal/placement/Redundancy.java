@@ -7,6 +7,7 @@ import dev.keelraft.multiraft.internal.model.Members;
 import dev.keelraft.multiraft.internal.model.Seat;
 import dev.keelraft.multiraft.internal.peers.FailureDetector;
 import dev.keelraft.multiraft.internal.wire.Report;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -32,6 +33,7 @@ public final class Redundancy {
     private final FailureDetector detector;
     private final Map<Group, Expected> expected = new HashMap<>();
     private List<Long> lagging = List.of();
+    private final int[] laggingVoters = new int[Ids.MAX_PROCESSES];
     private long workTick;
     private long advanceTick;
 
@@ -76,6 +78,7 @@ public final class Redundancy {
         boolean advances = clock.now() >= advanceTick;
         advanceTick = advances ? clock.now() + clock.timeout : advanceTick;
         Set<Long> found = new TreeSet<>();
+        Arrays.fill(laggingVoters, 0);
         for (Group group : groups) {
             if (group.lags()) {
                 found.add(store);
@@ -92,6 +95,8 @@ public final class Redundancy {
                     if ((group.lacks(peer, index) || group.others.isDeleted(peer))
                             && !group.members().state().learners().contains(peer)) {
                         found.add(Ids.store(peer));
+                        laggingVoters[Ids.process(peer)] +=
+                                group.others.isDeleted(peer) || detector.isDown(peer) ? 0 : 1;
                     }
                 }
             }
@@ -101,6 +106,11 @@ public final class Redundancy {
 
     public List<Long> lagging() {
         return lagging;
+    }
+
+    /** Returns how many running voters of a process lag, in the groups that this process leads. */
+    public int laggingVotersOn(int process) {
+        return laggingVoters[process];
     }
 
     /** Returns whether this process can stop, and start again. {@code own} must be fresh. */

@@ -70,6 +70,11 @@ public final class Roster {
         return all;
     }
 
+    /** Returns whether any process has ever had a packet of this one. */
+    public boolean hasHeardOf(int process) {
+        return heard.all().containsKey(process);
+    }
+
     /** Returns the stores that are taken for the last one of a process. They differ if some have missed its new disk. */
     public List<Long> lastStoresOf(int process) {
         if (detector.answers(process)) {

@@ -206,7 +206,7 @@ public final class Router {
     /** One state may have a damaged block. The same query can also fail everywhere, so this blames no member. */
     private void askAnother(Request read, int failed, Response failure) {
         long id = read.route.id;
-        askAll(id, Math.min(read.endTick, clock.now() + clock.timeout), replies -> {
+        askAll(id, Math.min(read.endTick, clock.now() + clock.timeout), reply -> false, replies -> {
             replies.remove(failed);
             int other = firstWith(replies, reply -> reply.kind() == Kind.OK || leaderIn(reply) != 0);
             if (other == 0) {
@@ -243,16 +243,20 @@ public final class Router {
             route.isLocating = true;
             roster.afterFirstContact(() -> {
                 route.waiting.forEach(request -> request.isAsked = true);
-                askAll(route.id, clock.now() + clock.timeout, replies -> located(route, replies));
+                askAll(
+                        route.id,
+                        clock.now() + clock.timeout,
+                        reply -> reply.kind() == Kind.OK,
+                        replies -> located(route, replies));
             });
         }
     }
 
     /** A process that stops may never answer. */
-    private void askAll(long id, long endTick, Consumer<Map<Integer, Response>> then) {
+    private void askAll(long id, long endTick, Predicate<Response> suffices, Consumer<Map<Integer, Response>> then) {
         List<Integer> processes =
                 messenger.reached().stream().filter(messenger::serves).toList();
-        messenger.askAll(processes, Messenger.Operation.LOCATE, id, Messenger.NOTHING, endTick, then);
+        messenger.askUntil(suffices, processes, Messenger.Operation.LOCATE, id, Messenger.NOTHING, endTick, then);
     }
 
     private void located(Route route, Map<Integer, Response> replies) {

@@ -104,6 +104,11 @@ record Arrivals(
     }
 
     @Override
+    public void inform(String line) {
+        log.write(System.Logger.Level.INFO, line, null);
+    }
+
+    @Override
     public void failed(Throwable cause) {
         failure.accept(cause);
     }

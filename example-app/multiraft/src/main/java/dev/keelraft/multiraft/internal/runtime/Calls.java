@@ -13,10 +13,9 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -45,13 +44,14 @@ final class Calls {
     private Calls() {}
 
     static Offer.Result sendSnapshot(
-            Offer offer, boolean isChecked, Path file, DataInputStream in, DataOutputStream out) throws IOException {
+            Offer offer, boolean isChecked, InputStream file, DataInputStream in, DataOutputStream out)
+            throws IOException {
         offer(offer, isChecked, out);
         if (!in.readBoolean()) {
             return Offer.Result.DECLINED;
         }
-        if (Files.copy(file, out) != offer.bytes()) {
-            throw new IOException(file + " does not have " + offer.bytes() + " bytes");
+        if (file.transferTo(out) != offer.bytes()) {
+            throw new IOException("its file does not have " + offer.bytes() + " bytes");
         }
         out.flush();
         return readResult(in);

@@ -34,7 +34,7 @@ final class DiskUsage {
         try (Stream<Path> files = Files.list(segments)) {
             Samples samples = new Samples();
             samples.add("log_bytes", files.mapToLong(DiskUsage::sizeOf).sum());
-            samples.add("disk_free_bytes", Files.getFileStore(segments).getUsableSpace());
+            samples.add("disk_free_bytes", segments.toFile().getUsableSpace()); // A FileStore needs a mount point.
             last = samples.toList();
         } catch (IOException | UncheckedIOException | UnsupportedOperationException unreadable) {
             last = List.of(); // The log reports a disk that fails. An old figure would look healthy.

@@ -4,7 +4,7 @@ import dev.keelraft.multiraft.internal.wire.Offer;
 import dev.keelraft.multiraft.internal.wire.Packet;
 import dev.keelraft.multiraft.internal.wire.Proof;
 import java.io.IOException;
-import java.nio.file.Path;
+import java.io.InputStream;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
@@ -24,7 +24,7 @@ sealed interface PeerNetwork permits TcpNetwork, UserNetwork {
     /** Replaces the connection to a process, on the loop. The user's network has its own rules for that. */
     default void reconnect(long process) {}
 
-    Offer.Result stream(Offer offer, Path file) throws IOException;
+    Offer.Result stream(Offer offer, InputStream file) throws IOException;
 
     Proof exchangeTokens(long founder, Proof own) throws IOException;
 

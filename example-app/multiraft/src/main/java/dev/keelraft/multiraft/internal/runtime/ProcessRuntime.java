@@ -22,6 +22,7 @@ import dev.keelraft.wal.WalOptions;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.ServerSocket;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
@@ -226,8 +227,7 @@ public final class ProcessRuntime {
         }
         loopWatch.ticked();
         completer.tick();
-        started.tick();
-        closed.tick();
+
         threads.onLoopAfter(tickNanos, this::tick);
     }
 
@@ -319,6 +319,10 @@ public final class ProcessRuntime {
             bytes = NOTHING; // A future that the user keeps must not keep its command.
         }
 
+        boolean isWrite() {
+            return counts.equals(requests.writes);
+        }
+
         @Override
         Outcome valueOf(Response response) {
             isOk = response.kind() == Outcome.Kind.OK;
@@ -339,18 +343,45 @@ public final class ProcessRuntime {
     /** Returns the last figures of all parts, on any thread. */
     public List<Metric> metrics() {
         Samples samples = new Samples();
-        samples.addFlag(
-                "ready",
-                host.isDone() && host.join().monitor().isReady() && !isClosing.get() && !loopWatch.isBlocked());
+        samples.addFlag("ready", problem().isEmpty());
         samples.addSeconds("loop_blocked_seconds", loopWatch.blockedMicros());
         samples.add("open_requests", inbox.openUnits());
         requests.addTo(samples);
         diskUsage.addTo(samples);
         certificate.ifPresent(watch -> watch.addTo(samples));
         if (host.isDone()) {
-            host.join().monitor().addTo(samples);
+            host.join().monitor().addTo(samples, isClosing.get());
         }
         return samples.toList();
+    }
+
+    /** Returns why the process serves nothing, on any thread. */
+    public Optional<String> problem() {
+        if (isClosing.get()) {
+            return Optional.of(closingReason());
+        } else if (!host.isDone()) {
+            return Optional.of(founding.refusal().text());
+        }
+        return loopWatch.isBlocked()
+                ? Optional.of("a call blocks the thread of the groups. See its stack in the log")
+                : host.join().monitor().problem();
+    }
+
+    private String closingReason() {
+        return failure.isDone() ? "the process has failed: " + failure.join() : "the process is closed";
+    }
+
+    /** Begins the time of a call that blocks. */
+    public Patience patience(Duration limit) {
+        if (threads.isInJob()) {
+            throw new IllegalStateException("a state must not wait for its process, which waits for that state");
+        }
+        return new Patience(limit, 2 * tickNanos);
+    }
+
+    /** Returns whether a future is that of a request whose second effect would do no harm. */
+    public boolean isHarmless(CompletableFuture<Outcome> request) {
+        return request instanceof Call call && !call.isWrite();
     }
 
     /** Describes the process, from any thread. */
@@ -407,14 +438,14 @@ public final class ProcessRuntime {
         wire.meet(other, address);
     }
 
-    /** Returns a new future for the start of the groups. */
+    /** Returns the future for the start of the groups. */
     public CompletableFuture<Void> started() {
-        return started.newFuture();
+        return started;
     }
 
-    /** Returns a new future for the end of the process. */
+    /** Returns the future for the end of the process. */
     public CompletableFuture<Void> closed() {
-        return closed.newFuture();
+        return closed;
     }
 
     /** Refuses new requests, and lets other processes lead all groups. */
@@ -478,9 +509,7 @@ public final class ProcessRuntime {
         if (failure.isDone()) {
             log.write(Level.ERROR, "has failed, and is closed", failure.join());
         }
-        Response reason = Response.unavailable(
-                Reason.CLOSING,
-                failure.isDone() ? "the process has failed: " + failure.join() : "the process is closed");
+        Response reason = Response.unavailable(Reason.CLOSING, closingReason());
         inbox.refuse(reason);
         probes.refuse(reason);
         groupProbes.refuse(reason);

@@ -6,10 +6,13 @@ import dev.keelraft.multiraft.Leader;
 import dev.keelraft.multiraft.StateMachine;
 import dev.keelraft.multiraft.internal.loop.Environment;
 import dev.keelraft.multiraft.internal.model.Ids;
+import dev.keelraft.multiraft.internal.snapshots.SnapshotReceiver;
 import dev.keelraft.multiraft.internal.tcp.Warnings;
 import dev.keelraft.multiraft.internal.wire.Offer;
 import dev.keelraft.multiraft.internal.wire.Packet;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.HashMap;
@@ -41,6 +44,7 @@ final class SystemEnvironment implements Environment {
     private final Optional<Database> database;
     private final Settings.Log log;
     private final Warnings repeated = new Warnings(this::warn);
+    private final CopyBrake brake = new CopyBrake();
     private final int maxOpenRequests;
     private final long tickMicros;
     private final SplittableRandom random = new SplittableRandom(new SecureRandom().nextLong());
@@ -91,6 +95,11 @@ final class SystemEnvironment implements Environment {
     @Override
     public int maxOpenRequests() {
         return maxOpenRequests;
+    }
+
+    @Override
+    public long maxResultBytes() {
+        return Math.min(Environment.super.maxResultBytes(), Runtime.getRuntime().maxMemory() / 4);
     }
 
     @Override
@@ -171,15 +180,22 @@ final class SystemEnvironment implements Environment {
     @Override
     public void stream(Offer offer, Path file, Consumer<Offer.Result> done) {
         threads.onNetwork(() -> {
-            try {
-                done.accept(wire.get().stream(offer, file));
+            Offer.Result result = Offer.Result.FAILED;
+            try (InputStream content = Files.newInputStream(file)) {
+                result = wire.get().stream(
+                        offer, offer.bytes() > SnapshotReceiver.SMALL_BYTES ? brake.slow(content) : content);
             } catch (IOException e) {
                 if (!threads.isStopped()) {
                     repeated.warn("cannot send the snapshot of " + Ids.nameOf(offer.group()) + ": " + e);
                 }
-                done.accept(Offer.Result.FAILED);
             }
+            done.accept(result);
         });
+    }
+
+    @Override
+    public void pauseCopies(boolean pauses) {
+        brake.set(pauses);
     }
 
     @Override

@@ -7,7 +7,7 @@ import dev.keelraft.multiraft.internal.wire.Offer;
 import dev.keelraft.multiraft.internal.wire.Packet;
 import dev.keelraft.multiraft.internal.wire.Proof;
 import java.io.IOException;
-import java.nio.file.Path;
+import java.io.InputStream;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
@@ -40,7 +40,7 @@ record TcpNetwork(Transport<Packet> transport, Addresses addresses, Arrivals arr
     }
 
     @Override
-    public Offer.Result stream(Offer offer, Path file) throws IOException {
+    public Offer.Result stream(Offer offer, InputStream file) throws IOException {
         long to = Ids.process(offer.message().to());
         return transport.call(
                 to, (in, out) -> Calls.sendSnapshot(offer, !arrivals.outdated().contains(to), file, in, out));

@@ -19,8 +19,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
@@ -95,17 +93,15 @@ final class UserNetwork implements PeerNetwork, Network.Receiver {
     }
 
     @Override
-    public Offer.Result stream(Offer offer, Path file) throws IOException {
+    public Offer.Result stream(Offer offer, InputStream file) throws IOException {
         int to = Ids.process(offer.message().to());
         Content head = out -> Calls.offer(offer, !arrivals.outdated().contains((long) to), out);
         // The network may send a whole stream before its answer. So an offer without the file asks first.
         if (offer.bytes() > 0 && !call(to, head, InputStream.nullInputStream()).readBoolean()) {
             return Offer.Result.DECLINED;
         }
-        try (InputStream content = untilClose(Files.newInputStream(file))) {
-            DataInputStream answer = call(to, head, content);
-            return answer.readBoolean() ? Calls.readResult(answer) : Offer.Result.DECLINED;
-        }
+        DataInputStream answer = call(to, head, untilClose(file));
+        return answer.readBoolean() ? Calls.readResult(answer) : Offer.Result.DECLINED;
     }
 
     /** A close interrupts the call, but the user's network may go on reading. */

@@ -24,7 +24,7 @@ public final class SnapshotReceiver {
     static final int MAX_STREAMS = 4;
 
     /** A copy up to this size costs mostly round trips and a sync, so many of them run beside the large ones. */
-    static final long SMALL_BYTES = 256 << 10;
+    public static final long SMALL_BYTES = 256 << 10;
 
     static final int MAX_SMALL_STREAMS = 128;
     private static final long MAX_SMALL_BYTES = 8 << 20;

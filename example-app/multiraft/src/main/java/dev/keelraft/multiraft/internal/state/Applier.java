@@ -130,10 +130,19 @@ final class Applier implements StateJobs.Source {
         return Math.max(lagTicks(), clock.now() - jobTick);
     }
 
+    /** An old cost refuses nothing: the next commands may be of another kind. Writes then wait for a new measurement. */
     boolean admitsWrite() {
         return waitingBytes < State.MAX_WAITING_BYTES
                 && !isLate(Math.max(group.requests.writeTicks(), lagTicks()))
-                && workload.commandWaitMicros(commands(), queries()) < clock.timeoutMicros();
+                && (fits(commands()) || workload.isCommandCostOld());
+    }
+
+    boolean takesWriteNow(int proposedWrites) {
+        return fits(Math.max(proposedWrites, group.appliedIndex() - index));
+    }
+
+    private boolean fits(long commands) {
+        return workload.commandWaitMicros(commands, queries()) < clock.timeoutMicros();
     }
 
     /** A read also waits for the commands that are committed. Those take up to one timeout, unless the member is behind. */

@@ -161,6 +161,11 @@ public final class DiskState implements State {
     }
 
     @Override
+    public boolean takesWriteNow(int proposedWrites) {
+        return applier.takesWriteNow(proposedWrites);
+    }
+
+    @Override
     public boolean admitsRead() {
         return applier.admitsRead();
     }

@@ -33,6 +33,7 @@ final class Workload {
     private long queriesMicros;
     private boolean wasLastFull;
     private long queryTick;
+    private long commandTick;
 
     Workload(Clock clock, StateJobs jobs) {
         this.clock = clock;
@@ -51,6 +52,7 @@ final class Workload {
             query.add(forQueries / queries);
             queryTick = clock.now();
         }
+        commandTick = commands > 0 ? clock.now() : commandTick;
         if (commands == 1) {
             firstMicros = forCommands;
             if (wasFull || forCommands < command.orElse(0)) {
@@ -60,6 +62,11 @@ final class Workload {
             firstMicros = firstMicros == Delay.UNKNOWN ? forCommands / commands : Math.min(firstMicros, forCommands);
             command.add((forCommands - firstMicros) / (commands - 1));
         }
+    }
+
+    /** Returns whether the state has applied no command for as long as a request may take. */
+    boolean isCommandCostOld() {
+        return clock.deadline() - clock.now() <= clock.now() - commandTick && commandTick > 0;
     }
 
     /**

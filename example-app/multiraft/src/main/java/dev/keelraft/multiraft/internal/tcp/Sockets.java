@@ -7,6 +7,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -26,6 +27,7 @@ final class Sockets {
 
     private final Set<Socket> connecting = ConcurrentHashMap.newKeySet();
     private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
+    private final Map<String, InetSocketAddress> accepted = new ConcurrentHashMap<>();
     private final ExecutorService threads;
     private final OwnThreads owner;
 
@@ -58,20 +60,29 @@ final class Sockets {
 
     Connection connect(InetSocketAddress address, int timeoutMillis) throws IOException {
         return connect(
+                address.getHostString() + ":" + address.getPort(),
                 Stream.of(InetAddress.getAllByName(address.getHostString()))
                         .map(each -> new InetSocketAddress(each, address.getPort()))
                         .toList(),
                 timeoutMillis);
     }
 
-    /** Tries each address in turn. Throws a {@link ConnectException} only if each one has refused. */
-    Connection connect(List<InetSocketAddress> addresses, int timeoutMillis) throws IOException {
+    /**
+     * Tries each address of a name in turn. Throws a {@link ConnectException} only if that proves that the process has ended:
+     * the address that has last accepted a connection has refused, or else each one.
+     */
+    Connection connect(String name, List<InetSocketAddress> addresses, int timeoutMillis) throws IOException {
         IOException failure = new ConnectException("no address");
+        boolean isProof = false;
         for (InetSocketAddress address : addresses) {
             try {
-                return connectOnly(address, timeoutMillis);
+                Connection connection = connectOnly(address, timeoutMillis);
+                accepted.put(name, address);
+                return connection;
             } catch (IOException e) {
-                failure = failure instanceof ConnectException ? e : failure;
+                boolean wasThere = address.equals(accepted.get(name));
+                failure = wasThere || (!isProof && failure instanceof ConnectException) ? e : failure;
+                isProof |= wasThere;
             }
         }
         throw failure;

@@ -46,8 +46,11 @@ public final class Transport<P> implements AutoCloseable {
         /** Serves the far end of {@link Transport#call}. The output is flushed and closed afterwards. */
         void converse(long from, DataInputStream in, DataOutputStream out) throws IOException;
 
-        /** Reports a refusal, or a change in the state of a link. A problem that lasts is reported once. */
+        /** Reports a refusal, or a link that fails. A problem that lasts is reported once. */
         void warn(String problem);
+
+        /** Reports the end of a problem. */
+        void inform(String line);
 
         /** Reports that a thread of the transport has died. */
         default void failed(Throwable cause) {
@@ -97,7 +100,7 @@ public final class Transport<P> implements AutoCloseable {
         this.codec = codec;
         this.receiver = receiver;
         this.limits = limits;
-        warnings = new Warnings(receiver::warn);
+        warnings = new Warnings(receiver::warn, receiver::inform);
         sockets = new Sockets(limits.silenceMillis() / 10, receiver::failed);
         this.tls = tls.map(Tls::new);
         handshake = new Handshake(cluster, addresses, sockets, this.tls, warnings, receiver);

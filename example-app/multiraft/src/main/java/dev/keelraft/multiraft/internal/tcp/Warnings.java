@@ -12,12 +12,19 @@ public final class Warnings {
     private static final int MAX_LINE_CHARS = 500;
 
     private final Consumer<String> out;
+    private final Consumer<String> ends;
     private final Map<String, Long> lastSeen = new LinkedHashMap<>();
     private boolean closed;
 
     /** Creates a filter for the lines of a log. */
     public Warnings(Consumer<String> out) {
+        this(out, out);
+    }
+
+    /** Creates a filter that passes the end of a problem to {@code ends}. */
+    Warnings(Consumer<String> out, Consumer<String> ends) {
         this.out = out;
+        this.ends = ends;
     }
 
     /** Passes a line on, unless it is a repetition. */
@@ -39,7 +46,7 @@ public final class Warnings {
     /** Reports the end of the problems whose lines begin with {@code prefix}. If one returns, it is reported again. */
     synchronized void resolve(String prefix, String line) {
         if (lastSeen.keySet().removeIf(seen -> seen.startsWith(prefix)) && !closed) {
-            out.accept(line);
+            ends.accept(line);
         }
     }
 

@@ -6,13 +6,23 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Counts the copies of states between processes. Any thread may call it. */
 public final class Copies {
+    private final AtomicLong running = new AtomicLong();
     private final AtomicLong sent = new AtomicLong();
     private final AtomicLong sentBytes = new AtomicLong();
     private final AtomicLong failed = new AtomicLong();
     private final AtomicLong received = new AtomicLong();
     private final AtomicLong receivedBytes = new AtomicLong();
 
+    public void noteBegin() {
+        running.incrementAndGet();
+    }
+
+    public boolean isSending() {
+        return running.get() > 0;
+    }
+
     public void noteSent(Offer offer, Offer.Result result) {
+        running.decrementAndGet();
         if (result == Offer.Result.ARRIVED) {
             sent.incrementAndGet();
             sentBytes.addAndGet(offer.bytes());

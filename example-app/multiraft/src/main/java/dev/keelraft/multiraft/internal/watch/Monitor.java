@@ -30,7 +30,7 @@ public final class Monitor {
     private final Alarm catalog;
     private long deafEndTick;
     private volatile List<Metric> checked = List.of();
-    private volatile boolean isReady;
+    private volatile Optional<String> problem = Optional.of("the process is starting");
 
     public Monitor(
             Clock clock,
@@ -54,7 +54,7 @@ public final class Monitor {
     }
 
     /** Looks at all conditions, on the loop. */
-    public void check(Groups members, boolean serves, Optional<String> catalogProblem, boolean isDamaged) {
+    public void check(Groups members, Optional<String> catalogProblem, boolean isDamaged) {
         Samples samples = new Samples();
         own.check(samples);
         deafEndTick = log.isFailing() ? clock.now() + (long) RETURN_TIMEOUTS * clock.timeout : deafEndTick;
@@ -69,15 +69,21 @@ public final class Monitor {
         samples.addFlag("catalog_unavailable", catalogProblem.isPresent());
         samples.addFlag("damaged", isDamaged);
         checked = samples.toList();
-        isReady = serves;
     }
 
-    public boolean isReady() {
-        return isReady;
+    public void noteProblem(Optional<String> present) {
+        problem = present;
     }
 
-    public void addTo(Samples samples) {
-        samples.addAll(checked);
+    public Optional<String> problem() {
+        return problem;
+    }
+
+    /** Adds the metrics. A process that is closed has no groups and no peers, so only their counters remain. */
+    public void addTo(Samples samples, boolean isClosed) {
+        samples.addAll(checked.stream()
+                .filter(metric -> !isClosed || metric.name().endsWith("_total"))
+                .toList());
         copies.addTo(samples);
         log.syncs.histogram.addTo(samples, "sync_seconds");
         samples.addSeconds("sync_pending_seconds", log.pendingMicros());

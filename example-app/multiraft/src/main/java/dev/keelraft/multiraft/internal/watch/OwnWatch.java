@@ -19,6 +19,7 @@ public final class OwnWatch {
     private final LogWriter log;
     private final Reporter reporter;
     private final Alarm fullDisk;
+    private final Alarm noFiles;
     private final Alarm hangingDisk;
     private final Alarm slowDisk;
     private final Alarm slowStates;
@@ -30,6 +31,7 @@ public final class OwnWatch {
         this.log = log;
         this.reporter = reporter;
         fullDisk = new Alarm(events);
+        noFiles = new Alarm(events);
         hangingDisk = new Alarm(events);
         slowDisk = new Alarm(events);
         slowStates = new Alarm(events);
@@ -53,9 +55,14 @@ public final class OwnWatch {
         boolean hasSlowCommands = delays.commandMicros() >= SLOW_MICROS;
         fullDisk.update(
                 now,
-                log.isFull(),
+                log.lacksSpace(),
                 () -> "serves nothing until its disk has space again: " + log.fullCause(),
                 () -> "its disk has space again");
+        noFiles.update(
+                now,
+                log.lacksFiles(),
+                () -> "serves nothing until it can open files again: " + log.fullCause(),
+                () -> "it can open files again");
         hangingDisk.update(
                 now,
                 hangs(),
@@ -85,9 +92,11 @@ public final class OwnWatch {
                 () -> "gives up its leaderships, because it is much slower than the other processes",
                 () -> "takes leaderships again");
 
-        samples.addFlag("disk_full", log.isFull());
+        samples.addFlag("disk_full", log.lacksSpace());
+        samples.addFlag("files_exhausted", log.lacksFiles());
         samples.addFlag("slow", hasSlowSyncs || reporter.hasSlowDisk() || hangs(), "part", "disk");
         samples.addFlag("slow", hasSlowCommands || reporter.hasSlowStates(), "part", "states");
         samples.addFlag("slow", reporter.hasSlowNetwork(), "part", "network");
+        samples.addFlag("slow", clock.pace.isBusy(), "part", "processors");
     }
 }

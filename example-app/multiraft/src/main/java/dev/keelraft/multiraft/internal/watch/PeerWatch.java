@@ -10,7 +10,8 @@ import dev.keelraft.multiraft.internal.model.Samples;
 import dev.keelraft.multiraft.internal.peers.FailureDetector;
 import dev.keelraft.multiraft.internal.peers.Line;
 import dev.keelraft.multiraft.internal.peers.Outbox;
-import dev.keelraft.multiraft.internal.placement.Orders;
+import dev.keelraft.multiraft.internal.placement.Placement;
+import dev.keelraft.multiraft.internal.placement.Redundancy;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -23,32 +24,57 @@ public final class PeerWatch {
     private static final long MAX_PLANNED_MICROS = 300_000_000;
     private static final int FULL_TIMEOUTS = 3;
 
+    /** The catch-up after a planned restart usually ends sooner. */
+    private static final int BEHIND_TIMEOUTS = 10;
+
     private final Clock clock;
     private final FailureDetector detector;
     private final Outbox outbox;
-    private final Orders orders;
+    private final Placement placement;
+    private final Redundancy redundancy;
+    private final List<Long> founders;
     private final Events events;
     private final Map<Integer, Peer> peers = new TreeMap<>();
 
-    public PeerWatch(Clock clock, FailureDetector detector, Outbox outbox, Orders orders, Events events) {
+    public PeerWatch(
+            Clock clock,
+            FailureDetector detector,
+            Outbox outbox,
+            Placement placement,
+            Redundancy redundancy,
+            List<Long> founders,
+            Events events) {
         this.clock = clock;
         this.detector = detector;
         this.outbox = outbox;
-        this.orders = orders;
+        this.placement = placement;
+        this.redundancy = redundancy;
+        this.founders = founders;
         this.events = events;
     }
 
     /** {@code isDeaf} is true if this process itself may be the reason why no other answers. */
     void check(Samples samples, boolean isDeaf) {
-        detector.processes(List.of()).forEach(process -> peers.computeIfAbsent(process, Peer::new));
+        detector.processes(List.of())
+                .filter(this::exists)
+                .forEach(process -> peers.computeIfAbsent(process, Peer::new));
         peers.values().forEach(peer -> peer.check(samples, isDeaf));
+    }
+
+    /** An address alone proves no process: it may be from a mistyped {@code meet}. */
+    private boolean exists(int process) {
+        return detector.storeOf(process) != 0
+                || placement.roster().hasHeardOf(process)
+                || founders.contains((long) process);
     }
 
     private final class Peer {
         private final int process;
         private final Alarm silent = new Alarm(events);
         private final Alarm fullLine = new Alarm(events);
+        private final Alarm behind = new Alarm(events);
         private boolean hasStopped;
+        private long caughtUpTick;
 
         /* When the line was last not full, and what it had carried by then. */
         private long freeMicros;
@@ -59,7 +85,7 @@ public final class PeerWatch {
         }
 
         void check(Samples samples, boolean isDeaf) {
-            boolean isEmptied = orders.hasEmptied(process);
+            boolean isEmptied = placement.orders().hasEmptied(process);
             boolean answers = detector.answers(process);
             long silentMicros = answers ? 0 : detector.unansweredTicks(process) * clock.tickMicros;
             if (hasStopped != (!answers && detector.hasAnnouncedStop(process))) {
@@ -73,9 +99,12 @@ public final class PeerWatch {
                     () -> "process " + process + (isEmptied ? " is retired" : " answers again"));
             Line.Figures line = outbox.lineTo(process).figures();
             checkLine(line);
-
+            int lagging = answers ? redundancy.laggingVotersOn(process) : 0;
+            checkLag(lagging);
             if (!isEmptied) {
                 samples.addSeconds("peer_silent_seconds", silentMicros, "peer", process);
+                samples.add("peer_silences_total", detector.silencesOf(process), "peer", process);
+                samples.add("peer_lagging_voters", lagging, "peer", process);
                 samples.addFlag("peer_stopped", hasStopped, "peer", process);
                 samples.addSeconds("peer_round_trip_seconds", line.roundTripMicros(), "peer", process);
                 samples.add("peer_sent_bytes_total", line.sentBytes(), "peer", process);
@@ -114,6 +143,16 @@ public final class PeerWatch {
                     ? silence + ", like all other processes: they are down, or this one is cut off"
                     : silence
                             + ", also for the others: it is down, paused or cut off, or its disk or loop fails. See its log";
+        }
+
+        private void checkLag(int voters) {
+            caughtUpTick = voters == 0 ? clock.now() : caughtUpTick;
+            behind.update(
+                    clock.micros(),
+                    clock.now() - caughtUpTick >= (behind.isRaised() ? 1 : (long) BEHIND_TIMEOUTS * clock.timeout),
+                    () -> "process " + process + " is behind in " + voters
+                            + " groups that this process leads, so one more failure may stop them",
+                    () -> "process " + process + " is no longer behind");
         }
 
         private void checkLine(Line.Figures line) {

@@ -3,6 +3,7 @@ package dev.keelraft.multiraft.internal.wire;
 import dev.keelraft.model.Message;
 import dev.keelraft.multiraft.internal.model.Ids;
 import dev.keelraft.multiraft.internal.model.Mark;
+import java.nio.LongBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -110,6 +111,16 @@ public record Packet(long from, long to, long boot, Receipt receipt, Report repo
         return stores;
     }
 
+    /** Returns the numbers of its {@link #trailer}, in a form that {@code equals} compares. */
+    public LongBuffer trailerValue() {
+        return LongBuffer.wrap(trailerNumbers());
+    }
+
+    /** Returns this ping with another report, and with no item but its {@link #trailer}. */
+    public Packet withOnly(Report other) {
+        return new Packet(from, to, boot, receipt, other, List.of(new Answer(TRAILER_ROUND, trailerNumbers())));
+    }
+
     /** Returns the first item if that is a hello. */
     public Optional<Hello> hello() {
         return !items.isEmpty() && items.get(0) instanceof Hello hello ? Optional.of(hello) : Optional.empty();
@@ -142,6 +153,9 @@ public record Packet(long from, long to, long boot, Receipt receipt, Report repo
      * @param tokens of the founders, as far as the sender knows them
      */
     public record Hello(Mark own, long echo, Mark held, boolean asks, Map<Long, Long> tokens) implements Item {}
+
+    /** The first item of a packet that stands for its sender's last ping, with these two figures of the report. */
+    public record Repeat(long stamp, Report.Delays delays) implements Item {}
 
     /** A message of a kernel. */
     public record Raft(long group, Message message) implements Item {}

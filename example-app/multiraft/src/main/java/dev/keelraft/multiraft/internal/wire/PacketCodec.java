@@ -114,6 +114,10 @@ public final class PacketCodec {
             writeRest(out, piece.content(), piece.itemBytes(), piece.offset());
         } else if (item instanceof Packet.Hello hello) {
             writeHello(out, hello);
+        } else if (item instanceof Packet.Repeat repeat) {
+            Report.Delays delays = repeat.delays(); // An unknown one is -1, which would take ten bytes.
+            write(out, 'e', repeat.stamp());
+            writeRest(out, NOTHING, delays.syncMicros() + 1, delays.commandMicros() + 1, delays.roundTripTicks() + 1);
         }
     }
 
@@ -244,6 +248,9 @@ public final class PacketCodec {
                 items.add(new Packet.Sequence(
                         first, in.readUInt64(), in.readUInt64(), in.readUInt64(), in.readSInt64(), in.readBool()));
             case 'p' -> items.add(new Packet.Piece(first, in.readUInt32(), in.readUInt32(), in.readByteArray()));
+            case 'e' ->
+                items.add(new Packet.Repeat(
+                        first, new Report.Delays(in.readUInt64() - 1, in.readUInt64() - 1, in.readUInt64() - 1)));
             case 'h' -> items.add(readHello(first, in));
             default -> {}
         }

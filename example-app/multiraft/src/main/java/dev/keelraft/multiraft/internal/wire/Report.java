@@ -50,6 +50,11 @@ public record Report(
         }
     }
 
+    /** Returns this report with other values for what changes all the time. */
+    public Report with(long nextStamp, Delays nextDelays) {
+        return new Report(stance, nextStamp, running, lagging, isDamaged, nextDelays, counts);
+    }
+
     public boolean isNone() {
         return stance == Stance.NONE;
     }

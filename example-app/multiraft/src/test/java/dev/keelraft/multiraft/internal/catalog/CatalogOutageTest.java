@@ -84,7 +84,7 @@ class CatalogOutageTest {
 
     private double gauge(int id) {
         Samples samples = new Samples();
-        cluster.host(id).monitor().addTo(samples);
+        cluster.host(id).monitor().addTo(samples, false);
         return new Readings(samples.toList()).of("keel_catalog_unavailable");
     }
 

@@ -113,8 +113,9 @@ class CopyTroubleTest {
                         progresses
                                 ? List.of()
                                 : List.of(
-                                        method + " of group 0 hangs: it has made no progress for 5 election timeouts",
-                                        method + " of group 0 no longer hangs"));
+                                        method + " of group 0 hangs: it has made no progress for 5 election timeouts"));
+        assertThat(cluster.member(3).conditions.contains(method + " of group 0 no longer hangs"))
+                .isEqualTo(!progresses);
         assertThat(cluster.member(1).warnings).isEmpty();
     }
 

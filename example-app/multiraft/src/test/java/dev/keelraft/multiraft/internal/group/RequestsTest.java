@@ -1,6 +1,7 @@
 package dev.keelraft.multiraft.internal.group;
 
 import static dev.keelraft.multiraft.Outcome.Kind.INVALID;
+import static dev.keelraft.multiraft.Outcome.Kind.NOT_LEADER;
 import static dev.keelraft.multiraft.Outcome.Kind.OK;
 import static dev.keelraft.multiraft.Outcome.Kind.UNAVAILABLE;
 import static dev.keelraft.multiraft.Outcome.Kind.UNKNOWN;
@@ -36,7 +37,7 @@ class RequestsTest {
         VirtualCluster cluster = new VirtualCluster(1);
         List<Outcome> outcomes = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
-            cluster.group(1, 0).requests.tick(false); // as in an earlier time as a follower
+            cluster.group(1, 0).requests.tick(false, 0); // as in an earlier time as a follower
         }
         cluster.member(1).diskMillis = diskMillis;
         cluster.member(1).loses = packet -> packet.from() == 3;
@@ -51,7 +52,7 @@ class RequestsTest {
     }
 
     @Test
-    void a_write_that_the_successor_replaces_does_not() {
+    void a_write_that_the_successor_replaces_is_known_to_have_no_effect() {
         VirtualCluster cluster = new VirtualCluster(1);
         List<Outcome> outcomes = new ArrayList<>();
         cluster.member(1).loses = packet -> packet.from() == 1;
@@ -67,7 +68,7 @@ class RequestsTest {
 
         assertThat(cluster.group(1, 0).storage.term(cluster.group(1, 0).appliedIndex()))
                 .isEqualTo(3);
-        assertThat(outcomes).singleElement().is(ofKind(UNKNOWN, "no longer leads"));
+        assertThat(outcomes).map(Outcome::kind).containsExactly(NOT_LEADER);
     }
 
     @ParameterizedTest

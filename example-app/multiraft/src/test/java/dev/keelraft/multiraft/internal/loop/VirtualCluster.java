@@ -116,6 +116,7 @@ public final class VirtualCluster {
      */
     public final Set<Long> outdated = new TreeSet<>();
 
+    public long maxResultBytes = 256 << 20;
     public boolean keepsPackets = true;
     public boolean knowsAllAddresses = true;
     public long now;
@@ -547,7 +548,8 @@ public final class VirtualCluster {
 
     /** Returns whether an item does not belong to the packet itself. */
     public static boolean isContent(Packet.Item item) {
-        return !Packet.isTrailer(item) && !(item instanceof Packet.Sequence || item instanceof Packet.Hello);
+        return !Packet.isTrailer(item)
+                && !(item instanceof Packet.Sequence || item instanceof Packet.Hello || item instanceof Packet.Repeat);
     }
 
     public Stream<Member> running() {
@@ -616,7 +618,11 @@ public final class VirtualCluster {
         public long receiveMillis = 1;
 
         public long sendMillis;
+        /** A loop that lacks processor time has late ticks. */
+        public long tickDelayMillis;
+
         public long pausedUntil;
+        public long pausedCopyTicks;
 
         boolean isFull;
         public Predicate<Packet> loses = packet -> false;
@@ -693,7 +699,7 @@ public final class VirtualCluster {
             } else {
                 host.tick();
             }
-            after(TICK, this::tick);
+            after(TICK + tickDelayMillis, this::tick);
         }
 
         private void meet(Member other) {
@@ -759,6 +765,11 @@ public final class VirtualCluster {
         @Override
         public StateMachine newState(long group) {
             return machines.get();
+        }
+
+        @Override
+        public long maxResultBytes() {
+            return maxResultBytes;
         }
 
         @Override
@@ -901,6 +912,11 @@ public final class VirtualCluster {
         @Override
         public void reconnect(long process) {
             reconnected.add(process);
+        }
+
+        @Override
+        public void pauseCopies(boolean pauses) {
+            pausedCopyTicks += pauses ? 1 : 0;
         }
 
         @Override

@@ -30,6 +30,9 @@ public final class VirtualLines {
     /** Gives each packet a further delay, in milliseconds. The packets of a line keep their order. */
     public LongSupplier extraMillis = () -> 0;
 
+    /** The flow that shares a bottleneck, by the name of that. */
+    public final Map<Object, RivalFlow> rivals = new HashMap<>();
+
     public int lostPerThousand;
 
     /** The longest time that a packet has waited in a bottleneck. */
@@ -68,7 +71,9 @@ public final class VirtualLines {
             return delay;
         }
         Object name = bottleneck.apply(from, packet.to());
-        long begin = Math.max(1000 * now, freeMicros.getOrDefault(name, 0L));
+        long free = freeMicros.getOrDefault(name, 0L);
+        RivalFlow rival = rivals.get(name);
+        long begin = Math.max(1000 * now, rival == null ? free : rival.advance(1000 * now, free));
         long end = begin + (rate == 0 ? 0 : 8 * bytesOf(packet) / rate);
         freeMicros.put(name, end);
         maxQueueMillis = Math.max(maxQueueMillis, begin / 1000 - now);
@@ -79,7 +84,7 @@ public final class VirtualLines {
         return lostPerThousand > 0 && dice.nextInt(1000) < lostPerThousand;
     }
 
-    private static long bytesOf(Packet packet) {
+    static long bytesOf(Packet packet) {
         CodedOutputStream out = CodedOutputStream.newInstance(OutputStream.nullOutputStream(), 256);
         try {
             PacketCodec.encode(packet, out);

@@ -9,6 +9,7 @@ import static dev.keelraft.multiraft.internal.loop.VirtualCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.multiraft.Outcome;
+import dev.keelraft.multiraft.internal.loop.RivalFlow;
 import dev.keelraft.multiraft.internal.loop.Tally;
 import dev.keelraft.multiraft.internal.loop.VirtualCluster;
 import dev.keelraft.multiraft.internal.loop.VirtualLoad;
@@ -195,6 +196,16 @@ class LinesTest {
     }
 
     @Test
+    void copies_make_way_for_a_full_line_but_keep_half_of_the_time() {
+        VirtualLoad bulk = fill(Traffic.WRITES, 10, 3, 3, 50_000);
+        cluster.members.forEach(member -> member.pausedCopyTicks = 0);
+        measure(20, bulk);
+
+        assertThat(cluster.member(1).pausedCopyTicks).isBetween(80L, 120L);
+        assertThat(cluster.member(2).pausedCopyTicks).isZero();
+    }
+
+    @Test
     void the_queue_of_a_line_that_stays_full_does_not_grow() {
         VirtualLoad bulk = fill(Traffic.FORWARDED_READS, 10, 3, 3, 50_000);
         cluster.pass(60 * TIMEOUT);
@@ -326,6 +337,74 @@ class LinesTest {
 
         measure(10, load);
         assertThat(load.failures()).as("%s", load).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"20, 300, 0", "20, 300, 7", "50, 150, 3", "10, 400, 13"})
+    void writes_that_need_a_third_of_the_line_keep_it_beside_a_bulk_flow(
+            int megabits, int queueMillis, int afterTicks) {
+        found(7);
+        cluster.lines.shape(megabits, ROUND_TRIP);
+        cluster.lines.shareUplinks();
+        VirtualLoad load = writes(1, 7, 12_000, perSecond(megabits, 12_000) / 6);
+        cluster.pass((long) afterTicks * TICK);
+        long failovers = cluster.failovers();
+        RivalFlow rival = new RivalFlow(cluster.now, megabits, ROUND_TRIP, queueMillis);
+        cluster.lines.rivals.put(1L, rival);
+        // Other leaders would not need the line.
+        cluster.lines.roundTripMillis = (from, to) -> from == 1 || to == 1 ? ROUND_TRIP : queueMillis;
+
+        measure(20, load);
+
+        assertThat(load.failures()).as("%s", load).isZero();
+        assertThat(cluster.failovers()).isEqualTo(failovers);
+        assertThat(rival.sentBytes() / 20.0).isGreaterThan(perSecond(megabits, 1) / 2);
+
+        cluster.lines.rivals.clear();
+        writes(1, 7, 12_000, perSecond(megabits, 12_000));
+        cluster.pass(12 * TIMEOUT);
+        cluster.lines.maxQueueMillis = 0;
+        cluster.pass(4 * TIMEOUT);
+        assertThat(cluster.lines.maxQueueMillis).as("the own queue, afterwards").isLessThan(150);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"40, 160, 2000", "20, 250, 700"})
+    void a_round_trip_that_changes_refuses_nothing(int shortMillis, int longMillis, int periodMillis) {
+        found(5);
+        cluster.lines.shape(20, shortMillis);
+        cluster.lines.shareUplinks();
+        cluster.lines.extraMillis = () -> cluster.now / periodMillis % 2 * (longMillis - shortMillis) / 2;
+        VirtualLoad load = writes(1, 5, 16_000, perSecond(4, 16_000));
+
+        measure(15, load);
+
+        assertThat(load.failures()).as("%s", load).isZero();
+    }
+
+    @Test
+    void the_results_that_wait_for_all_lines_have_one_budget_and_a_thin_line_leaves_a_part_of_it() {
+        cluster.maxResultBytes = 12 * MIB;
+        found(5, 4, group -> List.of(1L));
+        cluster.lines.megabits = (from, to) -> to == 5 ? 500 : 10;
+        List<Outcome> thin = new ArrayList<>();
+        for (int i = 0; i < 300; i++) {
+            cluster.gateway(2 + i % 2).forwardWrite(i % 4, Tally.sized(0, 200_000), thin::add);
+        }
+        cluster.pass(2 * TICK);
+        List<Outcome> wide = new ArrayList<>();
+        for (int i = 0; i < 5; i++) {
+            cluster.gateway(5).forwardWrite(0, Tally.sized(0, 200_000), wide::add);
+        }
+
+        assertThat(Stream.of(2, 3)
+                        .mapToLong(id ->
+                                cluster.member(1).outbox.lineTo(id).figures().waitingBytes())
+                        .sum())
+                .isBetween(4L * MIB, 12L * MIB);
+        cluster.pass(5 * TIMEOUT);
+        assertThat(thin).hasSize(300);
+        assertThat(wide).map(Outcome::kind).hasSize(5).containsOnly(OK);
     }
 
     @Test

@@ -39,7 +39,7 @@ class OutboxTest {
         final List<Packet.Item> unsent = new ArrayList<>();
 
         End(long store, long boot) {
-            outbox = new Outbox(store, boot, clock, (packet, bytes) -> packets.add(packet), this);
+            outbox = new Outbox(store, boot, clock, 256 << 20, (packet, bytes) -> packets.add(packet), this);
             peer = 3L - Ids.process(store);
         }
 

@@ -364,4 +364,25 @@ class RouterTest {
 
         assertThat(outcomes).map(Outcome::kind).containsExactly(UNKNOWN);
     }
+
+    @Test
+    void a_first_request_waits_for_no_distant_process_once_the_leader_has_answered() {
+        cluster.add();
+        cluster.lines.roundTripMillis = (from, to) -> from == 5 || to == 5 ? 700 : 0;
+        cluster.pass(2 * TIMEOUT);
+        long begin = cluster.now;
+
+        assertThat(write(4, 1)).is(ok());
+        assertThat(cluster.now - begin).isLessThan(TICK);
+    }
+
+    @Test
+    void the_followers_of_a_member_that_is_discarded_elect_at_once() {
+        int leader = (int) cluster.leaderOf(0).id;
+        cluster.ask(reply -> cluster.gateway(leader).discard(0, reply));
+        long begin = cluster.now;
+
+        assertThat(write(4, 0)).is(ok());
+        assertThat(cluster.now - begin).isLessThan(TIMEOUT / 2);
+    }
 }

@@ -161,7 +161,7 @@ class HealerTest {
         awaitDamage(cluster, process, damageNextEntry(cluster, id));
         cluster.pass(10 * TIMEOUT);
         Samples samples = new Samples();
-        process.host.monitor().addTo(samples);
+        process.host.monitor().addTo(samples, false);
         assertThat(new Readings(samples.toList()).of("keel_damaged")).isOne();
         cluster.writeAll(0);
         assertThat(process.warnings)

@@ -15,6 +15,7 @@ import dev.keelraft.multiraft.internal.loop.NumberSet;
 import dev.keelraft.multiraft.internal.loop.Tally;
 import dev.keelraft.multiraft.internal.loop.VirtualCluster;
 import dev.keelraft.multiraft.internal.loop.VirtualDatabase;
+import dev.keelraft.multiraft.internal.loop.VirtualLoad;
 import dev.keelraft.multiraft.internal.model.Limits;
 import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.testsupport.Runs;
@@ -264,5 +265,47 @@ class OverloadTest {
                 .hasSizeGreaterThan(25)
                 .hasSize((int) cluster.member(1).leads())
                 .containsOnly(OK);
+    }
+
+    private void burst(VirtualCluster cluster, int count) {
+        writes.clear();
+        for (int i = 0; i < count; i++) {
+            leaders(cluster, 0).forEach(leader -> leader.write(0, COMMAND, outcome -> writes.add(outcome.kind())));
+        }
+        cluster.pass(5 * TIMEOUT);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0", "300"})
+    void an_old_cost_refuses_no_cheap_command_and_lets_no_costly_one_time_out(int laterMillis) {
+        VirtualCluster cluster = cluster(1);
+        commandMillis = process -> 300;
+        burst(cluster, 3);
+        burst(cluster, 3);
+        cluster.pass(3 * TIMEOUT);
+        commandMillis = process -> laterMillis;
+
+        burst(cluster, 200);
+
+        assertThat(writes).hasSize(200).contains(OK).doesNotContain(UNKNOWN);
+        assertThat(writes.stream().allMatch(OK::equals)).isEqualTo(laterMillis == 0);
+    }
+
+    @Test
+    void a_member_that_moves_away_first_answers_its_committed_writes() {
+        VirtualCluster cluster = cluster(0);
+        cluster.create(0, List.of(1L));
+        cluster.pass(2 * TIMEOUT);
+        commandMillis = process -> 0;
+        cluster.member(1).database.orElseThrow().beforeBatch =
+                () -> cluster.member(1).spend(400);
+        var load = new VirtualLoad(cluster, 10, (i, reply) -> cluster.gateway(3).forwardWrite(0, COMMAND, reply));
+        cluster.pass(2 * TIMEOUT);
+
+        cluster.setVoters(0, List.of(2L)).result();
+        cluster.pass(5 * TIMEOUT);
+
+        assertThat(load.count(UNKNOWN)).as("%s", load).isZero();
+        assertThat(cluster.holders(0)).containsExactly(2);
     }
 }

@@ -104,10 +104,33 @@ class AddressesTest {
         try (ServerSocket port = Transport.listen("127.0.0.1:0")) {
             var open = (InetSocketAddress) port.getLocalSocketAddress();
 
-            assertThat(sockets.connect(List.of(closed, open), 1000).socket.getPort())
+            assertThat(sockets.connect("name", List.of(closed, open), 1000)
+                            .socket
+                            .getPort())
                     .isEqualTo(open.getPort());
-            assertThatThrownBy(() -> sockets.connect(List.of(closed, closed), 1000))
+            assertThatThrownBy(() -> sockets.connect("name", List.of(closed, closed), 1000))
                     .isInstanceOf(ConnectException.class);
+        } finally {
+            sockets.close();
+        }
+    }
+
+    @Test
+    void a_refusal_where_the_process_has_listened_counts_although_another_address_has_no_route() throws IOException {
+        Sockets sockets = new Sockets(1000, cause -> {});
+        InetSocketAddress useless = InetSocketAddress.createUnresolved("name", 1);
+        InetSocketAddress own;
+        try (ServerSocket port = Transport.listen("127.0.0.1:0")) {
+            own = (InetSocketAddress) port.getLocalSocketAddress();
+            sockets.connect("name", List.of(useless, own), 1000).close();
+        }
+        try {
+            for (var addresses : List.of(List.of(useless, own), List.of(own, useless))) {
+                assertThatThrownBy(() -> sockets.connect("name", addresses, 1000))
+                        .isInstanceOf(ConnectException.class);
+                assertThatThrownBy(() -> sockets.connect("other", addresses, 1000))
+                        .isNotInstanceOf(ConnectException.class);
+            }
         } finally {
             sockets.close();
         }

@@ -109,6 +109,11 @@ final class Member implements Transport.Receiver<String>, Transport.Codec<String
     }
 
     @Override
+    public void inform(String line) {
+        warn("INFO " + line);
+    }
+
+    @Override
     public void warn(String problem) {
         warnings.add(problem);
     }

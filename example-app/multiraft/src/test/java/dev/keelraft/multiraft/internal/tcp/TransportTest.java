@@ -213,7 +213,7 @@ class TransportTest {
 
         Member restarted = start("test", 2, Transport.listen(two.address), PATIENT);
         assertThat(one.pingUntil(2, restarted.packets)).isEqualTo("1:ping");
-        assertThat(one.warnings).containsExactly("process 2 is reachable again at " + two.address);
+        assertThat(one.warnings).containsExactly("INFO process 2 is reachable again at " + two.address);
 
         one.warnings.clear();
         restarted.close();

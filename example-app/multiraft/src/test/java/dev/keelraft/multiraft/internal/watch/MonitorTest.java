@@ -10,14 +10,18 @@ import static org.assertj.core.api.Assertions.within;
 
 import dev.keelraft.multiraft.Readings;
 import dev.keelraft.multiraft.Status;
+import dev.keelraft.multiraft.internal.disk.LogWriter;
 import dev.keelraft.multiraft.internal.loop.Tally;
 import dev.keelraft.multiraft.internal.loop.VirtualCluster;
 import dev.keelraft.multiraft.internal.loop.VirtualLoad;
 import dev.keelraft.multiraft.internal.model.Limits;
 import dev.keelraft.multiraft.internal.model.Samples;
 import dev.keelraft.testsupport.LongRun;
+import dev.keelraft.wal.WalSpaceExhausted;
+import dev.keelraft.wal.files.TooManyFilesException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -58,7 +62,7 @@ class MonitorTest {
 
     private Readings read(int process) {
         Samples samples = new Samples();
-        cluster.host(process).monitor().addTo(samples);
+        cluster.host(process).monitor().addTo(samples, false);
         return new Readings(samples.toList());
     }
 
@@ -147,7 +151,7 @@ class MonitorTest {
         for (int look = 0; look < 300; look++, cluster.pass(TICK)) {
             assertThat(cluster.status(3).isSlow()).isTrue();
             assertThat(cluster.status(3).problem()).contains("the disk is too slow");
-            assertThat(cluster.host(3).monitor().isReady()).isFalse();
+            assertThat(cluster.host(3).monitor().problem()).isPresent();
             assertThat(read(3).of("keel_slow{part='disk'}")).isOne();
         }
         assertThat(warnings(3).get(0)).matches("its disk hangs: a write of the log has taken 2\\d+ ms so far.*");
@@ -193,6 +197,32 @@ class MonitorTest {
                 .startsWith("serves nothing until its disk has space again: ");
         assertThat(read(2).of("keel_disk_full")).isOne();
         assertThat(read(1).of("keel_disk_full")).isZero();
+    }
+
+    @Test
+    void a_lack_of_file_descriptors_is_not_called_a_full_disk() {
+        found(2, false);
+        AtomicBoolean lacksFiles = new AtomicBoolean(true);
+        LogWriter.Write needsFile = new LogWriter.Write() {
+            @Override
+            public void store() {
+                if (lacksFiles.get()) {
+                    throw new WalSpaceExhausted("no descriptor", new TooManyFilesException("Too many open files"));
+                }
+            }
+
+            @Override
+            public void stored() {}
+        };
+        cluster.member(2).log.add(needsFile, true, 0);
+        cluster.pass(5 * TIMEOUT);
+
+        assertThat(cluster.status(2).problem().orElseThrow()).contains("no file descriptor left");
+        assertThat(read(2).of("keel_files_exhausted")).isOne();
+        assertThat(read(2).of("keel_disk_full")).isZero();
+        lacksFiles.set(false);
+        cluster.pass(5 * TIMEOUT);
+        assertThat(read(2).of("keel_files_exhausted")).isZero();
     }
 
     @Test
@@ -329,12 +359,12 @@ class MonitorTest {
                         "20 of its 20 groups have no majority, such as group 19: their voters on the processes [1, 3] are silent or lost")
                 .anyMatch(line -> line.matches("process 3 is silent .* like all other processes.*"));
         assertThat(read(2).of("keel_groups{condition='NO_MAJORITY'}")).isEqualTo(20);
-        assertThat(cluster.host(2).monitor().isReady()).isFalse();
+        assertThat(cluster.host(2).monitor().problem()).isPresent();
 
         cluster.start(3);
         cluster.pass(8 * TIMEOUT);
         assertEnd(2, "each of its groups has a majority again");
-        assertThat(cluster.host(2).monitor().isReady()).isTrue();
+        assertThat(cluster.host(2).monitor().problem()).isEmpty();
     }
 
     @Test
@@ -460,5 +490,86 @@ class MonitorTest {
         assertThat(read(2).of("keel_groups{condition='STOPPED'}")).isEqualTo(40);
         assertThat(cluster.member(2).warnings).hasSizeBetween(1, 10).allMatch(line -> line.contains("a stored error"));
         assertThat(warnings(2)).singleElement().asString().contains("groups have stopped", "or repair it");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void a_backlog_is_no_full_line_while_either_process_lacks_processor_time(int busy) {
+        found(2, false);
+        cluster.member(busy).tickDelayMillis = 30;
+        cluster.pass(6 * TIMEOUT);
+        cluster.lines.megabits = (from, to) -> to == 2 ? 5 : 0;
+        writes(1, 20_000, 100);
+        cluster.pass(8 * TIMEOUT);
+
+        assertThat(read(1).of("keel_peer_waiting_bytes{peer='2'}")).isPositive();
+        assertThat(read(1).of("keel_peer_full_seconds{peer='2'}")).isZero();
+        assertThat(read(busy).of("keel_slow{part='processors'}")).isOne();
+        assertThat(warnings(1)).noneMatch(line -> line.contains("is full"));
+
+        cluster.member(busy).tickDelayMillis = 0;
+        cluster.pass(6 * TIMEOUT);
+        assertThat(read(1).of("keel_peer_full_seconds{peer='2'}")).isPositive();
+        assertThat(read(busy).of("keel_slow{part='processors'}")).isZero();
+    }
+
+    @Test
+    void each_silence_of_a_link_that_comes_and_goes_is_counted_and_a_planned_stop_is_not() {
+        found(1, false);
+        double before = read(1).of("keel_peer_silences_total{peer='3'}");
+        cluster.isCut = (from, to) -> to == 3 && cluster.now / TIMEOUT % 4 < 3;
+        cluster.pass(24 * TIMEOUT);
+        cluster.isCut = (from, to) -> false;
+        cluster.pass(2 * TIMEOUT);
+        double silences = read(1).of("keel_peer_silences_total{peer='3'}");
+        assertThat(silences - before).isBetween(6.0, 7.0);
+
+        cluster.host(3).handOver(() -> {});
+        cluster.pass(TIMEOUT);
+        cluster.kill(3);
+        cluster.pass(2 * TIMEOUT);
+        assertThat(read(1).of("keel_peer_silences_total{peer='3'}")).isEqualTo(silences);
+    }
+
+    @Test
+    void a_voter_that_stays_behind_is_counted_and_named() {
+        found(4, false);
+        cluster.kill(3);
+        VirtualLoad load = writes(1, 50_000, 20);
+        cluster.pass(5 * TIMEOUT);
+        load.stop();
+        assertThat(read(1).of("keel_peer_lagging_voters{peer='3'}"))
+                .as("while it is down")
+                .isZero();
+        cluster.lines.megabits = (from, to) -> to == 3 ? 2 : 0;
+        cluster.start(3);
+
+        cluster.pass(14 * TIMEOUT);
+        assertThat(read(1).of("keel_peer_lagging_voters{peer='3'}")).isEqualTo(4);
+        assertThat(read(1).of("keel_peer_lagging_voters{peer='2'}")).isZero();
+        assertThat(warnings(1)).anyMatch(line -> line.startsWith("process 3 is behind in 4 groups"));
+
+        cluster.pass(30 * TIMEOUT);
+        assertThat(read(1).of("keel_peer_lagging_voters{peer='3'}")).isZero();
+        assertEnd(1, "process 3 is no longer behind");
+    }
+
+    @Test
+    void the_queue_of_an_own_copy_is_no_slow_network() {
+        found(2, false);
+        cluster.kill(3);
+        writes(1, 100, 20);
+        cluster.pass(TIMEOUT);
+        cluster.ask(reply -> cluster.gateway(1).snapshot(0, reply)).result();
+        cluster.start(3);
+        cluster.member(3).streamMillis = 20 * TIMEOUT;
+        cluster.pass(2 * TIMEOUT);
+        cluster.member(1).sendMillis = 350;
+
+        cluster.pass(10 * TIMEOUT);
+        assertThat(read(1).of("keel_slow{part='network'}")).isZero();
+
+        cluster.pass(15 * TIMEOUT);
+        assertThat(read(1).of("keel_slow{part='network'}")).as("after the copy").isOne();
     }
 }

@@ -129,6 +129,11 @@ class WireBytesTest {
     }
 
     @Test
+    void the_repetition_of_a_ping_keeps_its_bytes() throws IOException {
+        assertHasBytes(new Packet.Repeat(300, new Report.Delays(127, -1, 2)), "65 ac02 05  8001 00 03 00");
+    }
+
+    @Test
     void a_request_keeps_its_bytes() throws IOException {
         assertHasBytes(
                 new Packet.Request((3L << 40) + 9, 1025, 2, 5, 300, "abc".getBytes(UTF_8)),
