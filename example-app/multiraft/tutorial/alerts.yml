@@ -1,6 +1,7 @@
 # Alert rules for keel-multiraft with the default election timeout. Scrape every 5 to 60 seconds, in a job named "keel".
 # The operator's page has a section with the name of each alert.
 # A lost scrape would end the wait of a rule, so each one reads the last three minutes.
+# The last sample before a stop would then outlast a short wait. So such a rule also asks for a second bad sample, by their sum.
 groups:
   - name: keel
     rules:
@@ -32,28 +33,39 @@ groups:
           summary: "The process restarts again and again, or is mostly down"
           runbook: operations.md#keelrestarts
       - alert: KeelNotReady
-        expr: last_over_time(keel_ready[3m]) == 0
+        expr: >-
+          last_over_time(keel_ready[3m]) == 0
+          and count_over_time(keel_ready[3m]) > sum_over_time(keel_ready[3m]) + 1
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: "The process serves none of its groups"
           runbook: operations.md#keelnotready
       - alert: KeelNoMajority
-        expr: last_over_time(keel_groups{condition="NO_MAJORITY"}[3m]) > 0 unless on (job, instance) keel:deaf
+        expr: >-
+          last_over_time(keel_groups{condition="NO_MAJORITY"}[3m]) > 0
+          and sum_over_time(keel_groups{condition="NO_MAJORITY"}[3m]) > max_over_time(keel_groups{condition="NO_MAJORITY"}[3m])
+          unless on (job, instance) keel:deaf
         for: 15s
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} groups have no majority"
           runbook: operations.md#keelnomajority
       - alert: KeelNoLeader
-        expr: last_over_time(keel_groups{condition="LEADERLESS"}[3m]) > 0 unless on (job, instance) keel:deaf
+        expr: >-
+          last_over_time(keel_groups{condition="LEADERLESS"}[3m]) > 0
+          and sum_over_time(keel_groups{condition="LEADERLESS"}[3m]) > max_over_time(keel_groups{condition="LEADERLESS"}[3m])
+          unless on (job, instance) keel:deaf
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} groups have no leader"
           runbook: operations.md#keelnoleader
       - alert: KeelCatalogUnavailable
-        expr: last_over_time(keel_catalog_unavailable[3m]) == 1 unless on (job, instance) keel:deaf
+        expr: >-
+          last_over_time(keel_catalog_unavailable[3m]) == 1
+          and sum_over_time(keel_catalog_unavailable[3m]) > 1
+          unless on (job, instance) keel:deaf
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -77,7 +89,9 @@ groups:
           summary: "{{ $value }} groups lack a voter"
           runbook: operations.md#keelvotermissing
       - alert: KeelVoterBehind
-        expr: last_over_time(keel_peer_lagging_voters[3m]) > 0
+        expr: >-
+          last_over_time(keel_peer_lagging_voters[3m]) > 0
+          and sum_over_time(keel_peer_lagging_voters[3m]) > max_over_time(keel_peer_lagging_voters[3m])
         for: 90s
         labels: { severity: warning }
         annotations:
@@ -117,7 +131,7 @@ groups:
           runbook: operations.md#keeldiskhangs
       - alert: KeelDiskSlow
         expr: >-
-          last_over_time(keel_slow{part="disk"}[3m]) == 1
+          last_over_time(keel_slow{part="disk"}[3m]) == 1 and sum_over_time(keel_slow{part="disk"}[3m]) > 1
           unless on (job, instance) max_over_time(keel_sync_pending_seconds[3m]) > 2
         for: 1m
         labels: { severity: warning }
@@ -128,6 +142,8 @@ groups:
         expr: >-
           max without (part, condition) (
           last_over_time(keel_slow{part="states"}[3m]) or last_over_time(keel_groups{condition="LAGGING"}[3m])) > 0
+          and on (job, instance) (sum_over_time(keel_slow{part="states"}[3m]) > 1
+          or sum_over_time(keel_groups{condition="LAGGING"}[3m]) > max_over_time(keel_groups{condition="LAGGING"}[3m]))
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -140,14 +156,18 @@ groups:
           summary: "A call blocks the thread of the groups"
           runbook: operations.md#keelloopblocked
       - alert: KeelNetworkSlow
-        expr: last_over_time(keel_slow{part="network"}[3m]) == 1
+        expr: >-
+          last_over_time(keel_slow{part="network"}[3m]) == 1
+          and sum_over_time(keel_slow{part="network"}[3m]) > 1
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: "The round trips of this process are much longer than those of the others"
           runbook: operations.md#keelnetworkslow
       - alert: KeelLineFull
-        expr: last_over_time(keel_peer_full_seconds[3m]) > 0
+        expr: >-
+          last_over_time(keel_peer_full_seconds[3m]) > 0
+          and sum_over_time(keel_peer_full_seconds[3m]) > max_over_time(keel_peer_full_seconds[3m])
         for: 1m
         labels: { severity: warning }
         annotations:

@@ -83,6 +83,18 @@ class AlertRulesTest {
     /** The faults of whole processes. */
     private static final List<String> OTHER_ALERTS = List.of("NoTargets", "ProcessDown", "Restarts");
 
+    /** One sample of these is normal, for instance during a planned close. */
+    private static final List<String> PASSING_FAULTS = List.of(
+            "NotReady",
+            "NoMajority",
+            "NoLeader",
+            "CatalogUnavailable",
+            "VoterBehind",
+            "DiskSlow",
+            "StateSlow",
+            "NetworkSlow",
+            "LineFull");
+
     @TempDir
     Path directory;
 
@@ -118,6 +130,10 @@ class AlertRulesTest {
                 "",
                 20,
                 process("a", 20, Map.of(SILENCES, now -> now >= 300 ? 1 : 0, "slow{part='processors'}", now -> 1)));
+
+        FAULTS.stream()
+                .filter(fault -> PASSING_FAULTS.contains(fault.alert()))
+                .forEach(fault -> expect("", 10, stopAfterOneSample(fault)));
 
         expect("NoTargets", 7, series("up", "other", "b", 7, now -> 1, now -> false));
         expect("ProcessDown", 7, series("up", "keel", "a", 7, now -> 0, now -> false));
@@ -156,6 +172,22 @@ class AlertRulesTest {
                         minutes,
                         minutes,
                         alert.isEmpty() ? "" : "{labels: '{alertname=\"Keel" + alert + "\"}', value: 1}"));
+    }
+
+    private String stopAfterOneSample(Fault fault) {
+        IntPredicate isDown = now -> now > 300 && now < 540;
+        return series("up", "keel", "a", 10, now -> isDown.test(now) ? 0 : 1, now -> false)
+                + fault.series().entrySet().stream()
+                        .map(each -> series(
+                                "keel_" + each.getKey(),
+                                "keel",
+                                "a",
+                                10,
+                                now -> now == 300
+                                        ? each.getValue().applyAsInt(now)
+                                        : each.getKey().equals("ready") ? 1 : 0,
+                                isDown))
+                        .collect(joining());
     }
 
     private String process(String instance, int minutes, Map<String, IntUnaryOperator> faulty) {
