@@ -315,7 +315,13 @@ final class RandomFaults {
 
     /** Does what the status says, until the catalog serves. */
     void mendCatalog() {
-        cluster.outdated.clear();
+        if (!cluster.outdated.isEmpty()) {
+            cluster.outdated.clear();
+            // This upgrade has no restart, after which all would get whole pings.
+            cluster.running()
+                    .forEach(process ->
+                            cluster.members.forEach(other -> process.host.parts.pings.forget((int) other.id)));
+        }
         if (catalogs.servesSoon()) {
             return;
         }
