@@ -20,11 +20,15 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionService;
+import java.util.concurrent.ExecutorCompletionService;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -192,9 +196,61 @@ class RecipesTest {
         }
     }
 
+    @Test
+    void of_the_processes_that_close_at_once_only_one_finds_it_safe() throws Exception {
+        ExecutorService callers = Executors.newCachedThreadPool();
+        try (LocalCluster cluster = new LocalCluster(directory, 3, false)) {
+            for (int id = 1; id <= 3; id++) {
+                cluster.start(id);
+            }
+            cluster.create(7);
+            CompletionService<Boolean> ends = new ExecutorCompletionService<>(callers);
+            IntStream.rangeClosed(1, 3)
+                    .mapToObj(cluster::process)
+                    .forEach(raft -> ends.submit(() -> raft.closeWhenSafe(Await.PATIENCE)));
+
+            assertThat(ends.take().get()).isTrue();
+            List<MultiRaft> open = IntStream.rangeClosed(1, 3)
+                    .mapToObj(cluster::process)
+                    .filter(raft -> !raft.closed().isDone())
+                    .toList();
+            assertThat(open).hasSize(2);
+            assertThat(open.get(0).closeWhenSafe(Duration.ZERO)).isFalse();
+            assertThat(open.get(1)
+                            .retry(Await.PATIENCE, () -> open.get(1).forwardRead(7, INCREMENT))
+                            .kind())
+                    .isEqualTo(Outcome.Kind.OK);
+        } finally {
+            callers.shutdownNow();
+        }
+    }
+
+    @Test
+    void an_interrupted_thread_begins_no_attempt() throws Exception {
+        try (LocalCluster cluster = new LocalCluster(directory, 1, false)) {
+            MultiRaft raft = cluster.start(1);
+            cluster.create(7);
+
+            Thread.currentThread().interrupt();
+            assertThatThrownBy(() -> raft.retry(Await.PATIENCE, () -> raft.forwardWrite(7, INCREMENT)))
+                    .isInstanceOf(InterruptedException.class);
+            assertThat(cluster.increment(7)).isOne();
+        }
+    }
+
     @LongRun
     @Test
     void a_close_that_hangs_at_the_shutdown_shows_the_call_and_lets_the_program_end() throws Exception {
+        assertThat(outputOf(Hanging.class)).contains("Counters$Counter.apply");
+    }
+
+    @LongRun
+    @Test
+    void an_exit_in_a_callback_of_the_close_does_not_wait_for_the_grace() throws Exception {
+        assertThat(outputOf(Exiting.class)).contains("the callback exits").doesNotContain("has not closed");
+    }
+
+    private String outputOf(Class<?> main) throws Exception {
         Path output = directory.resolve("output");
         String classes =
                 System.getProperty("java.class.path") + File.pathSeparator + System.getProperty("jdk.module.path", "");
@@ -202,7 +258,7 @@ class RecipesTest {
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-cp",
                         classes,
-                        Hanging.class.getName(),
+                        main.getName(),
                         directory.toString())
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
@@ -212,8 +268,21 @@ class RecipesTest {
         } finally {
             program.destroyForcibly();
         }
+        return Files.readString(output);
+    }
 
-        assertThat(output).content().contains("Counters$Counter.apply");
+    static final class Exiting {
+        private Exiting() {}
+
+        public static void main(String[] args) throws IOException {
+            MultiRaft raft = new LocalCluster(Path.of(args[0]), 1, false).start(1);
+            raft.closeAtShutdown(Duration.ofDays(1));
+            var unused = raft.closed().whenComplete((none, failure) -> {
+                System.out.println("the callback exits");
+                System.exit(0);
+            });
+            System.exit(0);
+        }
     }
 
     /** Exits while a command hangs. That runs the same hooks as SIGTERM. */

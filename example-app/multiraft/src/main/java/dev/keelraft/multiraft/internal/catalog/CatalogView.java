@@ -9,7 +9,7 @@ import dev.keelraft.multiraft.internal.peers.FailureDetector;
 import dev.keelraft.multiraft.internal.placement.Roster;
 import dev.keelraft.multiraft.internal.state.HeapState;
 import dev.keelraft.multiraft.internal.wire.Packet;
-import dev.keelraft.multiraft.internal.wire.Packet.CatalogFlag;
+import dev.keelraft.multiraft.internal.wire.Packet.Flag;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
@@ -26,8 +26,8 @@ public final class CatalogView {
     private final FailureDetector detector;
     private final Groups groups;
     private final Roster roster;
-    private final Map<Integer, Set<CatalogFlag>> byProcess = new HashMap<>();
-    private Set<CatalogFlag> own = Set.of();
+    private final Map<Integer, Set<Flag>> byProcess = new HashMap<>();
+    private Set<Flag> own = Set.of();
     private long servedTick;
 
     public CatalogView(Clock clock, FailureDetector detector, Groups groups, Roster roster) {
@@ -38,7 +38,7 @@ public final class CatalogView {
     }
 
     public void learn(Packet ping) {
-        Set<CatalogFlag> flags = EnumSet.allOf(CatalogFlag.class);
+        Set<Flag> flags = EnumSet.allOf(Flag.class);
         flags.removeIf(flag -> !ping.has(flag));
         byProcess.put(Ids.process(ping.from()), flags);
     }
@@ -47,15 +47,13 @@ public final class CatalogView {
     public boolean update() {
         Group member = groups.get(Ids.CATALOG);
         boolean leads = member != null && member.leads() && detector.hasQuorum(member.members());
-        boolean isListed = own.contains(CatalogFlag.LISTED) || groups.isListed();
-        if (!own.isEmpty()
-                && leads == own.contains(CatalogFlag.LEADS)
-                && isListed == own.contains(CatalogFlag.LISTED)) {
+        boolean isListed = own.contains(Flag.LISTED) || groups.isListed();
+        if (!own.isEmpty() && leads == own.contains(Flag.LEADS) && isListed == own.contains(Flag.LISTED)) {
             return false;
         }
-        own = EnumSet.of(CatalogFlag.KNOWN);
-        own.addAll(leads ? Set.of(CatalogFlag.LEADS) : Set.of());
-        own.addAll(isListed ? Set.of(CatalogFlag.LISTED) : Set.of());
+        own = EnumSet.of(Flag.KNOWN);
+        own.addAll(leads ? Set.of(Flag.LEADS) : Set.of());
+        own.addAll(isListed ? Set.of(Flag.LISTED) : Set.of());
         return true;
     }
 
@@ -63,7 +61,7 @@ public final class CatalogView {
         servedTick = serves() ? clock.now() : servedTick;
     }
 
-    public Set<CatalogFlag> flags() {
+    public Set<Flag> flags() {
         return own;
     }
 
@@ -77,24 +75,24 @@ public final class CatalogView {
         return state().filter(catalog -> catalog.listingOf(id).isRemoved()).isPresent();
     }
 
-    private boolean anyHas(Set<CatalogFlag> flags) {
+    private boolean anyHas(Set<Flag> flags) {
         return own.containsAll(flags)
                 || byProcess.entrySet().stream()
                         .anyMatch(each -> each.getValue().containsAll(flags) && detector.answers(each.getKey()));
     }
 
     boolean isLed() {
-        return anyHas(Set.of(CatalogFlag.LEADS));
+        return anyHas(Set.of(Flag.LEADS));
     }
 
     /** A leader counts as listed only when its catalog is open. */
     boolean serves() {
-        return anyHas(Set.of(CatalogFlag.LEADS, CatalogFlag.LISTED));
+        return anyHas(Set.of(Flag.LEADS, Flag.LISTED));
     }
 
     /** Returns whether the cluster has a catalog, as far as the running processes know. */
     boolean exists() {
-        return isLed() || anyHas(Set.of(CatalogFlag.LISTED));
+        return isLed() || anyHas(Set.of(Flag.LISTED));
     }
 
     /** Returns whether a process runs that could create a group which the catalog lacks, if all said that its id is unused. */
@@ -105,7 +103,7 @@ public final class CatalogView {
     /** Returns the running processes whose release has no catalog. */
     List<Integer> outdated() {
         return Ids.processesOf(detector.running()).stream()
-                .filter(process -> !byProcess.getOrDefault(process, Set.of()).contains(CatalogFlag.KNOWN))
+                .filter(process -> !byProcess.getOrDefault(process, Set.of()).contains(Flag.KNOWN))
                 .toList();
     }
 

@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 public final class GroupLoop {
     private final List<Long> founders;
     private final Environment environment;
+    private final StopTurn stopTurn;
     final LoopParts parts;
     private final Dispatcher dispatcher;
     private final List<Group> touched = new ArrayList<>();
@@ -51,6 +52,7 @@ public final class GroupLoop {
         this.founders = founders;
         this.environment = environment;
         parts = new LoopParts(store, founders, limits, wal, environment, new Turns());
+        stopTurn = new StopTurn(store, parts.detector, parts.pings);
         dispatcher = new Dispatcher(parts);
         parts.groups.restart();
         parts.database.ifPresent(SharedDatabase::endStart);
@@ -229,6 +231,11 @@ public final class GroupLoop {
         parts.placement.roster().afterFirstContact(job);
     }
 
+    /** Asks for the turn to stop, or gives up. Returns whether it is safe, and no other process can get the turn. */
+    public boolean claimStop(boolean wants) {
+        return stopTurn.claim(wants && parts.redundancy.canSpare(parts.groups.ofUser(), parts.report()));
+    }
+
     /** Describes this process. */
     public ProcessStatus describe() {
         Report own = parts.report();
@@ -301,7 +308,8 @@ public final class GroupLoop {
             isPingDue = false;
             Report report = parts.report();
             Packet.Item trailer = Packet.trailer(
-                    parts.catalog.flags(), parts.placement.roster().known());
+                    stopTurn.addTo(parts.catalog.flags()),
+                    parts.placement.roster().known());
             parts.detector
                     .processes(environment.peers())
                     .filter(process -> !parts.placement.roster().isGone(process) || guardsFounding(process))

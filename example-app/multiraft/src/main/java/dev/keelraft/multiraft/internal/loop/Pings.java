@@ -5,6 +5,7 @@ import dev.keelraft.multiraft.internal.wire.Packet;
 import dev.keelraft.multiraft.internal.wire.Report;
 import java.nio.LongBuffer;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,11 +23,13 @@ final class Pings {
     private static final class Sent {
         final Content content;
         final long number;
+        final boolean claimsStop;
         boolean hasArrived;
 
-        Sent(Content content, long number) {
+        Sent(Content content, Packet ping) {
             this.content = content;
-            this.number = number;
+            number = ping.receipt().number();
+            claimsStop = ping.has(Packet.Flag.CLAIMS_STOP);
         }
     }
 
@@ -35,6 +38,9 @@ final class Pings {
     /** The last whole ping of each process, with only its trailer. */
     private final Map<Integer, Packet> received = new HashMap<>();
 
+    /** The processes that have this one's claim to stop. */
+    private final BitSet knowClaim = new BitSet();
+
     /** Returns what must leave for a ping. */
     Packet shorten(Packet ping) {
         int process = (int) ping.to();
@@ -42,11 +48,13 @@ final class Pings {
         Content content = new Content(ping.hello(), report.with(0, Report.NONE.delays()), ping.trailerValue());
         Sent last = sent.get(process);
         if (last == null || !last.content.equals(content)) {
-            sent.put(process, new Sent(content, ping.receipt().number()));
+            Sent whole = new Sent(content, ping);
+            sent.put(process, whole);
+            knowClaim.set(process, whole.claimsStop && knowClaim.get(process));
             return ping;
         }
         Packet its = received.get(process);
-        if (!last.hasArrived || its == null || !its.has(Packet.CatalogFlag.KNOWN)) { // 0.12.0 needs each report.
+        if (!last.hasArrived || its == null || !its.has(Packet.Flag.KNOWN)) { // 0.12.0 needs each report.
             return ping;
         }
         List<Packet.Item> items =
@@ -61,14 +69,25 @@ final class Pings {
         Sent last = sent.get(process);
         if (last != null && packet.receipt().missed() >= last.number) {
             forget(process);
-        } else if (last != null) {
-            last.hasArrived |= packet.receipt().received() >= last.number;
+        } else if (last != null && packet.receipt().received() >= last.number) {
+            last.hasArrived = true;
+            knowClaim.set(process, last.claimsStop);
         }
+    }
+
+    boolean knowsClaim(int process) {
+        return knowClaim.get(process);
+    }
+
+    boolean claimsStop(int process) {
+        Packet its = received.get(process);
+        return its != null && its.has(Packet.Flag.CLAIMS_STOP);
     }
 
     /** Lets a process get a whole ping next. */
     void forget(int process) {
         sent.remove(process);
+        knowClaim.clear(process);
     }
 
     /** Returns the ping that the newest packet of a process is, or repeats. */

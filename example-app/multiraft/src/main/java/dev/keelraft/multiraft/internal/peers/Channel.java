@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +52,7 @@ final class Channel {
 
         long bytes;
         long passingBytes;
+        long resultBytes;
         long sequence;
         int repetitions;
 
@@ -68,6 +70,10 @@ final class Channel {
     private final Sender sender;
     private final Clock clock;
     private final Consumer<Packet.Item> lost;
+
+    /** Gets each change of the heap that large results in flight take. */
+    private final LongConsumer results;
+
     private final Queue<Sent> inFlight = new ArrayDeque<>();
 
     /** The heartbeats that wait or are in flight. */
@@ -109,7 +115,8 @@ final class Channel {
     private long delayMicros;
     private boolean isReceiptDue;
 
-    Channel(int process, Sender sender, Consumer<Packet.Item> lost) {
+    Channel(int process, Sender sender, Consumer<Packet.Item> lost, LongConsumer results) {
+        this.results = results;
         this.process = process;
         this.sender = sender;
         this.lost = lost;
@@ -181,6 +188,9 @@ final class Channel {
 
     void add(Packet.Item item, long bytes) {
         if (!Items.isHeartbeat(item) || heartbeats.add(item)) { // Copies would keep a slow peer from catching up.
+            if (bytes > Line.SMALL_BYTES && item instanceof Packet.Reply) {
+                keepResult(bytes);
+            }
             next.items.add(item);
             replyNumber = item instanceof Packet.Raft ? replyNumber : number + 1;
             next.bytes += bytes;
@@ -195,7 +205,15 @@ final class Channel {
             next.finished = new ArrayList<>(next.finished);
             next.finished.add(part.item());
         }
+        if (part.content() instanceof Packet.Piece && part.item() instanceof Packet.Reply) {
+            keepResult(2 * part.bytes()); // The whole result stays too.
+        }
         add(part.content(), part.bytes());
+    }
+
+    private void keepResult(long bytes) {
+        next.resultBytes += bytes;
+        results.accept(bytes);
     }
 
     /** Adds an item although the window is full, unless such items have a quarter of a window in flight. */
@@ -340,6 +358,9 @@ final class Channel {
 
     private void settle(Batch batch, boolean isLost) {
         passingBytes -= batch.passingBytes;
+        if (batch.resultBytes > 0) {
+            results.accept(-batch.resultBytes);
+        }
         if (!heartbeats.isEmpty()) {
             batch.items.stream().filter(Items::isHeartbeat).forEach(heartbeats::remove);
         }

@@ -19,7 +19,7 @@ public final class Line {
     /** Bounds the heap while the line is not measured, or has very many groups. */
     static final long MAX_WAITING_BYTES = 48 << 20;
 
-    private static final long SMALL_BYTES = 2 << 10;
+    static final long SMALL_BYTES = 2 << 10;
 
     /** Gets the items that do not arrive, with the process of their receiver. */
     public interface Listener {
@@ -40,7 +40,7 @@ public final class Line {
     private final FairQueue entries = new FairQueue(change -> {});
     private final FairQueue calls = new FairQueue(this::countResults);
 
-    /** What is left of the one budget for the results that wait for any line, and what this line has of it. */
+    /** What is left of the one budget for the results that wait or are in flight on any line, and what this line has of it. */
     private final AtomicLong freeResultBytes;
 
     private long resultBytes;
@@ -56,7 +56,7 @@ public final class Line {
         this.process = process;
         this.listener = listener;
         clock = sender.clock;
-        channel = new Channel(process, sender, item -> listener.lost(item, process));
+        channel = new Channel(process, sender, item -> listener.lost(item, process), this::countResults);
     }
 
     /** Adds a message with entries. Returns false if it is late. It leaves all the same, unless too much waits. */
@@ -76,10 +76,10 @@ public final class Line {
     /** Adds a request or a result, which must have left at a tick. Returns false if it is refusable and late, or a result without space. */
     boolean addCall(long group, Packet.Item item, long endTick, boolean isRefusable) {
         long bytes = Items.bytesOf(item);
-        if (sendsAtOnce(calls, ~group, item, bytes)) {
+        boolean lacksSpace = item instanceof Packet.Reply && !hasSpaceForResult();
+        if ((!lacksSpace || bytes <= SMALL_BYTES) && sendsAtOnce(calls, ~group, item, bytes)) {
             return true;
-        } else if ((item instanceof Packet.Reply && !hasSpaceForResult())
-                || (isRefusable && isLate(calls, calls.bytesBefore(~group, bytes)))) {
+        } else if (lacksSpace || (isRefusable && isLate(calls, calls.bytesBefore(~group, bytes)))) {
             return false;
         }
         enqueue(calls, new FairQueue.Waiting(item, ~group, bytes, endTick, isRefusable));

@@ -17,6 +17,19 @@ public final class Patience {
         this.pauseNanos = pauseNanos;
     }
 
+    Patience atLeast(long nanos) {
+        return new Patience(Duration.ofNanos(Math.max(limitNanos, nanos)), pauseNanos);
+    }
+
+    /** Returns false also if the answer does not come in time. */
+    boolean holds(CompletableFuture<Boolean> answer) throws InterruptedException {
+        return await(answer.copy().completeOnTimeout(false, Math.max(leftNanos(), pauseNanos), TimeUnit.NANOSECONDS));
+    }
+
+    private long leftNanos() {
+        return limitNanos - (System.nanoTime() - beginNanos);
+    }
+
     /** Waits for a future of the library, which has a deadline of its own. */
     public <T> T await(CompletableFuture<T> attempt) throws InterruptedException {
         try {
@@ -28,7 +41,7 @@ public final class Patience {
 
     /** Waits for the next attempt. Returns false at once if the time is over. */
     public boolean pause() throws InterruptedException {
-        long leftNanos = limitNanos - (System.nanoTime() - beginNanos);
+        long leftNanos = leftNanos();
         TimeUnit.NANOSECONDS.sleep(Math.min(leftNanos, pauseNanos));
         return leftNanos > 0;
     }

@@ -42,6 +42,7 @@ import org.jspecify.annotations.Nullable;
 /** Opens a process, gives its {@link GroupLoop} the ticks and the requests, and closes it: on request, or after a failure. */
 public final class ProcessRuntime {
     private static final int MAX_HANDOVER_TIMEOUTS = 10;
+    private static final int CLAIM_TIMEOUTS = 2;
     private static final int MAX_OPEN_PROBES = 1000;
     private static final int MAX_OPEN_GROUP_PROBES = 100_000;
     private static final int USAGE_TIMEOUTS = 5;
@@ -227,7 +228,6 @@ public final class ProcessRuntime {
         }
         loopWatch.ticked();
         completer.tick();
-
         threads.onLoopAfter(tickNanos, this::tick);
     }
 
@@ -377,6 +377,40 @@ public final class ProcessRuntime {
             throw new IllegalStateException("a state must not wait for its process, which waits for that state");
         }
         return new Patience(limit, 2 * tickNanos);
+    }
+
+    /** Waits until this process may stop, or has closed. Returns false at the limit. */
+    public boolean awaitTurnToStop(Duration limit) throws InterruptedException {
+        Patience patience = patience(limit).atLeast(CLAIM_TIMEOUTS * SystemEnvironment.ELECTION_TICKS * tickNanos);
+        boolean hasTurn = false;
+        try {
+            do {
+                hasTurn = closed.isDone() || patience.holds(claimStop(true));
+            } while (!hasTurn && patience.pause());
+            return hasTurn;
+        } finally {
+            if (!hasTurn) {
+                var unused = claimStop(false);
+            }
+        }
+    }
+
+    private CompletableFuture<Boolean> claimStop(boolean wants) {
+        return probes.submit(probes.new Request<Boolean>(0) {
+            @Override
+            void begin() {
+                if (host.isDone()) {
+                    host.join().afterFirstContact(() -> end(host.join().claimStop(wants)));
+                } else {
+                    end(false);
+                }
+            }
+
+            @Override
+            Boolean valueOf(Response refusal) {
+                return false;
+            }
+        });
     }
 
     /** Returns whether a future is that of a request whose second effect would do no harm. */

@@ -3,10 +3,11 @@ package dev.keelraft.multiraft.internal.runtime;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 /** Closes a process when the JVM ends, and lets the JVM end even if that close hangs. */
 public final class ShutdownHook {
+    private static final long POLL_NANOS = 10_000_000;
+
     private ShutdownHook() {}
 
     /** Adds a hook, which stays until the process has closed. */
@@ -27,14 +28,24 @@ public final class ShutdownHook {
     private static void run(Runnable close, Duration grace) {
         Thread closer = new Thread(close, "keel close");
         closer.start();
+        Patience patience = new Patience(grace, POLL_NANOS);
         try {
-            TimeUnit.NANOSECONDS.timedJoin(closer, TimeUnit.NANOSECONDS.convert(grace));
+            while (closer.isAlive() && !exits(closer)) {
+                if (!patience.pause()) {
+                    printCalls(grace);
+                    return;
+                }
+            }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        if (closer.isAlive()) {
-            printCalls(grace);
-        }
+    }
+
+    /** A callback of the close may call {@link System#exit}, which waits for this hook. */
+    private static boolean exits(Thread closer) {
+        return Arrays.stream(closer.getStackTrace())
+                .anyMatch(call -> call.getClassName().equals("java.lang.Runtime")
+                        && call.getMethodName().equals("exit"));
     }
 
     /** The JDK's logger has a hook of its own, and has closed by now. */

@@ -41,14 +41,16 @@ public record Packet(long from, long to, long boot, Receipt receipt, Report repo
     private static final long STORE = Ids.MAX_STORE + 1;
     private static final long[] NO_TRAILER = {0};
 
-    /** What a process says of the catalog. The bits of the wire follow the order of these constants. */
-    public enum CatalogFlag {
+    /** What a process says of the catalog, and of itself. The bits of the wire follow the order of these constants. */
+    public enum Flag {
         /** Its release has a catalog. */
         KNOWN,
         /** An open catalog has all ids of its directory. */
         LISTED,
         /** It leads the catalog, and reaches a majority. */
-        LEADS;
+        LEADS,
+        /** It is safe to stop, and does so unless another process claims the same. */
+        CLAIMS_STOP;
 
         @SuppressWarnings("EnumOrdinal")
         private long bit() {
@@ -58,14 +60,14 @@ public record Packet(long from, long to, long boot, Receipt receipt, Report repo
 
     /**
      * Returns the last item of a ping. Its first number has flags: bit 0 stands for {@link Request} and for skipping unknown
-     * items, bit 1 for {@link Sequence} and {@link Piece}, and the next ones for the catalog. Each further number has the sender
+     * items, bit 1 for {@link Sequence} and {@link Piece}, and the next ones for each {@link Flag}. Each further number has the sender
      * or a process that it has heard of, above 16 unused bits. Or it has that process's store, and then bit 32.
      *
      * @param stores the last store of each process, or 0
      */
-    public static Item trailer(Set<CatalogFlag> flags, Map<Integer, Long> stores) {
-        LongStream.Builder numbers = LongStream.builder()
-                .add(flags.stream().mapToLong(CatalogFlag::bit).sum() | REQUESTS | SEQUENCES);
+    public static Item trailer(Set<Flag> flags, Map<Integer, Long> stores) {
+        LongStream.Builder numbers =
+                LongStream.builder().add(flags.stream().mapToLong(Flag::bit).sum() | REQUESTS | SEQUENCES);
         stores.forEach((process, store) -> {
             numbers.add((long) process << PROCESS_SHIFT);
             if (store != 0) {
@@ -76,7 +78,7 @@ public record Packet(long from, long to, long boot, Receipt receipt, Report repo
     }
 
     /** Returns whether its {@link #trailer} has a flag. */
-    public boolean has(CatalogFlag flag) {
+    public boolean has(Flag flag) {
         return (trailerNumbers()[0] & flag.bit()) != 0;
     }
 

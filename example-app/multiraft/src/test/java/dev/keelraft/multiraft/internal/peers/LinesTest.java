@@ -408,6 +408,23 @@ class LinesTest {
     }
 
     @Test
+    void results_count_until_their_receipt() {
+        cluster.maxResultBytes = 2 * MIB;
+        found(3, 1, group -> List.of(1L));
+        cluster.lines.shape(10_000, 60);
+        VirtualLoad load = new VirtualLoad(
+                cluster, 400, (i, reply) -> cluster.gateway(2).forwardRead(0, Tally.sized(0, 100_000), reply));
+        cluster.pass(3 * TIMEOUT);
+        Line line = cluster.member(1).outbox.lineTo(2);
+        long before = line.figures().sentBytes();
+
+        measure(3, load);
+
+        // The line may keep 1 MiB for each round trip of 60 ms, and the reads ask for 2.4 MB.
+        assertThat(line.figures().sentBytes() - before).isBetween(10L * MIB, 60L * MIB);
+    }
+
+    @Test
     void a_group_with_medium_commands_gets_its_share_beside_one_with_large_commands() {
         found(2);
         cluster.lines.shape(20, 10);

@@ -149,7 +149,7 @@ class PacketCodecTest {
                 List.of(
                         new Packet.Piece(9, 300, 2, new byte[] {5}),
                         new Packet.Sequence(9, 1, 2, 3, -2, true),
-                        Packet.trailer(Set.of(Packet.CatalogFlag.KNOWN), Map.of(4, 4L))));
+                        Packet.trailer(Set.of(Packet.Flag.KNOWN), Map.of(4, 4L))));
         String bytes = "02010304050607080003" + "700905ac02020105" + "730906010203030100"
                 + "41ffffffffffffffffff0103078080108480808010";
 

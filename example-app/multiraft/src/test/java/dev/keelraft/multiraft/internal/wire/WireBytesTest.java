@@ -120,10 +120,10 @@ class WireBytesTest {
                 + "03 03 838010 8490808070");
 
         assertThat(ping.stores()).isEqualTo(Map.of(4, 2052L));
-        assertThat(ping.has(Packet.CatalogFlag.KNOWN)).isFalse();
-        assertThat(Packet.CatalogFlag.values())
+        assertThat(ping.has(Packet.Flag.KNOWN)).isFalse();
+        assertThat(Packet.Flag.values())
                 .extracting(flag -> ((Packet.Answer) Packet.trailer(Set.of(flag), Map.of())).refusals()[0])
-                .containsExactly(7L, 11L, 19L);
+                .containsExactly(7L, 11L, 19L, 35L);
         assertThat(((Packet.Answer) Packet.trailer(Set.of(), ping.stores())).refusals())
                 .containsExactly(3, 4 << 16, 1L << 32 | 2052);
     }
