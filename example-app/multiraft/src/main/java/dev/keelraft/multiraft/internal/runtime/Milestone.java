@@ -53,6 +53,6 @@ final class Milestone extends CompletableFuture<Void> {
 
     @Override
     public CompletableFuture<Void> completeOnTimeout(@Nullable Void value, long timeout, TimeUnit unit) {
-        return copy().completeOnTimeout(value, timeout, unit);
+        return copy().completeOnTimeout(null, timeout, unit);
     }
 }
