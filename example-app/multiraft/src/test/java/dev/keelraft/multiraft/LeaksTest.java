@@ -23,8 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What a process no longer needs, the garbage collector can free. */
 class LeaksTest {
-    private static final int MANY = 5000;
-
     private final Garbage garbage = new Garbage();
     private final LocalCluster cluster;
 
