@@ -26,6 +26,7 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /** The code of the manual's pages. {@link RecipesTest} runs it. */
+@SuppressWarnings("NullAway") // The pages print these methods for programs without its annotations.
 final class Recipes {
     private Recipes() {}
 
