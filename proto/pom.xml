@@ -70,6 +70,7 @@
             <!-- Compiled against the oldest runtime, tested with the newest. -->
             <id>default-test</id>
             <configuration>
+              <argLine>@{argLine} -ea --sun-misc-unsafe-memory-access=deny ${keel.test.jvm}</argLine>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>com.google.protobuf:protobuf-java</classpathDependencyExclude>
               </classpathDependencyExcludes>

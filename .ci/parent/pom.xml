@@ -35,7 +35,6 @@
     <keel.long>false</keel.long>
     <!-- Ends a short test that hangs: see TestDeadlines. It exceeds the timeout of Await, whose message says more. 0 sets no deadline. -->
     <keel.deadline.seconds>200</keel.deadline.seconds>
-    <keel.test25.phase>none</keel.test25.phase>
     <!-- The profile "strict" runs some tests again with other versions of a library that users bring: see the two pages compatibility.md. -->
     <keel.versions.phase>none</keel.versions.phase>
     <!-- It also compares the API with that of the last release. -->
@@ -68,12 +67,12 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>build-helper-maven-plugin</artifactId>
-          <version>3.6.2</version>
+          <version>3.9.1</version>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.4</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <artifactId>maven-clean-plugin</artifactId>
@@ -81,7 +80,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.8.1</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-resources-plugin</artifactId>
@@ -114,11 +113,11 @@
         </plugin>
         <plugin>
           <artifactId>maven-site-plugin</artifactId>
-          <version>3.21.0</version>
+          <version>3.22.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-source-plugin</artifactId>
-          <version>3.4.0</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-javadoc-plugin</artifactId>
@@ -136,7 +135,7 @@
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>3.10.3</version>
+          <version>5.1.14</version>
           <configuration>
             <sourceDirectories>
               <sourceDirectory>src/main/proto</sourceDirectory>
@@ -153,7 +152,7 @@
         <plugin>
           <groupId>org.jacoco</groupId>
           <artifactId>jacoco-maven-plugin</artifactId>
-          <version>0.8.15</version>
+          <version>0.8.16</version>
           <executions>
             <execution>
               <id>agent</id>
@@ -161,7 +160,7 @@
                 <goal>prepare-agent</goal>
               </goals>
               <configuration>
-                <!-- What an earlier build has reached does not count; all tests on a second JVM replace those on the first. -->
+                <!-- What an earlier build has reached does not count. -->
                 <append>false</append>
               </configuration>
             </execution>
@@ -202,7 +201,7 @@
           <!-- What users of a release have written must still compile, and run: .ci/build-release makes the jars of the last release. -->
           <groupId>com.github.siom79.japicmp</groupId>
           <artifactId>japicmp-maven-plugin</artifactId>
-          <version>0.26.1</version>
+          <version>1.1.0</version>
           <executions>
             <execution>
               <id>keeps-api</id>
@@ -291,7 +290,7 @@
                 <manifestEntries>
                   <Implementation-Version>${project.version}</Implementation-Version>
                   <Multi-Release>true</Multi-Release>
-                  <!-- Without it netty's loading of its native transport prints warnings on 24 and later. -->
+                  <!-- Without it netty's loading of its native transport prints warnings. -->
                   <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
                 </manifestEntries>
               </transformer>
@@ -301,7 +300,7 @@
 
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <executions>
             <execution>
               <id>default-test</id>
@@ -314,7 +313,7 @@
             <useModulePath>false</useModulePath>
             <trimStackTrace>false</trimStackTrace>
             <forkCount>${keel.test.forks}</forkCount>
-            <argLine>@{argLine} -ea ${keel.test.jvm}</argLine>
+            <argLine>@{argLine} -ea --enable-native-access=ALL-UNNAMED ${keel.test.jvm}</argLine>
             <groups>${keel.tests.only}</groups>
             <excludedGroups>${keel.tests.excluded}</excludedGroups>
             <systemPropertyVariables>
@@ -333,7 +332,7 @@
     <plugins>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>enforce</id>
@@ -343,10 +342,10 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[3.8.7,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[25,)</version>
                 </requireJavaVersion>
                 <requirePluginVersions/>
                 <dependencyConvergence>
@@ -397,7 +396,7 @@
         <!-- What is installed and published names what users need, and nothing of this build. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>flatten-maven-plugin</artifactId>
-        <version>1.7.3</version>
+        <version>1.10.2</version>
         <configuration>
           <flattenMode>ossrh</flattenMode>
           <updatePomFile>true</updatePomFile>
@@ -440,7 +439,7 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
+        <version>3.12.0</version>
         <configuration>
           <java>
             <includes>
@@ -467,7 +466,6 @@
         <keel.tests.only>long | sampled</keel.tests.only>
         <keel.tests.excluded>faults</keel.tests.excluded>
         <keel.long>true</keel.long>
-        <keel.test25.phase>test</keel.test25.phase>
         <keel.test.jvm>${keel.long.jvm}</keel.test.jvm>
       </properties>
     </profile>
@@ -492,8 +490,11 @@
                 <compilerArgs combine.children="append">
                   <arg>-XDcompilePolicy=simple</arg>
                   <arg>--should-stop=ifError=FLOW</arg>
-                  <!-- One line, or javac does not take it. ArrayRecordComponent: payloads are byte[] (see Entry). -->
-                  <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/.*generated-.* -Xep:NullAway:ERROR -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:OnlyNullMarked=true</arg>
+                  <!--
+                    One line, or javac does not take it. ArrayRecordComponent: payloads are byte[] (see Entry). AnnotateFormatMethod:
+                    the annotation would be a dependency. The last two checks are matters of taste.
+                  -->
+                  <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/.*generated-.* -Xep:NullAway:ERROR -Xep:ArrayRecordComponent:OFF -Xep:AnnotateFormatMethod:OFF -Xep:IfChainToSwitch:OFF -Xep:RefactorSwitch:OFF -XepOpt:NullAway:OnlyNullMarked=true</arg>
                 </compilerArgs>
                 <annotationProcessorPaths>
                   <path>
@@ -557,7 +558,6 @@
       <id>release</id>
       <properties>
         <gpg.skip>true</gpg.skip>
-        <keel.test25.skip>true</keel.test25.skip>
       </properties>
       <build>
         <plugins>
@@ -614,51 +614,6 @@
             <configuration>
               <altDeploymentRepository>release::file://${maven.multiModuleProjectDirectory}/target/release</altDeploymentRepository>
             </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <!-- With the profile "long", tests run a second time on a newer JVM, where the environment names one. -->
-      <id>jdk25</id>
-      <activation>
-        <file>
-          <exists>${env.JAVA_25_HOME}/bin/java</exists>
-        </file>
-      </activation>
-      <properties>
-        <keel.test25.skip>true</keel.test25.skip>
-        <keel.test25.classes>%regex[.*/(Determinism|Conformance|Simulation|DiskWal|Golden)Test.class]</keel.test25.classes>
-      </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>test-on-25</id>
-                <phase>${keel.test25.phase}</phase>
-                <goals>
-                  <goal>test</goal>
-                </goals>
-                <configuration>
-                  <skip>${keel.test25.skip}</skip>
-                  <jvm>${env.JAVA_25_HOME}/bin/java</jvm>
-                  <reportsDirectory>${project.build.directory}/surefire-reports-25</reportsDirectory>
-                  <groups combine.self="override"/>
-                  <includes>
-                    <include>${keel.test25.classes}</include>
-                  </includes>
-                  <systemPropertyVariables>
-                    <!-- What the first JVM has seen must be seen again. -->
-                    <keel.sim.traces>${project.build.directory}/simulation-traces.txt</keel.sim.traces>
-                    <keel.long>false</keel.long>
-                    <keel.test.logs>${project.build.directory}/test-logs-25</keel.test.logs>
-                  </systemPropertyVariables>
-                  <argLine>@{argLine} -ea ${keel.jvm.quick} --sun-misc-unsafe-memory-access=deny --enable-native-access=ALL-UNNAMED</argLine>
-                </configuration>
-              </execution>
-            </executions>
           </plugin>
         </plugins>
       </build>
@@ -773,7 +728,7 @@
     </profile>
     <profile>
       <!--
-        Which small faults in kernel and log the quick tests would not notice: target/pit-reports/index.html. On JDK 17 only.
+        Which small faults in kernel and log the quick tests would not notice: target/pit-reports/index.html.
         mvn -B -ntp -Pmutation -pl kernel,wal [-DtargetClasses=dev.keelraft.Leader,*.Recovery]
       -->
       <id>mutation</id>
@@ -788,7 +743,7 @@
           <plugin>
             <groupId>org.pitest</groupId>
             <artifactId>pitest-maven</artifactId>
-            <version>1.30.0</version>
+            <version>1.30.2</version>
             <dependencies>
               <dependency>
                 <groupId>org.pitest</groupId>

@@ -31,17 +31,17 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          # The last one is the default.
-          java-version: |
-            25
-            17
+          java-version: 25
           cache: maven
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       - uses: actions/setup-go@v6
         with:
           go-version-file: kernel/src/conformance/go/go.mod
           cache-dependency-path: "**/go.sum"
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq etcd-client strace
-      - run: JAVA_25_HOME="$JAVA_HOME_25_X64" .ci/run ${{ matrix.stage }}
+      - run: .ci/run ${{ matrix.stage }}
       - if: failure()
         uses: actions/upload-artifact@v7
         with:
@@ -67,8 +67,11 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           cache: maven
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       - run: .ci/run system
         shell: bash
       - if: failure()

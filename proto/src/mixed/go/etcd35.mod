@@ -1,6 +1,6 @@
 module keelraft.dev/member
 
-go 1.26
+go 1.27
 
 require go.etcd.io/etcd/raft/v3 v3.5.21
 

@@ -1,7 +1,7 @@
 // This name lets the program use the log tan with one file for all groups, for which this version has no public factory.
 module github.com/lni/dragonboat/v4/compare
 
-go 1.22
+go 1.27
 
 require github.com/lni/dragonboat/v4 v4.0.0-20221229082114-168790480b9e
 

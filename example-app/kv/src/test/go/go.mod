@@ -1,7 +1,7 @@
 // A program of the tests alone: it runs the etcd that answers are compared with.
 module keelraft.dev/etcd
 
-go 1.26.0
+go 1.27
 
 require (
 	go.etcd.io/etcd/api/v3 v3.6.16

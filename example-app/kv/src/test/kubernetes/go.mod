@@ -1,7 +1,7 @@
 // Runs the storage tests of Kubernetes, unchanged, on another store: go test k8s.io/apiserver/pkg/storage/etcd3
 module keelraft.dev/kubernetes
 
-go 1.24.0
+go 1.27
 
 require k8s.io/apiserver v0.34.3
 

@@ -45,8 +45,7 @@ public final class Lease implements AutoCloseable {
             return lease;
         } catch (InterruptedException | ExecutionException e) {
             // Commands in flight are executed in any order.
-            var unused =
-                    lease.taking.handle((any, failure) -> true).thenCompose(any -> lease.propose(locks, "release"));
+            var _ = lease.taking.handle((any, failure) -> true).thenCompose(any -> lease.propose(locks, "release"));
             throw e;
         }
     }

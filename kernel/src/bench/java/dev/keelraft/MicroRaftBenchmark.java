@@ -58,7 +58,7 @@ public class MicroRaftBenchmark extends RoundBenchmark {
                     .build());
         }
         for (RaftNode node : nodes) {
-            var unused = node.start();
+            var _ = node.start();
         }
         long start = System.nanoTime();
         while (nodes.get(0).getTerm().getLeaderEndpoint() == null) {
@@ -86,7 +86,7 @@ public class MicroRaftBenchmark extends RoundBenchmark {
     private void round(int entries) {
         long expected = counters.get(leader).applied + entries;
         for (int i = 0; i < entries; i++) {
-            var unused = nodes.get(leader).replicate(small);
+            var _ = nodes.get(leader).replicate(small);
         }
         // Without a stream or an iterator, whose bytes would count.
         for (int i = 0; i < NODES; i++) {

@@ -11,8 +11,8 @@ import net.jqwik.api.Example;
  * and their bodies, a Ready for each turn of the loop, the lists in these objects, and the objects that a node compares
  * to see whether it has work. On this path the kernel boxes nothing, uses no streams, and formats no text.
  *
- * <p>The bounds are the exact bytes that JDK 17 allocates in an interpreter (JDK 25 allocates 16 bytes less for a round
- * with a proposal); compiled code allocates less. The smallest object has 16 bytes, so one more object of any kind in
+ * <p>The bounds are the exact bytes that JDK 25 allocates in an interpreter;
+ * compiled code allocates less. The smallest object has 16 bytes, so one more object of any kind in
  * any step fails the test: a boxed index, a stream, a string, an iterator. If a change needs more memory for a good
  * reason, raise the bound and give the reason in the commit message; if a change needs less, lower the bound.
  */

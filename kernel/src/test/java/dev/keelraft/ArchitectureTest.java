@@ -30,6 +30,7 @@ import java.lang.module.ModuleDescriptor.Requires;
 import java.lang.reflect.Member;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.net.URI;
 import java.net.URL;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -267,7 +268,8 @@ class ArchitectureTest {
     @Test
     void the_module_exports_two_packages_and_requires_nothing_at_run_time() throws IOException {
         ModuleDescriptor module;
-        try (InputStream file = new URL(MAIN, "module-info.class").openStream()) {
+        try (InputStream file =
+                URI.create(MAIN.toString()).resolve("module-info.class").toURL().openStream()) {
             module = ModuleDescriptor.read(file);
         }
         assertThat(module.name()).isEqualTo("dev.keelraft.kernel");

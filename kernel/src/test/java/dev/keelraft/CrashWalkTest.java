@@ -33,11 +33,10 @@ class CrashWalkTest {
     }
 
     /** One event at one member, or for one message. */
-    private record Event(Kind kind, int number) {}
+    record Event(Kind kind, int number) {}
 
     /** Modes and limits: one bit for each member, and the settings that all members share. */
-    private record Settings(
-            int async, boolean preVote, boolean checkQuorum, int readyBytes, int messageBytes, long seed) {}
+    record Settings(int async, boolean preVote, boolean checkQuorum, int readyBytes, int messageBytes, long seed) {}
 
     @Provide
     Arbitrary<List<Event>> events() {

@@ -30,7 +30,7 @@ class EntryDequeTest {
     }
 
     /** One call; {@code number} is a count of entries, or a distance from an end. */
-    private record Call(Kind kind, int number) {}
+    record Call(Kind kind, int number) {}
 
     @Provide
     Arbitrary<List<Call>> calls() {

@@ -44,7 +44,7 @@ class RaftLogWalkTest {
     }
 
     /** One event; its kind defines the meaning of the numbers. */
-    private record Event(Kind kind, int a, int b) {}
+    record Event(Kind kind, int a, int b) {}
 
     /**
      * The entries and the snapshot that the host was given to store, in which term, and the last entry that is then

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** What the simulator tells a user whose host confirms reads with questions in its own packets. */
 class SimulatedQuestionsTest {
-    private enum Mistake {
+    enum Mistake {
         NONE,
         LATER_READS,
         EARLIER_ANSWER,

@@ -50,7 +50,7 @@ class StepFuzzTest {
     }
 
     /** An event at the node. The details depend on the node's state at this time, and on a seed. */
-    private record Event(Kind kind, int seed) {}
+    record Event(Kind kind, int seed) {}
 
     @Provide
     Arbitrary<List<Event>> events() {

@@ -45,7 +45,7 @@ class HostDutyTest {
      * @param fault the number of the planted fault that neglects it
      * @param breaks the rule that this fault violates
      */
-    private record Duty(String page, String text, int fault, Rule breaks) {
+    record Duty(String page, String text, int fault, Rule breaks) {
         @Override
         public String toString() {
             return page + ": " + text + " (fault " + fault + ", " + breaks + ")";

@@ -60,7 +60,8 @@ class TestDeadlinesTest {
         @Test
         @Timeout(2)
         void outlastsTimeout() {
-            joins();
+            shortenDeadline();
+            new CompletableFuture<>().join();
         }
     }
 

@@ -25,7 +25,7 @@ class InflightsTest {
     }
 
     /** One call; each kind uses only the numbers that it needs. */
-    private record Call(Kind kind, int step, int bytes) {}
+    record Call(Kind kind, int step, int bytes) {}
 
     private record Append(long lastIndex, long bytes) {}
 

@@ -29,7 +29,7 @@ class ProgressWalkTest {
     }
 
     /** One event; its kind defines the meaning of the numbers. */
-    private record Event(Kind kind, int a, int b) {}
+    record Event(Kind kind, int a, int b) {}
 
     /** The simple model: the appends in flight are a list, and every rule is written out where it applies. */
     private static final class Model {

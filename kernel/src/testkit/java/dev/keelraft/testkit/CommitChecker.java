@@ -96,19 +96,15 @@ final class CommitChecker {
      * wrong.
      */
     static long committed(Body body) {
-        if (body instanceof Body.Append append) {
-            return Math.min(
-                    append.commit(), append.prevIndex() + append.entries().size());
-        } else if (body instanceof Body.Heartbeat heartbeat) {
-            return heartbeat.commit();
-        } else if (body instanceof Body.InstallSnapshot install) {
-            return install.snapshot().index();
-        } else if (body instanceof Body.Vote request) {
-            return request.commit();
-        } else if (body instanceof Body.VoteResponse answer) {
-            return answer.commit();
-        }
-        return 0;
+        return switch (body) {
+            case Body.Append append ->
+                Math.min(append.commit(), append.prevIndex() + append.entries().size());
+            case Body.Heartbeat heartbeat -> heartbeat.commit();
+            case Body.InstallSnapshot install -> install.snapshot().index();
+            case Body.Vote request -> request.commit();
+            case Body.VoteResponse answer -> answer.commit();
+            default -> 0;
+        };
     }
 
     private boolean isKnown(SimulatedMember member, long id) {

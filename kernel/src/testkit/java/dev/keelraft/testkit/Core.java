@@ -1,6 +1,7 @@
 package dev.keelraft.testkit;
 
 import dev.keelraft.model.ConfState;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -39,7 +40,7 @@ final class Core {
                 }
             }
         }
-        return core;
+        return Collections.unmodifiableSet(core);
     }
 
     /** Returns whether these members are enough for progress. */

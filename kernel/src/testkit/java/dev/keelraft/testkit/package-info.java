@@ -1,5 +1,5 @@
 /**
- * Abstract JUnit 5 tests for your own {@link dev.keelraft.Storage} or log, and a simulator that tests a whole host. The
+ * Abstract JUnit tests for your own {@link dev.keelraft.Storage} or log, and a simulator that tests a whole host. The
  * page {@code kernel/docs/testkit.md} in the repository shows how to use them.
  *
  * <table>

@@ -149,6 +149,10 @@ class MixedMembershipTest extends MixedGroups {
 
     @Test
     void all_members_are_exchanged_one_by_one_under_writes() {
+        exchangeAllMembers();
+    }
+
+    private void exchangeAllMembers() {
         Group group = group();
         List<Client> clients = group.clients(8, 1_000_000);
         for (Library library : List.of(Library.KEEL, Library.ETCD, Library.KEEL)) {
@@ -193,7 +197,7 @@ class MixedMembershipTest extends MixedGroups {
     @Test
     void members_are_exchanged_also_if_etcds_library_has_its_defaults() {
         group().useEtcdDefaults();
-        all_members_are_exchanged_one_by_one_under_writes();
+        exchangeAllMembers();
     }
 
     @Test

@@ -274,6 +274,10 @@ class MixedReplicationTest extends MixedGroups {
 
     @Test
     void nothing_is_lost_whatever_happens() {
+        runRandomFaults();
+    }
+
+    private void runRandomFaults() {
         Group group = group();
         List<Client> clients = group.clients(8, 1_000_000);
         for (int i = 0; i < 60; i++) {
@@ -302,10 +306,10 @@ class MixedReplicationTest extends MixedGroups {
 
     @Test
     void a_seed_repeats_a_run() throws IOException, InterruptedException {
-        nothing_is_lost_whatever_happens();
+        runRandomFaults();
         String first = group().toString();
         start();
-        nothing_is_lost_whatever_happens();
+        runRandomFaults();
         assertThat(group()).hasToString(first);
     }
 }

@@ -22,7 +22,7 @@ final class Network {
 
     private final RandomGenerator random;
     private final PriorityQueue<Event> events =
-            new PriorityQueue<>(Comparator.comparingLong(Event::time).thenComparing(Event::order));
+            new PriorityQueue<>(Comparator.comparingLong(Event::time).thenComparingLong(Event::order));
     private final Map<Link, Long> lastArrivals = new HashMap<>();
     private long now;
     private long order;

@@ -20,7 +20,7 @@ record Setup(Version version, int etcdMembers, int keelMembers, long seed) {
                 all.add(new Setup(version, 1, 2, seed));
             }
         }
-        return all;
+        return List.copyOf(all);
     }
 
     @Override

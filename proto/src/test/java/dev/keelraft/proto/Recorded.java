@@ -82,18 +82,14 @@ final class Recorded {
     }
 
     static byte[] encode(Object value) {
-        if (value instanceof Message message) {
-            return MessageCodec.encode(message);
-        } else if (value instanceof Entry entry) {
-            return EntryCodec.encode(entry);
-        } else if (value instanceof HardState state) {
-            return HardStateCodec.encode(state);
-        } else if (value instanceof ConfState state) {
-            return ConfStateCodec.encode(state);
-        } else if (value instanceof Snapshot snapshot) {
-            return SnapshotCodec.encode(snapshot);
-        }
-        return ((ConfChange) value).encode();
+        return switch (value) {
+            case Message message -> MessageCodec.encode(message);
+            case Entry entry -> EntryCodec.encode(entry);
+            case HardState state -> HardStateCodec.encode(state);
+            case ConfState state -> ConfStateCodec.encode(state);
+            case Snapshot snapshot -> SnapshotCodec.encode(snapshot);
+            default -> ((ConfChange) value).encode();
+        };
     }
 
     /** Returns the schema's name for the type of a kernel value. */

@@ -8,7 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The files of a suspended log, without the host's snapshot files. Java 17 can neither drop a file from the page cache
+ * The files of a suspended log, without the host's snapshot files. Java's API for files can neither drop a file from the page cache
  * nor count its blocks, so this class runs GNU coreutils.
  */
 final class LogFiles {

@@ -38,7 +38,7 @@ final class ThreadGuard {
             check();
             return false;
         }
-        USER.setOpaque(this, Thread.currentThread().getId());
+        USER.setOpaque(this, Thread.currentThread().threadId());
         return true;
     }
 
@@ -51,7 +51,7 @@ final class ThreadGuard {
     /** Throws if a call of another thread runs. */
     void check() {
         long other = user;
-        if (other != 0 && other != Thread.currentThread().getId()) {
+        if (other != 0 && other != Thread.currentThread().threadId()) {
             throw new IllegalStateException("concurrent calls of thread #" + other + " and thread \""
                     + Thread.currentThread().getName() + "\": " + rule);
         }

@@ -14,7 +14,7 @@ final class WriteLock {
     private boolean isWriting;
 
     /** The id of the thread that has written last, or else has opened the log. */
-    private volatile long lastWriter = Thread.currentThread().getId();
+    private volatile long lastWriter = Thread.currentThread().threadId();
 
     /** Begins a write, or refuses it if another write runs. Waits for a call that any thread may make. */
     void enter() {
@@ -28,12 +28,12 @@ final class WriteLock {
         lock.lock();
         isWriting = true;
         if (!isLastWriter()) {
-            lastWriter = Thread.currentThread().getId();
+            lastWriter = Thread.currentThread().threadId();
         }
     }
 
     boolean isLastWriter() {
-        return lastWriter == Thread.currentThread().getId();
+        return lastWriter == Thread.currentThread().threadId();
     }
 
     /** Begins a call that any thread may make, after the running one. An interrupt does not end the wait. */

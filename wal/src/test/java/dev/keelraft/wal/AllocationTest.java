@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Bounds the garbage of a log in its steady state. The log itself allocates nothing; the Ready and its entries belong
  * to the caller. The remaining bytes are the JDK's, and do not grow with the entries.
  *
- * <p>The bounds are the exact bytes that JDK 17 and 25 allocate without optimization; with optimization there may be
+ * <p>The bounds are the exact bytes that JDK 25 allocates without optimization; with optimization there may be
  * less. The smallest object has 16 bytes, so one more object of any kind fails the test. If a change needs more memory
  * for a good reason, raise the bound and give the reason in the commit message; if a change needs less, lower the
  * bound.

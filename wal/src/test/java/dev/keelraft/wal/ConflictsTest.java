@@ -19,7 +19,7 @@ import net.jqwik.api.Tuple;
 class ConflictsTest {
     private static final int GROUPS = 2;
 
-    private record Step(int kind, int group, int back, int count, int bytes) {}
+    record Step(int kind, int group, int back, int count, int bytes) {}
 
     @Provide
     Arbitrary<List<Step>> steps() {

@@ -65,18 +65,16 @@ public record Footprint(long entryBytes, long otherBytes, long directBytes) {
     }
 
     private static Stream<?> referencesOf(Object object) {
-        if (object instanceof Object[] array) {
-            return Stream.of(array);
-        } else if (object instanceof Collection<?> collection) {
-            return collection.stream();
-        } else if (object instanceof Map<?, ?> map) {
-            return Stream.concat(map.keySet().stream(), map.values().stream());
-        } else if (object instanceof AtomicReference<?> reference) {
-            return Stream.ofNullable(reference.get());
-        }
-        return FIELDS.get(object.getClass()).stream()
-                .filter(field -> !field.getType().isPrimitive())
-                .map(field -> valueOf(field, object));
+        return switch (object) {
+            case Object[] array -> Stream.of(array);
+            case Collection<?> collection -> collection.stream();
+            case Map<?, ?> map -> Stream.concat(map.keySet().stream(), map.values().stream());
+            case AtomicReference<?> reference -> Stream.ofNullable(reference.get());
+            default ->
+                FIELDS.get(object.getClass()).stream()
+                        .filter(field -> !field.getType().isPrimitive())
+                        .map(field -> valueOf(field, object));
+        };
     }
 
     private static Object valueOf(Field field, Object object) {

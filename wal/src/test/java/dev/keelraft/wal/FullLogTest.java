@@ -173,7 +173,7 @@ class FullLogTest {
         int refusals = 0;
         for (int i = 0; i < 2000; i++) {
             node.tick();
-            var unused = node.propose(new byte[1000]);
+            var _ = node.propose(new byte[1000]);
             if (!node.hasReady()) {
                 continue;
             }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 @Sampled
 class InterruptTest {
-    private enum Interrupt {
+    enum Interrupt {
         NONE,
         BEFORE,
         DURING

@@ -1,7 +1,6 @@
 package dev.keelraft.groups;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.keelraft.testsupport.Checkout;
 import dev.keelraft.testsupport.Checkout.Block;
@@ -87,17 +86,7 @@ class TutorialIT {
 
     @Test
     void the_first_program_runs_as_a_module(@TempDir Path directory) throws Exception {
-        runAsModule(System.getProperty("java.home"), directory);
-    }
-
-    @Test
-    void the_first_program_runs_on_jdk_25(@TempDir Path directory) throws Exception {
-        String javaHome = System.getenv().getOrDefault("JAVA_25_HOME", "");
-        assumeTrue(!javaHome.isEmpty(), "JAVA_25_HOME is not set");
-        runAsModule(javaHome, directory);
-    }
-
-    private static void runAsModule(String javaHome, Path directory) throws Exception {
+        String javaHome = System.getProperty("java.home");
         List<Block> blocks = Checkout.blocksOf(PAGE, "2. A first program");
         String libraries = Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
                 .filter(jar -> jar.matches(".*/(protobuf-java|jctools-core)[^/]*\\.jar"))

@@ -126,7 +126,7 @@ public final class ManyWaiters {
     }
 
     private String measure() {
-        var unused = commandsPerSecond(700);
+        var _ = commandsPerSecond(700);
         double alone = loneWaiterMillis();
         double without = commandsPerSecond(1_000);
         queries.reset();
@@ -204,7 +204,7 @@ public final class ManyWaiters {
                 return Double.POSITIVE_INFINITY;
             }
             int key = i < 25 ? (24 - i) * WAITERS / 25 : WAITERS;
-            var unused = propose(key);
+            var _ = propose(key);
             if (key < WAITERS) {
                 delays.add(waits.get(key).thenApply(woken -> woken - now));
             }
@@ -219,7 +219,7 @@ public final class ManyWaiters {
         long begin = System.nanoTime();
         while (System.nanoTime() - begin < millis * MILLI) {
             clients.acquireUninterruptibly();
-            var unused = propose(WAITERS).whenComplete((any, failure) -> {
+            var _ = propose(WAITERS).whenComplete((any, failure) -> {
                 done.add(failure == null ? 1 : 0);
                 clients.release();
             });

@@ -79,14 +79,14 @@ public final class AdminPort implements AutoCloseable {
             throw new IOException("cannot listen at " + listen + ": " + e.getMessage(), e);
         }
         // An action on the host's future alone would keep a closed port on the heap.
-        var unused = CompletableFuture.anyOf(host.ended(), port.closed).thenRun(port.server::close);
+        var _ = CompletableFuture.anyOf(host.ended(), port.closed).thenRun(port.server::close);
         return port;
     }
 
     /* The disk may be full when the first backup needs the token. */
     private static void writeToken(Administration administration) {
         try {
-            var unused = administration.token().file();
+            var _ = administration.token().file();
         } catch (IOException e) {
             // The port still shows the health. Each request that needs the token tries again, and says why it fails.
         }

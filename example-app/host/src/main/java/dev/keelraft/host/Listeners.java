@@ -15,6 +15,7 @@ final class Listeners implements HostListener {
     }
 
     /** Returns a listener that calls another one, and throws nothing. */
+    @SuppressWarnings("ReferenceEquality")
     static HostListener guarded(HostListener listener, UserCode code) {
         return listener == HostListener.NONE ? listener : new Listeners(List.of(listener), code);
     }

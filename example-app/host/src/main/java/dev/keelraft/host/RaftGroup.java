@@ -118,13 +118,14 @@ public final class RaftGroup<M extends StateMachine> {
     }
 
     /** Makes a request, and reports its outcome to the listener. */
+    @SuppressWarnings("ReferenceEquality")
     private <T> CompletableFuture<T> measured(RequestKind kind, Supplier<CompletableFuture<T>> request) {
         if (shared.listener == HostListener.NONE) {
             return request.get();
         }
         long begin = shared.options.clock().nanos();
         CompletableFuture<T> answer = request.get();
-        var unused = answer.whenComplete((value, thrown) -> {
+        var _ = answer.whenComplete((value, thrown) -> {
             if ((thrown instanceof CompletionException ? thrown.getCause() : thrown)
                     instanceof RequestFailedException failed) {
                 shared.listener.requestFailed(id(), kind, failed.failure());
@@ -280,7 +281,7 @@ public final class RaftGroup<M extends StateMachine> {
         requireNonNull(query, "query");
         CompletableFuture<T> answer =
                 handle.awaitChange(ofState(query), copyIfArray(known), timeoutOr(WAIT_TIMEOUT), () -> {});
-        var unused = answer.whenComplete((value, thrown) -> {
+        var _ = answer.whenComplete((value, thrown) -> {
             if (thrown instanceof RequestFailedException failed && failed.failure() != RequestFailure.STOPPED) {
                 shared.listener.requestFailed(id(), RequestKind.READ, failed.failure());
             }

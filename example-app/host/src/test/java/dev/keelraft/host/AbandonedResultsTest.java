@@ -21,7 +21,7 @@ class AbandonedResultsTest {
     private static final class Verbose extends Diary {
         @Override
         public byte[] apply(long index, byte[] command) {
-            var unused = super.apply(index, command);
+            var _ = super.apply(index, command);
             return new byte[RESULT_BYTES];
         }
     }

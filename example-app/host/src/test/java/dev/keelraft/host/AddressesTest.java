@@ -76,7 +76,7 @@ class AddressesTest {
         members.open(2, unchecked(2), TcpMembers.options())
                 .group(GROUP, new Scripted.Script()::machine, members.upTo(2));
         write(group);
-        var unused = group.add(3, "127.0.0.1");
+        var _ = group.add(3, "127.0.0.1");
         Await.that("the learner", () -> group.status().members().size() == 3);
         write(group);
         members.close();

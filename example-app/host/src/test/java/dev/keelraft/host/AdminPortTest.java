@@ -144,7 +144,7 @@ class AdminPortTest {
         open.add(stuck::release);
         RaftHost host = RaftHost.open(directory, 1, 1, new LocalNetwork().of(1), options);
         open.add(host);
-        var unused = host.group(1, Diary::new, Map.of(1L, "a"))
+        var _ = host.group(1, Diary::new, Map.of(1L, "a"))
                 .withTimeout(Await.PATIENCE)
                 .read(diary -> {
                     stuck.acquireUninterruptibly();

@@ -140,7 +140,7 @@ class BusyWaitersTest {
         for (long end = micros + maxMicros; micros < end && !until.getAsBoolean(); ) {
             for (; nextMicros <= micros; nextMicros += periodMicros) {
                 for (int i = 0; i < commands; i++) {
-                    var unused = busy.propose(new byte[0]);
+                    var _ = busy.propose(new byte[0]);
                 }
             }
             long pause = host.turn() / 1_000;
@@ -161,7 +161,7 @@ class BusyWaitersTest {
         List<CompletableFuture<Boolean>> waits = await(busy, WAITERS, QUERY_MICROS, DAY);
         load(1, length, period);
 
-        var unused = busy.propose(new byte[1]);
+        var _ = busy.propose(new byte[1]);
 
         assertEndWithin(2 * WAITERS * QUERY_MICROS, true, waits);
     }
@@ -170,7 +170,7 @@ class BusyWaitersTest {
     @CsvSource({"1, 800, 25", "50, 1, 25", "1, 100, 6000"})
     void long_commands_many_commands_and_slow_queries_leave_the_waiters_only_their_share(
             int count, int length, int queryMicros) {
-        var unused = await(busy, 100, queryMicros, DAY);
+        var _ = await(busy, 100, queryMicros, DAY);
         load(count, length, 1_000);
 
         run(SECOND, () -> false);
@@ -195,12 +195,12 @@ class BusyWaitersTest {
     void the_groups_of_a_thread_take_turns_in_one_share_and_a_new_wait_does_not_queue_behind_a_pass()
             throws IOException {
         RaftGroup<Flag> other = host.group(2, Flag::new, Map.of(1L, "a"));
-        var unused = await(busy, WAITERS, QUERY_MICROS, DAY);
+        var _ = await(busy, WAITERS, QUERY_MICROS, DAY);
         List<CompletableFuture<Boolean>> waits = await(other, 600, QUERY_MICROS, DAY);
         load(1, 800, 1_000);
         long begin = micros;
 
-        var unusedToo = other.propose(new byte[1]);
+        var _ = other.propose(new byte[1]);
 
         assertEndWithin(SECOND, true, waits);
         assertThat(microsInQueries).isLessThan((micros - begin) / 20);
@@ -210,17 +210,17 @@ class BusyWaitersTest {
     @Test
     void a_change_during_a_pass_wakes_the_waiters_that_have_had_their_turn() {
         List<CompletableFuture<Boolean>> waits = await(busy, WAITERS, QUERY_MICROS, DAY);
-        var unused = busy.propose(new byte[0]);
+        var _ = busy.propose(new byte[0]);
         run(SECOND / 10, () -> false);
 
-        var unusedToo = busy.propose(new byte[1]);
+        var _ = busy.propose(new byte[1]);
 
         assertEndWithin(SECOND, true, waits);
     }
 
     @Test
     void a_lone_waiter_sees_each_command_of_a_busy_thread_that_has_no_backlog() {
-        var unused = await(busy, 1, 150, DAY);
+        var _ = await(busy, 1, 150, DAY);
         load(1, 700, 1_000);
 
         run(SECOND, () -> false);

@@ -153,7 +153,7 @@ class CloseTest {
     @Test
     void when_the_host_has_ended() throws IOException {
         RaftGroup<Scripted> group = start();
-        var unused = members.host(1).ended().thenRun(this::closeAndLook);
+        var _ = members.host(1).ended().thenRun(this::closeAndLook);
         members.host(1).stop();
         assertNothingIsLeft(group);
     }

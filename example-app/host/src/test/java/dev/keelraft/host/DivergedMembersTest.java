@@ -273,7 +273,7 @@ class DivergedMembersTest {
         miscount(3, 1);
         List<Boolean> differedAtAnswers = new ArrayList<>();
         for (int millis = 0; millis < 2 * ELECTION_MILLIS; millis += 2) {
-            var unused = group(3).propose(new byte[1]).thenRun(() -> differedAtAnswers.add(group(3).differs()));
+            var _ = group(3).propose(new byte[1]).thenRun(() -> differedAtAnswers.add(group(3).differs()));
             hosts.network.run(2);
         }
         assertThat(group(3).differs()).isTrue();

@@ -161,6 +161,7 @@ public final class FaultyProxy implements AutoCloseable {
             this.route = route;
         }
 
+        @SuppressWarnings("ReferenceEquality")
         void pump(Socket from, Socket to) {
             pumps.add(Thread.currentThread());
             try {

@@ -146,7 +146,7 @@ class HealthTest {
             assertThat(real.host(1).logBytes())
                     .isGreaterThanOrEqualTo(WalOptions.defaults().segmentBytes());
             script.inApply = mayReturn::acquireUninterruptibly;
-            var unused = group.propose(TcpMembers.COMMAND);
+            var _ = group.propose(TcpMembers.COMMAND);
             Await.that("the command", mayReturn::hasQueuedThreads);
 
             Health health = group.health().join();

@@ -35,7 +35,7 @@ class LateAnswersTest {
         hosts.network.run(VirtualHosts.ELECTION_MILLIS);
         Predicate<Message> confirmsRead = message -> message.type() == MessageType.READ_INDEX_RESPONSE;
         List<Message> late = hosts.hold(confirmsRead);
-        var unused = group(follower).read(Diary::lines);
+        var _ = group(follower).read(Diary::lines);
         hosts.until(() -> !late.isEmpty());
         hosts.kill(follower);
         hosts.answer(group(leader).propose(Diary.bytes("new")));

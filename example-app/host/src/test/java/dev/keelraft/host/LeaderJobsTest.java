@@ -88,7 +88,7 @@ class LeaderJobsTest {
         long old = members.leader();
         for (long member = 1; member <= 3; member++) {
             RaftGroup<Diary> group = members.group(member);
-            var unused = group.whileLeading(lead -> fences.add(group.status().appliedIndex()));
+            var _ = group.whileLeading(lead -> fences.add(group.status().appliedIndex()));
         }
         members.until(() -> fences.size() == 1);
         long index = members.write(old, "the others have not heard that this is committed");
@@ -142,7 +142,7 @@ class LeaderJobsTest {
     @Test
     void a_job_that_throws_runs_again_after_a_pause() {
         List<Long> runs = new ArrayList<>();
-        var unused = members.group(members.leader()).whileLeading(lead -> {
+        var _ = members.group(members.leader()).whileLeading(lead -> {
             runs.add(members.network.millis());
             if (runs.size() < 3) {
                 throw new IOException("a defect");
@@ -179,7 +179,7 @@ class LeaderJobsTest {
         try (TcpMembers real = new TcpMembers(directory);
                 LogLines log = new LogLines(LeaderWork.class, Level.WARNING)) {
             List<RaftGroup<Scripted>> groups = real.startThree();
-            var unused = groups.get(0).whileLeading(lead -> {
+            var _ = groups.get(0).whileLeading(lead -> {
                 events.add("begins");
                 assertThatThrownBy(new CountDownLatch(1)::await).isInstanceOf(InterruptedException.class);
                 events.add("interrupted, over: " + lead.isOver());

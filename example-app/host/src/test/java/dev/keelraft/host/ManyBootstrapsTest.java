@@ -91,7 +91,7 @@ class ManyBootstrapsTest {
         for (int i = 0; i < 20; i++) {
             tick();
         }
-        var unused = groups.get(GROUPS - 1).read(Store::writes);
+        var _ = groups.get(GROUPS - 1).read(Store::writes);
         for (int i = 0; i < 5; i++) {
             assertThat(tick()).contains(GROUPS - 1L);
         }

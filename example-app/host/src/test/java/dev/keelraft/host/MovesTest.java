@@ -84,7 +84,7 @@ class MovesTest {
     }
 
     private void take(Move move, long leader, boolean deletes) {
-        var unused = at(leader, move.group())
+        var _ = at(leader, move.group())
                 .take(move, move.kind() == Move.Kind.ADD_LEARNER ? address(move.member()) : "")
                 .thenCompose(done -> deletes && move.kind() == Move.Kind.REMOVE
                         ? hosts.host(move.member()).delete(move.group())

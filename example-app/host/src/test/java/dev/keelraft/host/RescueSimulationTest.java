@@ -26,7 +26,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -141,21 +140,30 @@ class RescueSimulationTest {
                 start(id);
                 return;
             }
-            CompletableFuture<?> unused;
             switch (dice.nextInt(16)) {
                 case 0 -> kill(id);
                 case 1 -> hosts.network.isolate(id);
                 case 2 -> hosts.network.drop(message -> message.type() == MessageType.APPEND && message.to() != id);
                 case 3, 4 -> hosts.network.heal();
-                case 5 -> unused = group.add(other, address(other));
-                case 6 -> unused = group.addLearner(other, address(other));
-                case 7 -> unused = group.addReplica(other, address(other));
-                case 8 -> unused = group.remove(other);
-                case 9 -> unused = group.replace(other % PROCESSES + 1, other, address(other));
+                case 5 -> {
+                    var _ = group.add(other, address(other));
+                }
+                case 6 -> {
+                    var _ = group.addLearner(other, address(other));
+                }
+                case 7 -> {
+                    var _ = group.addReplica(other, address(other));
+                }
+                case 8 -> {
+                    var _ = group.remove(other);
+                }
+                case 9 -> {
+                    var _ = group.replace(other % PROCESSES + 1, other, address(other));
+                }
                 case 10 -> loseStore(id);
                 default -> {
                     for (int commands = dice.between(1, 12); commands > 0; commands--) {
-                        unused = group.propose(new byte[50]);
+                        var _ = group.propose(new byte[50]);
                     }
                 }
             }

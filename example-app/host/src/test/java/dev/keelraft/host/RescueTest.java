@@ -229,7 +229,7 @@ class RescueTest {
                 message -> concerns(message, 1) || message.type() == MessageType.APPEND || isRival(message, 2));
         // Both fit into the smallest window, and not into one append.
         IntStream.of(15_000, 1_040_000).forEach(bytes -> {
-            var unused = on.apply(1).propose(new byte[bytes]);
+            var _ = on.apply(1).propose(new byte[bytes]);
         });
         hosts.until(() -> on.apply(2).status().leader() == 2);
         hosts.network.run(500);
@@ -402,7 +402,7 @@ class RescueTest {
         members.answer(members.group(leader).remove(6 - leader - lost));
         members.network.run(2_000);
         members.network.drop(message -> message.type() == MessageType.APPEND);
-        var unused = members.group(leader).remove(lost);
+        var _ = members.group(leader).remove(lost);
         members.network.run(100);
         members.close(lost);
         members.close(leader);

@@ -123,7 +123,7 @@ class SqliteGroupTest {
     }
 
     private void pass(int seconds) {
-        var unused = hosts.network.runUntil(seconds * 1_000L, () -> false);
+        var _ = hosts.network.runUntil(seconds * 1_000L, () -> false);
     }
 
     @Test

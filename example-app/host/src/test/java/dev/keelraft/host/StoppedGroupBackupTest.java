@@ -97,7 +97,7 @@ class StoppedGroupBackupTest {
         for (int i = 0; i < COMMANDS; i++) {
             byte[] command = new byte[bytes];
             command[0] = i == failing ? FAILS : 0;
-            var unused = group.propose(sessions.get(i), 1, command);
+            var _ = group.propose(sessions.get(i), 1, command);
         }
         hosts.answer(group.ended());
     }

@@ -22,7 +22,7 @@ public final class ToolRequests {
                     .run(Stream.of(words).map(String::valueOf).toList(), data);
             CompletableFuture<List<Map<String, String>>> rows = answer.thenApply(
                     all -> all.stream().map(ToolRequests::byName).toList());
-            var unused = rows.whenComplete((any, failure) -> answer.cancel(false));
+            var _ = rows.whenComplete((any, failure) -> answer.cancel(false));
             return rows;
         } catch (RuntimeException e) {
             return CompletableFuture.failedFuture(e);

@@ -132,7 +132,7 @@ class UserCodeTest {
                 List.of(group.propose(COMMAND), group.propose(COMMAND), group.propose(COMMAND));
         Thread test = Thread.currentThread();
         for (CompletableFuture<?> request : requests) {
-            var unused = request.whenComplete((answer, failure) -> {
+            var _ = request.whenComplete((answer, failure) -> {
                 if (Thread.currentThread() != test) {
                     neverReturn();
                 }
@@ -216,7 +216,7 @@ class UserCodeTest {
             leaders.put(id, group);
         }
         second.join(1, script::machine, members.upTo(2));
-        var unused = requireNonNull(leaders.get(1L)).add(2, members.address(2));
+        var _ = requireNonNull(leaders.get(1L)).add(2, members.address(2));
         stuck.get(Await.SECONDS, TimeUnit.SECONDS);
 
         RaftGroup<Scripted> other = second.join(2, new Scripted.Script()::machine, members.upTo(2));

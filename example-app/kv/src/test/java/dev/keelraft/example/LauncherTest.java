@@ -1,7 +1,6 @@
 package dev.keelraft.example;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.testsupport.Needs;
@@ -90,16 +89,6 @@ class LauncherTest {
     }
 
     @Test
-    void a_jvm_that_cannot_keep_profiles_makes_an_archive_of_classes() throws IOException, InterruptedException {
-        java(
-                "for a; do case $a in -XX:AOTCacheOutput=*) exit 1;; -XX:ArchiveClassesAtExit=*) : > \"${a#*=}\";; esac; done");
-        List<String> first = run("server");
-        assertThat(first).hasSize(3);
-        assertThat(first.get(1)).contains("-XX:ArchiveClassesAtExit=", Rehearsal.class.getName());
-        assertThat(first.get(2)).contains("-XX:SharedArchiveFile=");
-    }
-
-    @Test
     void a_newer_jar_needs_a_new_archive() throws IOException, InterruptedException {
         run("server");
         Path jar = directory.resolve("keel-kv.jar");
@@ -116,7 +105,7 @@ class LauncherTest {
     @Test
     void a_server_starts_although_there_is_no_archive() throws IOException, InterruptedException {
         java("case \"$*\" in *Rehearsal*) exit 1;; esac");
-        assertThat(run("server")).hasSize(3).last().asString().endsWith(" -jar " + jar() + " server");
+        assertThat(run("server")).hasSize(2).last().asString().endsWith(" -jar " + jar() + " server");
         assertThat(directory.toFile().listFiles((parent, name) -> name.endsWith(".lock")))
                 .as("a lock that is left over")
                 .isEmpty();
@@ -150,28 +139,17 @@ class LauncherTest {
         assertThat(run("server")).hasSize(2);
     }
 
-    @Test
-    @LongRun
-    void this_jvm_uses_its_archive() throws IOException, InterruptedException {
-        assertThatArchiveIsUsed(System.getProperty("java.home"));
-    }
-
-    @Test
-    @LongRun
-    void jdk_25_uses_its_archive() throws IOException, InterruptedException {
-        String javaHome = System.getenv("JAVA_25_HOME");
-        assumeTrue(javaHome != null, "JAVA_25_HOME is not set");
-        assertThatArchiveIsUsed(javaHome);
-    }
-
     /* A JVM silently ignores an archive that does not fit its options. */
-    private void assertThatArchiveIsUsed(String javaHome) throws IOException, InterruptedException {
+    @Test
+    @LongRun
+    void the_jvm_uses_its_archive() throws IOException, InterruptedException {
+        String javaHome = System.getProperty("java.home");
         String name = Rehearsal.class.getName();
         Path source = Files.writeString(
                 directory.resolve("Rehearsal.java"),
                 "package dev.keelraft.example; class Rehearsal { public static void main(String[] arguments) {} }");
         String classes = directory.resolve("classes").toString();
-        runTool("javac", "--release", "17", "-d", classes, source.toString());
+        runTool("javac", "-d", classes, source.toString());
         runTool("jar", "--create", "--file", jar(), "--main-class", name, "-C", classes, ".");
         options = "-Xlog:class+load";
         for (int count : List.of(64, 2)) {

@@ -56,7 +56,7 @@ final class Clients {
                     .as("an acknowledged write, and entry %d", written.index())
                     .isEqualTo(steps.get(written.index()));
         });
-        var unused = result.whenComplete(
+        var _ = result.whenComplete(
                 (written, refusal) -> unexecuted.merge(text, refusal == null ? 0 : -1, Integer::sum));
         return result;
     }

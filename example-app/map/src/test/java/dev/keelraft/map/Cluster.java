@@ -137,7 +137,7 @@ final class Cluster {
     }
 
     VolatileDisk disk(long id) {
-        return disks.computeIfAbsent(id, unused -> new VolatileDisk(id, random));
+        return disks.computeIfAbsent(id, _ -> new VolatileDisk(id, random));
     }
 
     Wal wal(long id) {

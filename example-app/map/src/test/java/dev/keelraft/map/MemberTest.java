@@ -371,7 +371,7 @@ class MemberTest {
     }
 
     private HttpServer server(long id) {
-        return servers.computeIfAbsent(id, unused -> Endpoint.bind(Endpoint.resolve("127.0.0.1:0")));
+        return servers.computeIfAbsent(id, _ -> Endpoint.bind(Endpoint.resolve("127.0.0.1:0")));
     }
 
     private String address(long id) {

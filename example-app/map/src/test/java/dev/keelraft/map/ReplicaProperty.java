@@ -126,10 +126,10 @@ abstract class ReplicaProperty {
             case ISOLATE_LEADER -> cluster.isolated = cluster.leader();
             case ADD -> {
                 long id = 4 + event.member() % 2;
-                var unused = cluster.add(cluster.leader(), id, cluster.address(id));
+                var _ = cluster.add(cluster.leader(), id, cluster.address(id));
             }
             case REMOVE -> {
-                var unused = cluster.remove(cluster.leader(), event.member());
+                var _ = cluster.remove(cluster.leader(), event.member());
             }
         }
     }
@@ -137,9 +137,9 @@ abstract class ReplicaProperty {
     private void maybeRequest(int choice, Clients clients, Random random) {
         long member = 1L + random.nextInt(IDS.size());
         if (choice == 0) {
-            var unused = clients.write(member, commands.apply(random));
+            var _ = clients.write(member, commands.apply(random));
         } else if (choice == 1) {
-            var unused = clients.read(member, questions.apply(random));
+            var _ = clients.read(member, questions.apply(random));
         }
     }
 

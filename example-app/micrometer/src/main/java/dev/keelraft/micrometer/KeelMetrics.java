@@ -194,7 +194,7 @@ public final class KeelMetrics implements HostListener, AutoCloseable {
     private void begin() {
         if (!hasBegun) {
             hasBegun = true;
-            var unused = checkups.scheduleWithFixedDelay(
+            var _ = checkups.scheduleWithFixedDelay(
                     this::removeWhatIsGone, pauseNanos, pauseNanos, TimeUnit.NANOSECONDS);
         }
     }

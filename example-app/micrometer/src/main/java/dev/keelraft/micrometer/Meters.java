@@ -143,6 +143,7 @@ final class Meters {
     }
 
     /** Gives up the meters, which stay in the registry. Returns those that have no owner now. */
+    @SuppressWarnings("ReferenceEquality")
     List<Meter> release() {
         synchronized (OWNERS) {
             Map<Meter, Owners> all = ownersInRegistry();

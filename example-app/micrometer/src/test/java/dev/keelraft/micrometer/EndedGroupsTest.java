@@ -193,7 +193,7 @@ class EndedGroupsTest {
 
     private void fail(long id) throws IOException {
         RaftGroup<Failing> group = first.watched(id, Failing::new);
-        var unused = group.propose(new byte[1]);
+        var _ = group.propose(new byte[1]);
         assertThat(group.ended().join()).isPresent();
     }
 

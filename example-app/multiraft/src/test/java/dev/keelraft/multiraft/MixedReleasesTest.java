@@ -80,7 +80,7 @@ class MixedReleasesTest {
                             () -> cluster.status(next).isSafeToStop());
                     cluster.stop(next);
                     cluster.start(next, THIS_BUILD);
-                    old.remove(next);
+                    old.remove(/* element */ next);
                     awaitWrites(cluster, client);
                 }
             } finally {

@@ -72,7 +72,7 @@ final class Recipes {
             }
         };
         Future<?> job = timer.scheduleAtFixedRate(copy, 0, 1, TimeUnit.SECONDS);
-        var unused = binding.whenComplete((none, failure) -> {
+        var _ = binding.whenComplete((none, failure) -> {
             job.cancel(false);
             copy.run();
         });

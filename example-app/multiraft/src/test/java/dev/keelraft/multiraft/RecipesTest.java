@@ -277,7 +277,7 @@ class RecipesTest {
         public static void main(String[] args) throws IOException {
             MultiRaft raft = new LocalCluster(Path.of(args[0]), 1, false).start(1);
             raft.closeAtShutdown(Duration.ofDays(1));
-            var unused = raft.closed().whenComplete((none, failure) -> {
+            var _ = raft.closed().whenComplete((none, failure) -> {
                 System.out.println("the callback exits");
                 System.exit(0);
             });

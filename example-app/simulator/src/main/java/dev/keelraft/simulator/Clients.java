@@ -66,7 +66,7 @@ final class Clients {
         CompletableFuture<T> answer = run.groupAt(place)
                 .map(request)
                 .orElseGet(() -> CompletableFuture.failedFuture(new RequestFailedException(RequestFailure.STOPPED)));
-        var unused = answer.whenComplete((value, failure) -> {
+        var _ = answer.whenComplete((value, failure) -> {
             Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
             if (failure == null) {
                 run.network.in(0, () -> then.accept(value));

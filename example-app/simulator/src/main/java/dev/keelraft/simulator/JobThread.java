@@ -70,7 +70,7 @@ final class JobThread extends Thread implements HostFuture.SimulatedThread {
         if (nanos != Long.MAX_VALUE) {
             resumeIn(millis);
         }
-        var unused = future.whenComplete((any, failure) -> resumeIn(0));
+        var _ = future.whenComplete((any, failure) -> resumeIn(0));
         while (!future.isDone() && run.network.millis() < end && !(isInterruptible && isInterrupted())) {
             simulationTurn.release();
             jobTurn.acquireUninterruptibly();

@@ -162,7 +162,7 @@ final class Member<M extends StateMachine> {
             throw e;
         }
         Running started = running;
-        var unused = started.group
+        var _ = started.group
                 .ended()
                 .thenAccept(end -> end.ifPresent(failure -> run.network.in(0, () -> failed(started, failure))));
         turns.of(host);

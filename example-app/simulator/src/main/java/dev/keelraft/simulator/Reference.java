@@ -58,6 +58,7 @@ final class Reference<M extends StateMachine> implements AutoCloseable {
     }
 
     /** Looks at the empty state. */
+    @SuppressWarnings("ReferenceEquality")
     void begin() {
         restored = new Unhosted<>(service, directory.resolve("empty"), 1, true);
         if (restored.machine == original.machine) {
@@ -202,6 +203,7 @@ final class Reference<M extends StateMachine> implements AutoCloseable {
         return count == 0 ? "before the first command" : "after command " + count + ", " + event.step.text;
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private void closeRestored() {
         Unhosted<M> old = restored;
         restored = null;

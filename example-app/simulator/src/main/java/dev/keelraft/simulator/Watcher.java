@@ -25,7 +25,7 @@ final class Watcher {
             return;
         }
         int least = Math.max(known + 1, run.reference.size());
-        var unused = group.awaitChange(Watched::query, known).whenComplete((count, failure) -> {
+        var _ = group.awaitChange(Watched::query, known).whenComplete((count, failure) -> {
             if (failure == null) {
                 known = count;
                 if (count < least) {

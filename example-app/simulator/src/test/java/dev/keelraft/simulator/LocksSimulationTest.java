@@ -117,7 +117,7 @@ class LocksSimulationTest {
     /* A member answers this read before it executes a command. */
     private RaftGroup<Judged> followingRun(RaftGroup<Judged> group) {
         RaftGroup<?> view = (RaftGroup<?>) GroupAccess.parts().viewOf(group, this::follow, Runnable::run);
-        var unused = view.readLocal(0, state -> true);
+        var _ = view.readLocal(0, state -> true);
         return group;
     }
 

@@ -195,7 +195,7 @@ final class Database {
     }
 
     private void run(String what, Step step) {
-        var unused = change(what, () -> {
+        var _ = change(what, () -> {
             step.run();
             return true;
         });

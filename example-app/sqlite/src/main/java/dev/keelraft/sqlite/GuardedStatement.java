@@ -16,8 +16,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.sqlite.core.CoreResultSet;
-import org.sqlite.core.CoreStatement;
-import org.sqlite.core.DB;
 
 /** A statement that the user gets. The driver's statement may come from a cache, and must behave like a new one. */
 final class GuardedStatement extends Guarded implements Session.Resource {
@@ -135,9 +133,7 @@ final class GuardedStatement extends Guarded implements Session.Resource {
                 yield forward(method, arguments, this);
             }
             case "getMetaData" -> {
-                // The driver forgets the names when a result closes.
-                ((CoreResultSet) ((PreparedStatement) real).getMetaData()).colsMeta =
-                        ((CoreStatement) real).pointer.safeRun(DB::column_names);
+                ((Prepared) real).describeColumns();
                 yield forward(method, arguments, this);
             }
             default -> {

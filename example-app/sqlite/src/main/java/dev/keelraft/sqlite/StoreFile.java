@@ -199,7 +199,7 @@ final class StoreFile implements AutoCloseable {
         Readers.Reader reader = readers.open();
         snapshots.incrementAndGet();
         return new SnapshotWriter() {
-            /** Only then is the release sure to be on a background thread. */
+            /* Only then is the release sure to be on a background thread. */
             private boolean hasRun;
 
             @Override

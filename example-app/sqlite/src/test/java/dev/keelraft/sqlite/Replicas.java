@@ -124,7 +124,7 @@ final class Replicas implements AutoCloseable {
         member.save();
         AtomicInteger checks = new AtomicInteger();
         try (StoreHooks.View view = member.hooks.view()) {
-            var unused = view.run(
+            var _ = view.run(
                     () -> member.query(db ->
                             db.getMetaData().getTables(null, null, "%", null).next()
                                     && db.createStatement().execute(sql)),

@@ -97,7 +97,7 @@ final class Exchange {
         ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(ip, address.port()), millisLeft(CONNECT_MILLIS));
-            var unused = timer.scheduleWithFixedDelay(() -> closeIfLate(socket), 50, 50, TimeUnit.MILLISECONDS);
+            var _ = timer.scheduleWithFixedDelay(() -> closeIfLate(socket), 50, 50, TimeUnit.MILLISECONDS);
             socket.setSoTimeout(SILENCE_MILLIS);
             Socket channel = tls == null ? socket : secure(socket, tls);
             return receive(channel, send(channel), data, waiting);

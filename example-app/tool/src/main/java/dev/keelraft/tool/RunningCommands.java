@@ -108,7 +108,7 @@ final class RunningCommands {
         @Override
         public Integer call() throws IOException {
             // This finds a member that is not stuck. A long wait at that member then has its reason in the new one.
-            var unused = ask("members");
+            var _ = ask("members");
             return print(ask("add", Long.toUnsignedString(id), address));
         }
     }

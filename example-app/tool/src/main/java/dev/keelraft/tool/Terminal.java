@@ -115,7 +115,7 @@ final class Terminal {
     <T> T during(String what, Callable<T> work) throws Exception {
         long begin = System.nanoTime();
         ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
-        var unused = timer.scheduleAtFixedRate(
+        var _ = timer.scheduleAtFixedRate(
                 () -> progress(() -> what + ": " + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begin) + " s"),
                 1,
                 1,

@@ -125,7 +125,7 @@ class AgingTest {
                             || group.ended().isDone()
                             || group.differs())
                     .isFalse();
-            var unused = List.of(
+            var _ = List.of(
                     group.status(),
                     group.version(),
                     group.replicas(),

@@ -104,7 +104,7 @@ final class ChangingGroups implements AutoCloseable {
         burst(() -> client.readLocal(Long.MAX_VALUE, Map::size, Duration.ZERO).handle((any, failure) -> true));
         succeed(() -> client.transferLeadership(LEADER, PATIENCE));
         for (int i = 0; i < 2000; i++) {
-            var unused = List.of(client.ended(), client.status(), client.state(), client.installedSnapshots());
+            var _ = List.of(client.ended(), client.status(), client.state(), client.installedSnapshots());
         }
     }
 

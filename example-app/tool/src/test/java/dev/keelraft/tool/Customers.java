@@ -64,7 +64,7 @@ final class Customers implements AutoCloseable {
             done.complete(null);
             return;
         }
-        var unused = propose("transfer cash to" + customer + " 1")
+        var _ = propose("transfer cash to" + customer + " 1")
                 .thenAccept(answer -> assertThat(answer)
                         .as("the balance of customer %d", customer)
                         .isEqualTo("ok " + balances.incrementAndGet(customer)))

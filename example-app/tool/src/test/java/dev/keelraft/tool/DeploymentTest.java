@@ -34,8 +34,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Deploys the bank as the pages on TLS and Kubernetes say, with their commands, options and probes. The first pod runs
- * on JDK 25 if {@code JAVA_25_HOME} is set.
+ * Deploys the bank as the pages on TLS and Kubernetes say, with their commands, options and probes.
  */
 @LongRun
 class DeploymentTest {
@@ -101,12 +100,8 @@ class DeploymentTest {
                 "-Duser.language=en",
                 "-Djava.util.logging.manager=" + LastingLog.class.getName(),
                 "-Djava.util.logging.SimpleFormatter.format=%1$tT.%1$tL %4$s %3$s: %5$s%6$s%n"));
-        Path newer = Path.of(System.getenv().getOrDefault("JAVA_25_HOME", "none"), "bin", "java");
         return (process, pod) -> {
             process.command().addAll(1, options);
-            if (pod == 0 && Files.isExecutable(newer)) {
-                process.command().set(0, newer.toString());
-            }
             process.environment()
                     .putAll(Map.of(
                             "CLUSTER_ID",

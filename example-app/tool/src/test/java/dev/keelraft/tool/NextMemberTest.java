@@ -161,7 +161,7 @@ class NextMemberTest {
                 DataInputStream in = new DataInputStream(socket.getInputStream());
                 DataOutputStream out = new DataOutputStream(socket.getOutputStream());
                 out.writeInt(in.readInt());
-                var unused = AdminWire.read(in, 100);
+                var _ = AdminWire.read(in, 100);
                 reply.writeTo(out);
             } catch (IOException e) {
                 // The tool has gone, or the test is over.

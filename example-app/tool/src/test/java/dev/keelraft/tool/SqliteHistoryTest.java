@@ -99,7 +99,7 @@ class SqliteHistoryTest {
     }
 
     private void work(int client, SplittableRandom choices, CompletableFuture<Boolean> done) {
-        var unused = operate(client, choices.nextInt(REGISTERS), choices.nextInt(3) == 0)
+        var _ = operate(client, choices.nextInt(REGISTERS), choices.nextInt(3) == 0)
                 .whenCompleteAsync(
                         (any, failure) -> {
                             if (failure != null) {
@@ -127,7 +127,7 @@ class SqliteHistoryTest {
     private void pause(StatefulSet set, int victim) {
         set.signal(victim, "STOP");
         awaitOperations();
-        var unused = read(victim);
+        var _ = read(victim);
         set.signal(victim, "CONT");
     }
 

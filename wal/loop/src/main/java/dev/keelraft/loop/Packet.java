@@ -53,18 +53,22 @@ record Packet(long from, boolean hasBegun, Directories directories, Content cont
     @SuppressWarnings("ByteBufferBackingArray") // begin allocates the buffer.
     byte[] encode(long cluster, long to) {
         ByteBuffer out;
-        if (content instanceof Raft raft) {
-            byte[] message = MessageCodec.encode(raft.message());
-            out = begin(1, cluster, to, message.length).put(message);
-        } else if (content instanceof Chunk chunk) {
-            byte[] message = MessageCodec.encode(chunk.message());
-            out = begin(2, cluster, to, CHUNK_HEADER_BYTES + chunk.bytes().length + message.length);
-            out.putLong(chunk.fileBytes()).putInt(chunk.crc32c()).putLong(chunk.offset());
-            out.putInt(chunk.bytes().length).put(chunk.bytes()).put(message);
-        } else if (content instanceof Receipt receipt) {
-            out = begin(3, cluster, to, 2 * Long.BYTES).putLong(receipt.index()).putLong(receipt.offset());
-        } else {
-            out = begin(0, cluster, to, 0);
+        switch (content) {
+            case Raft raft -> {
+                byte[] message = MessageCodec.encode(raft.message());
+                out = begin(1, cluster, to, message.length).put(message);
+            }
+            case Chunk chunk -> {
+                byte[] message = MessageCodec.encode(chunk.message());
+                out = begin(2, cluster, to, CHUNK_HEADER_BYTES + chunk.bytes().length + message.length);
+                out.putLong(chunk.fileBytes()).putInt(chunk.crc32c()).putLong(chunk.offset());
+                out.putInt(chunk.bytes().length).put(chunk.bytes()).put(message);
+            }
+            case Receipt receipt ->
+                out = begin(3, cluster, to, 2 * Long.BYTES)
+                        .putLong(receipt.index())
+                        .putLong(receipt.offset());
+            case null, default -> out = begin(0, cluster, to, 0);
         }
         return seal(out.array());
     }

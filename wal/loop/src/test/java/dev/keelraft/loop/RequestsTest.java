@@ -187,7 +187,7 @@ class RequestsTest {
 
     private void readAgain(int[] attempts) {
         if (++attempts[0] < 50_000) {
-            var unused = group.member(1)
+            var _ = group.member(1)
                     .loop
                     .read(new byte[0], ReadPolicy.LINEARIZABLE)
                     .thenRun(() -> readAgain(attempts));

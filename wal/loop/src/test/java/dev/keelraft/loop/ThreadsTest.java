@@ -191,7 +191,7 @@ class ThreadsTest {
     void a_job_that_shutdown_now_drops_is_noticed(boolean isOfLoop, boolean ticks) throws Exception {
         ExecutorService ending = Executors.newSingleThreadExecutor();
         CountDownLatch never = new CountDownLatch(1);
-        var unused = ending.submit(() -> {
+        var _ = ending.submit(() -> {
             never.await();
             return true;
         });

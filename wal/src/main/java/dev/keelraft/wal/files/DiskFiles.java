@@ -83,10 +83,6 @@ public final class DiskFiles implements FileLayer {
             throw e.getCause();
         } catch (IOException e) {
             throw orTooManyFiles(e);
-        } catch (RuntimeException e) {
-            throw e;
-        } catch (Exception undeclared) {
-            throw new IOException(undeclared); // JDK 17, where the directory cannot be closed.
         }
         return names;
     }

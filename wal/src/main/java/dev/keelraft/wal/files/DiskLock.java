@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The lock of a log on a real disk, against other processes and against a second open in this process. */
 /*
- * POSIX locks belong to a process. This has a consequence, measured on JDK 17 and 25. If the same JVM opens the lock
+ * POSIX locks belong to a process. This has a consequence. If the same JVM opens the lock
  * file a second time, tryLock throws OverlappingFileLockException. When the second channel is then closed, the
  * operating system releases the lock of the FIRST holder, while its FileLock.isValid() stays true.
  *

@@ -122,7 +122,7 @@ final class RatisServer implements Server {
 
     private static void submit(Call call, RaftClientRequest request, RaftClientAsynchronousProtocol member) {
         try {
-            var unused = member.submitClientRequestAsync(request).whenComplete((reply, thrown) -> {
+            var _ = member.submitClientRequestAsync(request).whenComplete((reply, thrown) -> {
                 if (thrown == null && reply.isSuccess()) {
                     call.succeed(RatisCounter.countIn(reply.getMessage()));
                 } else if (thrown != null && isRefusal(thrown)) {

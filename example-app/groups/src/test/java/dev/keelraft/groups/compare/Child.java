@@ -39,7 +39,7 @@ final class Child {
     /** Waits for the answer to an order. Kills the process after the timeout. */
     long[] answer(String order, Duration timeout) throws IOException {
         CompletableFuture<Boolean> answered = new CompletableFuture<>();
-        var unused = answered.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
+        var _ = answered.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
                 .exceptionally(late -> process.toHandle().destroyForcibly());
         try {
             for (String line = answers.readLine(); line != null; line = answers.readLine()) {

@@ -49,7 +49,7 @@ final class KeelServer implements Server {
             throw new IOException(e);
         }
         raft = builder.open(group -> new Counter());
-        var unused = raft.closed()
+        var _ = raft.closed()
                 .whenComplete((closed, cause) -> Optional.ofNullable(cause).ifPresent(Member::halt));
         if (watches) {
             raft.watchLeaders((group, leader) -> {
@@ -106,7 +106,7 @@ final class KeelServer implements Server {
     }
 
     private static void answer(Call call, CompletableFuture<Outcome> request) {
-        var unused = request.thenAccept(outcome -> {
+        var _ = request.thenAccept(outcome -> {
             if (outcome.kind() == Outcome.Kind.OK) {
                 call.succeed(Counter.countIn(outcome.result()));
             } else if (outcome.kind() == Outcome.Kind.UNKNOWN) {

@@ -43,7 +43,7 @@ final class Schedule {
         for (Row row : options.rows()) {
             if (row.kind() == Row.Kind.KILL) {
                 takingPart(List.of(row), 0)
-                        .forEach(cluster -> visit(cluster, row.groups(), unused -> {
+                        .forEach(cluster -> visit(cluster, row.groups(), _ -> {
                             open(cluster, row.setup());
                             Recovery.measure(cluster, options, recorder(row, cluster));
                         }));
@@ -57,7 +57,7 @@ final class Schedule {
         for (int start = 0; start < options.starts(); start++) {
             int seed = start;
             for (Cluster cluster : takingPart(List.of(row), start)) {
-                visit(cluster, row.groups(), unused -> {
+                visit(cluster, row.groups(), _ -> {
                     cluster.end();
                     open(cluster, row.setup());
                     recorder(row, cluster).start(FreshStart.measure(cluster, row, seed, options.freshLength()));
@@ -69,8 +69,7 @@ final class Schedule {
 
     private void runSteady(Side.Setup setup, List<Row> rows) {
         List<Row> loads = rows.stream().filter(Row::hasTurns).toList();
-        takingPart(rows, 0)
-                .forEach(cluster -> visit(cluster, setup.groups(), unused -> prepare(cluster, setup, loads)));
+        takingPart(rows, 0).forEach(cluster -> visit(cluster, setup.groups(), _ -> prepare(cluster, setup, loads)));
         for (Row row : rows) {
             if (row.hasTurns()) {
                 for (int turn = 0; turn < options.turnsOf(row); turn++) {

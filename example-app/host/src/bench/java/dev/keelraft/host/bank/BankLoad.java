@@ -118,7 +118,7 @@ public final class BankLoad {
         long sent = 0;
         while (goesOn.test(sent) && System.nanoTime() - begin < nanos) {
             room.acquireUninterruptibly();
-            var unused = proposal.apply(sent++).whenComplete((answer, failure) -> {
+            var _ = proposal.apply(sent++).whenComplete((answer, failure) -> {
                 long now = System.nanoTime();
                 if (answer instanceof byte[] bytes && new String(bytes, UTF_8).startsWith("error")) {
                     failed.incrementAndGet();

@@ -57,7 +57,7 @@ final class Child implements AutoCloseable {
     /** Gives an order, and returns the numbers in the answer. A member that takes two minutes is killed. */
     long[] ask(String order) throws IOException {
         CompletableFuture<Boolean> answered = new CompletableFuture<>();
-        var unused = answered.orTimeout(2, TimeUnit.MINUTES)
+        var _ = answered.orTimeout(2, TimeUnit.MINUTES)
                 .exceptionally(late -> process.toHandle().destroyForcibly());
         try {
             orders.println(order);

@@ -102,7 +102,7 @@ final class KeelMember extends Member {
         if (groups.size() > 1 && id != 0) {
             for (RaftGroup<Machine> group : led) {
                 // The next call asks again.
-                var unused = group.transferLeadership(1);
+                var _ = group.transferLeadership(1);
             }
             return false;
         }

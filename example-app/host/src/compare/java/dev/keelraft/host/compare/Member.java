@@ -79,7 +79,7 @@ abstract class Member {
     static boolean isDone(CompletableFuture<?> answer, long nanos) {
         if (!answer.isDone()) {
             Thread client = Thread.currentThread();
-            var unused = answer.whenComplete((result, thrown) -> LockSupport.unpark(client));
+            var _ = answer.whenComplete((result, thrown) -> LockSupport.unpark(client));
             LockSupport.parkNanos(nanos);
         }
         return answer.isDone();

@@ -44,7 +44,7 @@ final class OpenLoad {
 
     private void send(Supplier<CompletableFuture<?>> command, long countsFrom, long countsUntil) {
         long sentAt = System.nanoTime();
-        var unused = command.get().whenComplete((result, thrown) -> {
+        var _ = command.get().whenComplete((result, thrown) -> {
             long now = System.nanoTime();
             if (thrown instanceof RequestFailedException e && e.failure() == RequestFailure.TOO_MANY_REQUESTS) {
                 refused.increment();

@@ -78,7 +78,7 @@ final class Buffers {
             return buffer.position() == 0 ? buffer.position(buffer.limit()).limit(buffer.capacity()) : buffer.compact();
         }
         ByteBuffer longer = take(bytes).put(buffer);
-        var unused = giveBack(buffer);
+        var _ = giveBack(buffer);
         return longer;
     }
 }

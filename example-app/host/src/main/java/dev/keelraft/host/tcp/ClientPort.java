@@ -75,7 +75,7 @@ public final class ClientPort implements AutoCloseable {
         ClientPort opened = new ClientPort(
                 host, Address.toListenAt(requireNonNull(listen, "listen")), options, ProcessLimits.now());
         // An action on the host's future alone would keep a closed port on the heap.
-        var unused = CompletableFuture.anyOf(host.ended(), opened.closed).thenRun(opened::stop);
+        var _ = CompletableFuture.anyOf(host.ended(), opened.closed).thenRun(opened::stop);
         return opened;
     }
 

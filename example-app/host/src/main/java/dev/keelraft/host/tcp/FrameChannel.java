@@ -194,6 +194,6 @@ final class FrameChannel {
     }
 
     private void setInterest(int operation, boolean isWanted) {
-        var unused = isWanted ? key.interestOpsOr(operation) : key.interestOpsAnd(~operation);
+        var _ = isWanted ? key.interestOpsOr(operation) : key.interestOpsAnd(~operation);
     }
 }

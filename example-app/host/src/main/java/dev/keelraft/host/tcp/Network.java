@@ -87,7 +87,7 @@ final class Network {
     void start() throws IOException {
         selector = Selector.open();
         threads.start("network", this::run);
-        var unused = timer.scheduleWithFixedDelay(this::replaceIfStuck, TICK_MILLIS, TICK_MILLIS, MILLISECONDS);
+        var _ = timer.scheduleWithFixedDelay(this::replaceIfStuck, TICK_MILLIS, TICK_MILLIS, MILLISECONDS);
     }
 
     /** Adds a channel, without interest in any operation. Only jobs may change the interests of the key. */
@@ -127,7 +127,7 @@ final class Network {
     void runBlocking(long pauseMillis, Runnable task) {
         try {
             if (pauseMillis > 0) {
-                var unused = timer.schedule(() -> runBlocking(0, task), pauseMillis, MILLISECONDS);
+                var _ = timer.schedule(() -> runBlocking(0, task), pauseMillis, MILLISECONDS);
             } else {
                 blocking.execute(() -> runAndLog(task));
             }

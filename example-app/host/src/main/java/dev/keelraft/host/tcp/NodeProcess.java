@@ -131,7 +131,7 @@ final class NodeProcess<M extends StateMachine> implements Node.Surroundings {
 
     @Override
     public void later(long millis, Runnable task) {
-        var unused = thread.schedule(task, millis, TimeUnit.MILLISECONDS);
+        var _ = thread.schedule(task, millis, TimeUnit.MILLISECONDS);
     }
 
     @Override

@@ -84,7 +84,7 @@ public final class ForwardedProposals<T> {
             remove(added);
             return Optional.empty();
         }
-        var unused = added.future.whenComplete((result, failure) -> {
+        var _ = added.future.whenComplete((result, failure) -> {
             alarm.cancel(false);
             remove(added);
         });

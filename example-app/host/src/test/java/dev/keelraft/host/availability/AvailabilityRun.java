@@ -182,8 +182,7 @@ final class AvailabilityRun {
             server.restart();
             server.group(history.group).ifPresent(group -> {
                 note("the operator asks " + server + " for version 2");
-                var unused =
-                        usesTool ? ToolRequests.send(server.host(), "raise", history.group, 2) : group.raiseVersion(2);
+                var _ = usesTool ? ToolRequests.send(server.host(), "raise", history.group, 2) : group.raiseVersion(2);
             });
         } else {
             operator.addWithOldCode(history);

@@ -39,7 +39,7 @@ final class Clients {
             if (run.sqlite == SqlitePath.DIRECT && history.isOnDisk) {
                 queryBesideCommands(server, history);
             }
-            var unused = switch (run.dice.nextInt(8)) {
+            var _ = switch (run.dice.nextInt(8)) {
                 case 0 -> writeRemotely(history);
                 case 1 -> readRemotely(history);
                 case 2 -> read(server, history);
@@ -55,7 +55,7 @@ final class Clients {
         int epoch = history.epoch;
         run.network.in(run.dice.between(0, 20), () -> {
             for (int i = 0; i < 3; i++) {
-                var unused = at(server, history, group -> group.readLocal(0, Ledger::query))
+                var _ = at(server, history, group -> group.readLocal(0, Ledger::query))
                         .thenAccept(read -> {
                             if (epoch == history.epoch && !server.isOutsideOfHistory) {
                                 history.seen(numberIn(read.value()), read.index());

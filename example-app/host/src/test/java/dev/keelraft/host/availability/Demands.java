@@ -46,7 +46,7 @@ final class Demands {
 
         private void attempt(Supplier<CompletableFuture<?>> request) {
             if (!isGivenUp) {
-                var unused = request.get().whenComplete((answer, failure) -> {
+                var _ = request.get().whenComplete((answer, failure) -> {
                     if (failure == null) {
                         hasSucceeded = true;
                     } else {

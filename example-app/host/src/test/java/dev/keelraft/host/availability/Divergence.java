@@ -94,7 +94,7 @@ final class Divergence {
 
     private void work(long millis) {
         for (long end = run.network.millis() + millis; run.network.millis() < end; ) {
-            var unused = CompletableFuture.allOf(
+            var _ = CompletableFuture.allOf(
                     run.clients.write(run.any(run.membersOf(history)), history),
                     run.clients.write(wrong, history),
                     run.clients.readLocally(wrong, history));

@@ -116,7 +116,7 @@ final class History {
     /** Begins the next epoch, which must keep so many commands. */
     void keepAtLeast(int count) {
         while (commands.size() > count) {
-            doubtful.addFirst(commands.remove(commands.size() - 1));
+            doubtful.addFirst(commands.removeLast());
             positions.remove(doubtful.getFirst());
             indexes.remove(doubtful.getFirst());
         }

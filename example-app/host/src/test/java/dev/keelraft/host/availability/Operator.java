@@ -133,7 +133,7 @@ final class Operator {
                 .filter(any -> run.usesTool)
                 .<CompletableFuture<?>>map(words -> ToolRequests.send(at.host(), words))
                 .orElseGet(() -> change.call.apply(at.group(history.group).orElseThrow()));
-        var unused = done.thenRun(() -> run.network.in(0, () -> {
+        var _ = done.thenRun(() -> run.network.in(0, () -> {
             List<Long> after = run.history(history.group).voters();
             Supplier<String> what = () -> change.text + " at " + at + ", from the voters " + before + " to " + history;
             run.require(wasMade || change.isMade.test(history), "a call succeeds without its change", what);

@@ -176,7 +176,7 @@ final class Server {
             RaftGroup<? extends Ledger> started = open(history, start);
             groups.put(group, started);
             requireNonNull(service).serve(started, (ledger, query) -> ledger.query());
-            var unused = started.ended()
+            var _ = started.ended()
                     .thenAccept(end -> end.ifPresent(failure -> soon(0, () -> {
                         if (groups.get(group) == started) {
                             ended(history, failure);
@@ -258,7 +258,7 @@ final class Server {
             run.note(this + " deletes group " + group);
             configuration.remove(group);
             executed.remove(group);
-            var unused = requireNonNull(host).delete(group).whenComplete((done, failure) -> {
+            var _ = requireNonNull(host).delete(group).whenComplete((done, failure) -> {
                 if (failure == null) {
                     groups.remove(group, ended);
                 } else {

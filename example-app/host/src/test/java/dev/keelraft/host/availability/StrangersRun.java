@@ -137,7 +137,7 @@ final class StrangersRun {
             for (Installation cluster : installations) {
                 Pod pod = any(cluster.pods);
                 if (pod.group().isPresent()) {
-                    var unused = cluster.write(any(pod.groups()));
+                    var _ = cluster.write(any(pod.groups()));
                 }
             }
             fleet.pass(Math.min(left, 500));

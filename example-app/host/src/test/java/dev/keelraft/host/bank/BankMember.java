@@ -83,7 +83,7 @@ public final class BankMember {
         Runtime.getRuntime().addShutdownHook(new Thread(host::close));
         group = start(host, Store.valueOf(arguments[5]), stores, members);
         // Not on a thread of the host, which the shutdown hook waits for.
-        var unused = group.ended()
+        var _ = group.ended()
                 .thenAcceptAsync(failure -> failure.ifPresent(any -> System.exit(1)), task -> new Thread(task).start());
         ClientPort.open(host, arguments[3], TcpOptions.defaults())
                 .serve(

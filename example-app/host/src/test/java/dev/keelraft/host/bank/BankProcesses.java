@@ -135,7 +135,7 @@ public final class BankProcesses implements AutoCloseable {
         all.addAll(requireNonNull(moreOptions.get(member)));
         MemberProcess process = new MemberProcess(main, all, arguments, directory.resolve("log" + member));
         running.put(member, process);
-        var unused = process.ended().thenRunAsync(() -> restart(member, process), AFTER_PAUSE);
+        var _ = process.ended().thenRunAsync(() -> restart(member, process), AFTER_PAUSE);
     }
 
     private synchronized void restart(int member, MemberProcess ended) {

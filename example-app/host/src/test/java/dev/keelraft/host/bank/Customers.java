@@ -73,7 +73,7 @@ final class Customers implements AutoCloseable {
             done.complete(null);
             return;
         }
-        var unused = propose("transfer from" + customer + " to" + customer + " 1")
+        var _ = propose("transfer from" + customer + " to" + customer + " 1")
                 .thenAccept(answer -> answered(customer, Long.parseLong(answer.substring("ok ".length()))))
                 .thenRunAsync(() -> transfer(customer, done), isAwaited ? AT_ONCE : LATER)
                 .exceptionally(failure -> {

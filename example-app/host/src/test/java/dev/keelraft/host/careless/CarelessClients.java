@@ -53,7 +53,7 @@ final class CarelessClients {
         run.anyRunning().filter(any -> !run.isCalm).ifPresent(member -> {
             long group = run.anyGroup();
             for (int left = dice.between(1, 3); left > 0; left--) {
-                var unused = switch (dice.nextInt(12)) {
+                var _ = switch (dice.nextInt(12)) {
                     case 0 -> read(member, group);
                     case 1 -> awaitChange(member, group);
                     case 2 -> readLocal(member, group);
@@ -127,7 +127,7 @@ final class CarelessClients {
         CompletableFuture<?> wait;
         if (dice.nextBoolean()) {
             CompletableFuture<byte[]> remotely = remote.awaitChange(group, bytesOf(known), timeout);
-            var unused = remotely.thenAccept(
+            var _ = remotely.thenAccept(
                     count -> take.accept(ByteBuffer.wrap(count).getLong()));
             wait = remotely;
         } else {
@@ -143,7 +143,7 @@ final class CarelessClients {
                             },
                             known);
             member.requests.add(locally);
-            var unused = locally.thenAccept(take::accept);
+            var _ = locally.thenAccept(take::accept);
             wait = locally;
         }
         if (dice.chance(200)) {
@@ -170,7 +170,7 @@ final class CarelessClients {
         return follow(member, group.health(), (health, failure) -> {
             run.require(failure == null, "the health fails with " + failure);
             if (failure == null && health.isReady()) {
-                var unused = group.readLocal(0, CarelessCounter::count).thenAccept(read -> check.accept(read.value()));
+                var _ = group.readLocal(0, CarelessCounter::count).thenAccept(read -> check.accept(read.value()));
             }
         });
     }
@@ -188,7 +188,7 @@ final class CarelessClients {
         }
         if (!run.isCalm) {
             long command = run.history(group).nextOf(lead.fence());
-            var unused = written(member, group, command, lead.propose(bytesOf(command)));
+            var _ = written(member, group, command, lead.propose(bytesOf(command)));
         }
         run.network.in(dice.between(100, 1_500), () -> proposeAsLeader(member, group, lead, host));
     }
@@ -279,7 +279,7 @@ final class CarelessClients {
                 }
             });
         } else {
-            var unused = write(member, group).thenRun(host::close);
+            var _ = write(member, group).thenRun(host::close);
         }
     }
 
@@ -291,7 +291,7 @@ final class CarelessClients {
         } catch (IllegalArgumentException e) {
             future = CompletableFuture.failedFuture(e);
         }
-        var unused = follow(
+        var _ = follow(
                 member,
                 future,
                 (value, failure) -> run.require(
@@ -303,7 +303,7 @@ final class CarelessClients {
     private void proposeBig(VirtualMember member, long group) {
         // Too large for the transport, for the log, and for all queues.
         int size = dice.chance(50) ? 70 << 20 : dice.nextBoolean() ? CarelessRun.MAX_MESSAGE_BYTES : 2 << 20;
-        var unused = follow(
+        var _ = follow(
                 member,
                 member.group(group).propose(new byte[size]),
                 (answer, failure) -> run.require(
@@ -314,7 +314,7 @@ final class CarelessClients {
 
     private void useNumberAgain(VirtualMember member, long id) {
         RaftGroup<? extends CarelessCounter> group = member.group(id);
-        var unused = group.openSession().thenAccept(session -> {
+        var _ = group.openSession().thenAccept(session -> {
             for (int i = 0; i < 2; i++) {
                 long command = run.history(id).next();
                 var ignored = written(member, id, command, group.propose(session, 1, bytesOf(command)));

@@ -50,7 +50,7 @@ final class CarelessTool {
         if (member.isUp()) {
             CompletableFuture<?> answer = ToolRequests.send(member.host(), words);
             member.requests.add(answer);
-            var unused = answer.whenComplete((rows, failure) -> run.require(
+            var _ = answer.whenComplete((rows, failure) -> run.require(
                     failure != null && String.valueOf(failure.getMessage()).contains(cause),
                     List.of(words) + " gives " + rows + " and " + failure));
         }
@@ -66,7 +66,7 @@ final class CarelessTool {
         };
         CompletableFuture<?> answer = ToolRequests.send(member.host(), broken, "backup", group);
         member.requests.add(answer);
-        var unused = answer.thenRun(() -> run.require(false, "a backup succeeds without its reader"));
+        var _ = answer.thenRun(() -> run.require(false, "a backup succeeds without its reader"));
         if (run.dice.nextBoolean()) {
             answer.cancel(false);
         }

@@ -188,7 +188,7 @@ final class VirtualMember {
             }
             service.serve(group(group), (counter, query) -> CarelessClients.bytesOf(counter.count()));
             RaftHost started = host();
-            var unused = group(group).whileLeading(lead -> {
+            var _ = group(group).whileLeading(lead -> {
                 if (!isGivenUp && host == started) {
                     run.clients.lead(this, group, lead);
                 }

@@ -106,7 +106,7 @@ final class ChaosMember implements DigestingStateMachine {
         RaftGroup<ChaosMember> group = members.keySet().equals(Set.of(1L, 2L, 3L))
                 ? host.group(1, ChaosMember::new, members)
                 : host.join(1, ChaosMember::new, members);
-        var unused = group.ended().thenRun(() -> Runtime.getRuntime().halt(1));
+        var _ = group.ended().thenRun(() -> Runtime.getRuntime().halt(1));
         if (arguments.length > 7) {
             ClientPort.open(host, arguments[7], tcp)
                     .serve(

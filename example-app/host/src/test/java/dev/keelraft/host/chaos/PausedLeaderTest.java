@@ -83,7 +83,7 @@ class PausedLeaderTest {
             RaftGroup<Fences> group = RaftHost.open(Path.of(arguments[1]), 1, id, transport, options)
                     .group(1, Fences::new, members);
             AtomicLong refused = new AtomicLong();
-            var unused = group.whileLeading(lead -> {
+            var _ = group.whileLeading(lead -> {
                 Semaphore room = new Semaphore(8);
                 while (true) {
                     room.acquire();

@@ -74,7 +74,7 @@ class SlowLeaderTest {
     /** Proposes commands that take a slow member some election timeouts, and lets time pass. */
     private void burst(int workTimeouts, int passingTimeouts) {
         for (long i = 0; i < workTimeouts * ELECTION_MILLIS / APPLY_MILLIS; i++) {
-            var unused = follower().propose(Diary.bytes("line"));
+            var _ = follower().propose(Diary.bytes("line"));
         }
         hosts.network.run(passingTimeouts * ELECTION_MILLIS);
     }

@@ -184,7 +184,7 @@ final class Events {
             List<?> before = progress();
             fleet.hosts.network.runUntil(2_000, () -> !progress().equals(before));
             if (dice.nextBoolean()) {
-                var unused = any(pods).group().map(group -> group.propose(new byte[600]));
+                var _ = any(pods).group().map(group -> group.propose(new byte[600]));
                 fleet.pass(dice.between(0, 100));
             }
             List<Pod> leaders = pods.stream()

@@ -35,7 +35,7 @@ final class Offer {
             sent++;
             waiting++;
             // whenComplete would build a stack trace for each refusal.
-            var unused = request.get().handle((result, failure) -> {
+            var _ = request.get().handle((result, failure) -> {
                 ended(failure);
                 return result;
             });

@@ -64,7 +64,7 @@ public class InterleavingsTest {
         @Operation
         public Tray.Added add(int name) {
             CompletableFuture<Object> future = new CompletableFuture<>();
-            var unused = future.whenComplete((result, failure) -> taken.add("" + name));
+            var _ = future.whenComplete((result, failure) -> taken.add("" + name));
             return tray.add(new Write(null, 1, 0, 0, future));
         }
 

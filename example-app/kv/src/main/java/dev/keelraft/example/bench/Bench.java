@@ -200,7 +200,7 @@ final class Bench {
 
         private void pause() {
             try {
-                var unused = pauses.schedule(this::next, PAUSE_AFTER_FAILURE.toMillis(), TimeUnit.MILLISECONDS);
+                var _ = pauses.schedule(this::next, PAUSE_AFTER_FAILURE.toMillis(), TimeUnit.MILLISECONDS);
             } catch (RejectedExecutionException e) {
                 // The measurement was interrupted.
                 running.countDown();

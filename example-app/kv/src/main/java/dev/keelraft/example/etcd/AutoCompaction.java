@@ -52,7 +52,7 @@ final class AutoCompaction {
         ServerStatus status = services.backend().status();
         if (revision > Math.max(1, state.compacted()) && status.leader() == status.memberId()) {
             // If it fails, the next one reaches further.
-            var unused = services.backend()
+            var _ = services.backend()
                     .write(
                             Command.newBuilder()
                                     .setCompaction(

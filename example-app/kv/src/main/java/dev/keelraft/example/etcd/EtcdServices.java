@@ -259,7 +259,7 @@ public final class EtcdServices {
                 response = CompletableFuture.failedFuture(e);
             }
             // The new future is ignored: it can only fail if the client is gone.
-            var unused = response.whenComplete((value, failure) -> answer(observer, value, failure));
+            var _ = response.whenComplete((value, failure) -> answer(observer, value, failure));
         });
     }
 

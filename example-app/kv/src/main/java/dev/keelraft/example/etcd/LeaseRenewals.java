@@ -50,7 +50,7 @@ final class LeaseRenewals {
         }
         LeaseRenewal.Builder renewal = LeaseRenewal.newBuilder();
         batch.forEach(each -> renewal.addIds(each.id));
-        var unused = services.backend()
+        var _ = services.backend()
                 .write(Command.newBuilder().setLeaseRenewal(renewal), services.deadline())
                 .whenComplete((result, failure) -> answer(batch, result, failure));
     }

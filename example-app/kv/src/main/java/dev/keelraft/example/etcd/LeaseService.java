@@ -162,7 +162,7 @@ final class LeaseService {
             synchronized (this) {
                 unanswered++;
             }
-            var unused = services.then(
+            var _ = services.then(
                             renewals.renew(request.getID()),
                             ttl -> LeaseKeepAliveResponse.newBuilder()
                                     .setHeader(services.header(

@@ -74,7 +74,7 @@ final class Turns {
                 call.addListener(
                         ended -> {
                             if (turn.completeExceptionally(Status.CANCELLED.asException())) {
-                                var unused = delete(key);
+                                var _ = delete(key);
                             }
                         },
                         Runnable::run);

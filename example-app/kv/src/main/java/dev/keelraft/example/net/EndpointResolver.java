@@ -147,7 +147,7 @@ public final class EndpointResolver extends NameResolver.Factory {
 
         @Override
         public void refresh() {
-            var unused = addressesOf(endpoint.host(), executor).thenAccept(addresses -> {
+            var _ = addressesOf(endpoint.host(), executor).thenAccept(addresses -> {
                 Listener2 told = listener;
                 if (told != null) {
                     told.onResult(ResolutionResult.newBuilder()

@@ -131,7 +131,7 @@ public final class Entrance implements InternalProtocolNegotiator.ProtocolNegoti
 
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-            var unused = context.close();
+            var _ = context.close();
         }
 
         @Override
@@ -144,7 +144,7 @@ public final class Entrance implements InternalProtocolNegotiator.ProtocolNegoti
                 // The check of a resumed session has failed, and the caller has sent its request with the end of the
                 // handshake.
                 in.skipBytes(in.readableBytes());
-                var unused = context.close();
+                var _ = context.close();
                 return;
             }
             String first = in.toString(in.readerIndex(), PREFACE.length(), StandardCharsets.US_ASCII);
@@ -166,7 +166,7 @@ public final class Entrance implements InternalProtocolNegotiator.ProtocolNegoti
                         InternalProtocolNegotiationEvent.getDefault(), attributes.build()));
             } else {
                 in.skipBytes(in.readableBytes());
-                var unused = context.close();
+                var _ = context.close();
             }
             // The next handler gets the bytes.
             pipeline.remove(this);

@@ -73,7 +73,7 @@ public final class NetworkMemory implements ServerInterceptor {
                     LOG.warn(
                             "closing the connection of {}: the network buffers are full",
                             context.channel().remoteAddress());
-                    var unused = context.close();
+                    var _ = context.close();
                 }
             }
         }

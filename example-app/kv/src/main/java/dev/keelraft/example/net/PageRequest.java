@@ -44,11 +44,11 @@ final class PageRequest extends SimpleChannelInboundHandler<HttpObject> {
         Future<?> limit = context.executor()
                 .schedule(
                         () -> {
-                            var unused = context.close();
+                            var _ = context.close();
                         },
                         MAX_SECONDS,
                         TimeUnit.SECONDS);
-        var unused = context.channel().closeFuture().addListener(closed -> limit.cancel(false));
+        var _ = context.channel().closeFuture().addListener(closed -> limit.cancel(false));
     }
 
     @Override
@@ -86,8 +86,7 @@ final class PageRequest extends SimpleChannelInboundHandler<HttpObject> {
 
     private void answer(ChannelHandlerContext context, CompletableFuture<Page> page) {
         isAnswered = true;
-        var unused =
-                page.exceptionally(failure -> Page.of(500, failure + "\n")).thenAccept(ready -> send(context, ready));
+        var _ = page.exceptionally(failure -> Page.of(500, failure + "\n")).thenAccept(ready -> send(context, ready));
     }
 
     private static void send(ChannelHandlerContext context, Page page) {
@@ -98,11 +97,11 @@ final class PageRequest extends SimpleChannelInboundHandler<HttpObject> {
                 .set(HttpHeaderNames.CONTENT_TYPE, page.type())
                 .setInt(HttpHeaderNames.CONTENT_LENGTH, body.length)
                 .set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
-        var unused = context.writeAndFlush(response).addListener(ChannelFutureListener.CLOSE);
+        var _ = context.writeAndFlush(response).addListener(ChannelFutureListener.CLOSE);
     }
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        var unused = context.close();
+        var _ = context.close();
     }
 }

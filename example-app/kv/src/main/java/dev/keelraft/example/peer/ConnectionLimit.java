@@ -85,7 +85,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
             warn();
             return;
         }
-        var unused = connection.closeFuture().addListener(closed -> {
+        var _ = connection.closeFuture().addListener(closed -> {
             silent.remove(connection);
             if (open.decrementAndGet() <= max / 2) {
                 isRefusing = false;
@@ -101,7 +101,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     private boolean closeOldestSilent() {
         Channel oldest = silent.poll();
         if (oldest != null) {
-            var unused = oldest.close();
+            var _ = oldest.close();
         }
         return oldest != null;
     }

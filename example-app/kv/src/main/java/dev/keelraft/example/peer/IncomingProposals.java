@@ -84,7 +84,7 @@ final class IncomingProposals extends ServerCall.Listener<Proposal> {
 
     private void propose(Proposal proposal) {
         open++;
-        var unused = proposer.propose(proposal.getCommand().toByteArray(), proposal.getTimeoutMillis())
+        var _ = proposer.propose(proposal.getCommand().toByteArray(), proposal.getTimeoutMillis())
                 .whenComplete(
                         (result, failure) -> network.execute(() -> answer(proposal.getNumber(), result, failure)));
     }

@@ -43,7 +43,7 @@ public final class Introduction {
     static ServerServiceDefinition service(Function<Boolean, CompletableFuture<ClusterDescription>> description) {
         return ServerServiceDefinition.builder(SERVICE)
                 .addMethod(DESCRIBE, ServerCalls.asyncUnaryCall((request, observer) -> {
-                    var unused = description.apply(request.getAtOnce()).thenAccept(answer -> {
+                    var _ = description.apply(request.getAtOnce()).thenAccept(answer -> {
                         observer.onNext(answer);
                         observer.onCompleted();
                     });

@@ -81,7 +81,7 @@ final class SnapshotReceiver {
     /** Serves the first call, as soon as the host is ready for another snapshot. */
     ServerCall.Listener<SnapshotFrame> start(CompletableFuture<Void> ready) {
         Listener listener = new Listener(call);
-        var unused = ready.thenRunAsync(() -> listener.runIfCurrent(this::invite), serial);
+        var _ = ready.thenRunAsync(() -> listener.runIfCurrent(this::invite), serial);
         watch();
         return listener;
     }
@@ -175,7 +175,7 @@ final class SnapshotReceiver {
     }
 
     private void watch() {
-        var unused = workers.after(progress.pause(), () -> serial.execute(this::checkProgress));
+        var _ = workers.after(progress.pause(), () -> serial.execute(this::checkProgress));
     }
 
     private void checkProgress() {

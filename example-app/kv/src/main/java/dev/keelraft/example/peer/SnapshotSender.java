@@ -170,7 +170,7 @@ final class SnapshotSender {
             if (canResume && Reasons.isBrokenConnection(status)) {
                 welcome = false;
                 wasBroken = true;
-                var unused = workers.after(RESUME_PAUSE, () -> serial.execute(() -> open(channel)));
+                var _ = workers.after(RESUME_PAUSE, () -> serial.execute(() -> open(channel)));
                 return;
             }
             boolean early = status.isOk() && !(allSent && answered);
@@ -179,7 +179,7 @@ final class SnapshotSender {
     }
 
     private void watch() {
-        var unused = workers.after(progress.pause(), () -> serial.execute(this::checkProgress));
+        var _ = workers.after(progress.pause(), () -> serial.execute(this::checkProgress));
     }
 
     private void checkProgress() {

@@ -88,7 +88,7 @@ final class Workers {
 
     /** Repeats a short task until the close. */
     void every(Duration pause, Runnable task) {
-        var unused = timer.scheduleWithFixedDelay(task, pause.toNanos(), pause.toNanos(), TimeUnit.NANOSECONDS);
+        var _ = timer.scheduleWithFixedDelay(task, pause.toNanos(), pause.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     /**

@@ -89,7 +89,7 @@ final class ClientBackend implements KeyValueBackend {
     static <T> CompletableFuture<T> inEtcdsWords(
             CompletableFuture<T> answer, Function<RequestFailure, EtcdError> dictionary) {
         CompletableFuture<T> translated = new CompletableFuture<>();
-        var unused = answer.whenComplete((value, failure) -> {
+        var _ = answer.whenComplete((value, failure) -> {
             if (failure == null) {
                 translated.complete(value);
             } else {

@@ -176,14 +176,14 @@ public final class KeelServer implements AutoCloseable {
         memory.begin(group::state);
         clients = new ClientServers(options.requestTimeout(), options.name(), tasks);
         monitors = new MonitorServer(threads("keel-monitor-" + options.name()));
-        var unused = group.ended().thenAccept(failure -> {
+        var _ = group.ended().thenAccept(failure -> {
             // Without its group, this member has no task.
             if (failure.isPresent()) {
                 host.stop();
             }
         });
-        unused = fatal.thenRun(host::stop);
-        unused = host.ended().thenAccept(this::end);
+        var _ = fatal.thenRun(host::stop);
+        var _ = host.ended().thenAccept(this::end);
     }
 
     /** Ends the member, because a task that it cannot do without has thrown. */

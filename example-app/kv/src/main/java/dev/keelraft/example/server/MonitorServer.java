@@ -71,10 +71,10 @@ final class MonitorServer {
         if (connections.size() >= MAX_CONNECTIONS) {
             Channel oldest = connections.iterator().next();
             connections.remove(oldest);
-            var unused = oldest.close();
+            var _ = oldest.close();
         }
         connections.add(connection);
-        var unused = connection.closeFuture().addListener(closed -> connections.remove(connection));
+        var _ = connection.closeFuture().addListener(closed -> connections.remove(connection));
     }
 
     void close() {

@@ -27,8 +27,7 @@ final class PeriodicTasks implements AutoCloseable {
 
     /** Runs a task with this time in between, until {@link #close}. */
     void every(Duration pause, Runnable task) {
-        var unused =
-                clock.scheduleWithFixedDelay(() -> run(task), pause.toNanos(), pause.toNanos(), TimeUnit.NANOSECONDS);
+        var _ = clock.scheduleWithFixedDelay(() -> run(task), pause.toNanos(), pause.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     private void run(Runnable task) {

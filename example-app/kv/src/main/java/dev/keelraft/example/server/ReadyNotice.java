@@ -53,7 +53,7 @@ final class ReadyNotice {
                 warn(socket, sent.cause());
             }
         } finally {
-            var unused = group.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
+            var _ = group.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
         }
     }
 

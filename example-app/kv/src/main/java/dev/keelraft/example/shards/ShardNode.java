@@ -100,7 +100,7 @@ public final class ShardNode implements AutoCloseable {
                         .build())
                 .build()
                 .start();
-        var unused = rounds.scheduleWithFixedDelay(this::round, 0, ROUND_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = rounds.scheduleWithFixedDelay(this::round, 0, ROUND_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private Map<Long, String> addresses(List<Long> members) {
@@ -121,7 +121,7 @@ public final class ShardNode implements AutoCloseable {
         } catch (IOException | RuntimeException e) {
             answer = CompletableFuture.failedFuture(e);
         }
-        var unused = answer.whenComplete((value, failure) -> {
+        var _ = answer.whenComplete((value, failure) -> {
             if (failure != null) {
                 client.onError(Status.UNAVAILABLE
                         .withDescription("node " + id + ": " + failure.getMessage())
@@ -186,7 +186,7 @@ public final class ShardNode implements AutoCloseable {
     /** Starts new groups, deletes those that have ended, and takes the next steps of those that it leads. */
     private void round() {
         try {
-            var unused = askForConfiguration();
+            var _ = askForConfiguration();
             for (Group group : configuration.getGroupsList()) {
                 if (group.getNodesList().contains(id) && !stores.containsKey(group.getId()) && mayStart(group)) {
                     stores.put(group.getId(), start(group));

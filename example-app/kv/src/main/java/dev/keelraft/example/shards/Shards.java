@@ -56,13 +56,13 @@ public final class Shards {
         for (int i = 0; i < groups.size(); i++) {
             List<Integer> shards = groups.get(i).getValue();
             while (shards.size() > share(i, groups.size())) {
-                free.add(shards.remove(shards.size() - 1));
+                free.add(shards.removeLast());
             }
         }
         for (int i = 0; i < groups.size(); i++) {
             List<Integer> shards = groups.get(i).getValue();
             while (shards.size() < share(i, groups.size())) {
-                shards.add(free.remove(0));
+                shards.add(free.removeFirst());
             }
             long group = groups.get(i).getKey();
             shards.forEach(shard -> owners.set(shard, group));

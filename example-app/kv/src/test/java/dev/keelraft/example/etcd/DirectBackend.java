@@ -44,7 +44,7 @@ public final class DirectBackend implements KeyValueBackend {
 
     /** Registers the URL at which clients reach the member. */
     void register(String clientUrl) {
-        var unused = apply(Command.newBuilder()
+        var _ = apply(Command.newBuilder()
                 .setRegister(Registration.newBuilder()
                         .setMember(MemberAttributes.newBuilder()
                                 .setId(MEMBER)
@@ -161,7 +161,7 @@ public final class DirectBackend implements KeyValueBackend {
 
     /** Registers another member without a version, as a stored command of version 1 does. */
     void registerOldMember(String name) {
-        var unused = apply(Command.newBuilder()
+        var _ = apply(Command.newBuilder()
                 .setRegister(Registration.newBuilder()
                         .setMember(MemberAttributes.newBuilder().setId(2).setName(name))));
     }

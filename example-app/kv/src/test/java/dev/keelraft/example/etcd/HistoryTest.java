@@ -89,7 +89,7 @@ class HistoryTest {
         backend = new DirectBackend();
         seen.clear();
         for (int i = 0; i < 60; i++) {
-            var unused = backend.write(command(random), Deadline.after(1, TimeUnit.SECONDS));
+            var _ = backend.write(command(random), Deadline.after(1, TimeUnit.SECONDS));
             KeyValueState state = backend.currentState();
             seen.put(state.revision(), all(state, 0, Past.FORGOTTEN));
         }
@@ -140,7 +140,7 @@ class HistoryTest {
     void changes_that_are_not_published_yet_stay() {
         Random random = new Random(1);
         while (backend.currentState().revision() < 5) {
-            var unused = backend.write(Command.newBuilder().setPut(put(random)), Deadline.after(1, TimeUnit.SECONDS));
+            var _ = backend.write(Command.newBuilder().setPut(put(random)), Deadline.after(1, TimeUnit.SECONDS));
         }
         History ahead = new History();
         upTo(backend.history(), 5).forEach(revision -> ahead.add(revision.number() - 1, revision.changes()));
@@ -164,7 +164,7 @@ class HistoryTest {
     void a_past_that_ends_elsewhere_is_not_taken() {
         Random random = new Random(1);
         while (backend.currentState().revision() < 5) {
-            var unused = backend.write(Command.newBuilder().setPut(put(random)), Deadline.after(1, TimeUnit.SECONDS));
+            var _ = backend.write(Command.newBuilder().setPut(put(random)), Deadline.after(1, TimeUnit.SECONDS));
         }
         History other = new History();
         other.restore(upTo(backend.history(), 4));
@@ -181,7 +181,7 @@ class HistoryTest {
         AutoCompaction count = new AutoCompaction(services, new Retention(java.time.Duration.ZERO, 10));
         AutoCompaction time = new AutoCompaction(services, new Retention(java.time.Duration.ofSeconds(20), 0));
         for (int second = 1; second <= 300; second++) {
-            var unused = backend.write(Command.newBuilder().setPut(put(random)), Deadline.after(1, TimeUnit.SECONDS));
+            var _ = backend.write(Command.newBuilder().setPut(put(random)), Deadline.after(1, TimeUnit.SECONDS));
             time.tick();
             if (second == 20) {
                 assertThat(backend.currentState().compacted()).isZero();

@@ -173,7 +173,7 @@ final class NaiveStore {
             return Comparator.comparing(pair -> Requests.text(pair.getValue()));
         }
         if (target == RangeRequest.SortTarget.VERSION) {
-            return Comparator.comparing(KeyValue::getVersion);
+            return Comparator.comparingLong(KeyValue::getVersion);
         }
         return Comparator.comparing(
                 target == RangeRequest.SortTarget.CREATE ? KeyValue::getCreateRevision : KeyValue::getModRevision);

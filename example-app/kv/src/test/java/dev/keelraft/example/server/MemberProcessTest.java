@@ -147,7 +147,7 @@ class MemberProcessTest {
         } catch (IOException | DirectoryIteratorException e) {
             return Set.of("a thread has ended: " + e);
         }
-        return names;
+        return Set.copyOf(names);
     }
 
     @Test

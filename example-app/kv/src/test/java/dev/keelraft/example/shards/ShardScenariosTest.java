@@ -254,7 +254,7 @@ class ShardScenariosTest {
     }
 
     private static void read(Client client, int key, int[] reads) {
-        var unused = client.get(key).thenAccept(answer -> {
+        var _ = client.get(key).thenAccept(answer -> {
             reads[0]++;
             read(client, key, reads);
         });

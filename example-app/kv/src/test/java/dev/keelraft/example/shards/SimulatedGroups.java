@@ -280,7 +280,7 @@ final class SimulatedGroups {
 
     /** Does what the nodes do: they start new groups, and delete those that have ended, one node after the other. */
     private void lookAtConfiguration() {
-        var unused = controller.ask(target -> target.machine.newest()).thenAccept(newest -> {
+        var _ = controller.ask(target -> target.machine.newest()).thenAccept(newest -> {
             for (Group group : newest.getGroupsList()) {
                 if (!stores.containsKey(group.getId()) && group.getSplitFrom() == 0) {
                     start(group);
@@ -311,8 +311,7 @@ final class SimulatedGroups {
         }
         if (store.isRunning()) {
             for (Mover.Step step : Mover.steps(store.machine)) {
-                var unused =
-                        step.take(new Others()).thenAccept(command -> command.ifPresent(next -> propose(store, next)));
+                var _ = step.take(new Others()).thenAccept(command -> command.ifPresent(next -> propose(store, next)));
             }
         }
         after(10 + random.nextInt(60), () -> lead(id));
@@ -322,7 +321,7 @@ final class SimulatedGroups {
         moves += command.hasArrive() && command.getArrive().getLast() ? 1 : 0;
         Configuration next = command.getConfigure();
         Optional<Group> begins = Shards.splitOff(next, store.machine.group());
-        var unused = begins.isPresent()
+        var _ = begins.isPresent()
                 ? store.ask(target -> split(target, begins.get(), next))
                 : store.ask(target -> target.apply(command.toByteArray()));
     }
@@ -467,7 +466,7 @@ final class SimulatedGroups {
                     .setValue(ByteString.copyFromUtf8(("%0" + digits + "d").formatted(value)))
                     .build();
             long owner = known.getShards(Shards.of(name)).getOwner();
-            var unused = SimulatedGroups.this
+            var _ = SimulatedGroups.this
                     .ask(owner, target -> value == 0 ? target.machine.get(name) : written(target, write))
                     .whenComplete((answer, failure) -> {
                         if (failure != null || answer.getOutcome() == Outcome.NOT_HERE) {
@@ -491,7 +490,7 @@ final class SimulatedGroups {
         }
 
         private void refresh(Runnable next) {
-            var unused = controller.ask(target -> target.machine.newest()).whenComplete((newest, failure) -> {
+            var _ = controller.ask(target -> target.machine.newest()).whenComplete((newest, failure) -> {
                 known = failure == null ? newest : known;
                 after(random.nextInt(20), next);
             });

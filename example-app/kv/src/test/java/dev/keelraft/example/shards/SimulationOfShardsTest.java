@@ -54,7 +54,7 @@ class SimulationOfShardsTest {
                 return;
             }
             int key = random.nextInt(KEYS);
-            var unused = (random.nextInt(3) > 0 ? client.put(key) : client.get(key))
+            var _ = (random.nextInt(3) > 0 ? client.put(key) : client.get(key))
                     .thenAccept(answer -> groups.after(random.nextInt(10), () -> use(client)));
         }
 

@@ -107,8 +107,7 @@ final class Links implements Transport {
             if (!isPosting && waiting.size() > 0) {
                 isPosting = true;
                 waiting.writeBytes(new byte[4]);
-                var unused =
-                        post(member, "/raft/packets", waiting.toByteArray()).thenAcceptAsync(this::posted);
+                var _ = post(member, "/raft/packets", waiting.toByteArray()).thenAcceptAsync(this::posted);
                 waiting = new ByteArrayOutputStream();
             }
         }

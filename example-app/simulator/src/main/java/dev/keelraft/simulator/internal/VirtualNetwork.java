@@ -606,7 +606,7 @@ public final class VirtualNetwork {
             CompletableFuture<ProposalResult> answer = new CompletableFuture<>();
             in(timeout.toMillis(), () -> answer.completeExceptionally(new TimeoutException()));
             carry(member, data.length, other -> {
-                var unused = other.handler()
+                var _ = other.handler()
                         .propose(group, data, timeout)
                         .thenAccept(result -> other.carry(self, RESULT_BYTES, back -> answer.complete(result)));
             });

@@ -82,7 +82,7 @@ public final class Administration {
         CompletableFuture<List<List<String>>> rows = verb.equals("backup")
                 ? work.thenApply(any -> List.of())
                 : work.thenCompose(any -> group.survey()).thenApply(survey -> members(group, survey));
-        var unused = rows.whenComplete((any, failure) -> work.cancel(false));
+        var _ = rows.whenComplete((any, failure) -> work.cancel(false));
         return rows;
     }
 
@@ -92,9 +92,9 @@ public final class Administration {
         CompletableFuture<Survey> before = group.survey();
         var removal = before.thenApply(any -> group.remove(member, timeout));
         var rows = removal.thenCompose(work -> work).thenApply(any -> members(group, before.join()));
-        var unused = rows.whenComplete((any, failure) -> {
+        var _ = rows.whenComplete((any, failure) -> {
             removal.cancel(false);
-            var unusedToo = removal.thenAccept(work -> work.cancel(false));
+            var _ = removal.thenAccept(work -> work.cancel(false));
         });
         return rows;
     }

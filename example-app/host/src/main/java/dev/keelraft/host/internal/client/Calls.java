@@ -237,7 +237,7 @@ public final class Calls {
                 waits.add(wait, timeout);
             }
         });
-        var unused = future.whenComplete((any, failure) -> locked(() -> waits.remove(wait)));
+        var _ = future.whenComplete((any, failure) -> locked(() -> waits.remove(wait)));
     }
 
     /* The members do not know the timeouts of this client. The margin is that of the members. */

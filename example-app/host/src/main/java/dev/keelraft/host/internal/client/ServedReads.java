@@ -67,7 +67,7 @@ public final class ServedReads {
             RaftGroup<M> group, Request request, BiFunction<M, byte[], byte[]> queries) {
         Read read = new Read(request, clock.nanos());
         watched.add(read);
-        var unused = group.withTimeout(Duration.ofMillis(request.timeoutMillis()))
+        var _ = group.withTimeout(Duration.ofMillis(request.timeoutMillis()))
                 .read(state -> {
                     byte[] query = read.query.getAndSet(null);
                     return query == null ? Optional.<byte[]>empty() : Optional.of(queries.apply(state, query));

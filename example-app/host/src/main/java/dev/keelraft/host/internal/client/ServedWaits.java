@@ -38,7 +38,7 @@ final class ServedWaits {
         count++;
         bytes += size;
         byConnection.computeIfAbsent(connection, any -> new LinkedHashMap<>()).put(id, wait);
-        var unused = wait.whenComplete((any, failure) -> remove(connection, id, size));
+        var _ = wait.whenComplete((any, failure) -> remove(connection, id, size));
         return wait;
     }
 
@@ -49,7 +49,7 @@ final class ServedWaits {
     private synchronized void remove(ServedReads connection, long id, int size) {
         count--;
         bytes -= size;
-        var unused = waitsOf(connection).remove(id);
+        var _ = waitsOf(connection).remove(id);
         byConnection.remove(connection, Map.of());
     }
 

@@ -87,7 +87,7 @@ public final class Service {
             earlier.withdrawn.complete(true);
         }
         // Otherwise the state of a deleted group would stay on the heap.
-        var unused = CompletableFuture.anyOf(group.ended(), served.withdrawn)
+        var _ = CompletableFuture.anyOf(group.ended(), served.withdrawn)
                 .thenRun(() -> groups.remove(group.id(), served));
     }
 
@@ -133,7 +133,7 @@ public final class Service {
         } catch (IllegalArgumentException e) {
             result = CompletableFuture.failedFuture(e);
         }
-        var unused = result.whenComplete((data, thrown) -> client.accept(
+        var _ = result.whenComplete((data, thrown) -> client.accept(
                 thrown == null
                         ? new Answer(id, Answer.DONE, served.group.status().leader(), data)
                         : answerOf(

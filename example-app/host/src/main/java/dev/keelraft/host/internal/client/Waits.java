@@ -189,13 +189,14 @@ final class Waits {
             arrived(wait);
             wait.connection = OptionalInt.of(connection);
         }
-        if (answer.status() == Answer.DONE) {
-            take(wait, answer.data());
-        } else if (answer.status() == Answer.FAILED) {
-            withdraw(wait);
-            failed.add(wait);
-        } else if (answer.status() == Answer.REJECTED) {
-            fail(wait, new IllegalStateException(answer.text()));
+        switch (answer.status()) {
+            case Answer.DONE -> take(wait, answer.data());
+            case Answer.FAILED -> {
+                withdraw(wait);
+                failed.add(wait);
+            }
+            case Answer.REJECTED -> fail(wait, new IllegalStateException(answer.text()));
+            default -> {}
         }
     }
 

@@ -188,7 +188,7 @@ public final class KnownGroups {
     public CompletableFuture<?> whenDiffers(long group) {
         Watch watch = new Watch(group, new CompletableFuture<>());
         watches.add(watch);
-        var unused = watch.found.whenComplete((any, cancelled) -> watches.remove(watch));
+        var _ = watch.found.whenComplete((any, cancelled) -> watches.remove(watch));
         if (differs(group)) {
             watch.found.complete(null);
         }

@@ -107,8 +107,7 @@ final class Forwarding implements Writes.Proposer, Reads.Question {
         long number = ++lastNumber;
         forwarded = forwarded == null ? new SequenceMap<>() : forwarded;
         forwarded.put(number, new Forwarded(context.host().clock().nanos(), answer));
-        var unused =
-                call.whenComplete((result, failure) -> context.scheduler().runLater(() -> answered(number, result)));
+        var _ = call.whenComplete((result, failure) -> context.scheduler().runLater(() -> answered(number, result)));
     }
 
     private void answered(long number, @Nullable ProposalResult result) {

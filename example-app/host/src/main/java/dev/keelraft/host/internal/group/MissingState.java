@@ -45,8 +45,7 @@ final class MissingState {
             pauseTicks = context.timing().electionTicks();
             byte[] request =
                     new SnapshotRequest(context.member(), context.applied().index()).encode();
-            var unused =
-                    LeaderCalls.propose(context, view, request, context.timing().election());
+            var _ = LeaderCalls.propose(context, view, request, context.timing().election());
         }
     }
 

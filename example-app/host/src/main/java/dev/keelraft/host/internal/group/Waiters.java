@@ -94,7 +94,7 @@ public final class Waiters implements WaiterShare.Group {
         // The waiter has just passed a barrier.
         checkNanos = now() + CHECK_NANOS;
         queue.add(waiter);
-        var unused = waiter.answer.whenComplete((any, failure) -> queue.remove(waiter));
+        var _ = waiter.answer.whenComplete((any, failure) -> queue.remove(waiter));
     }
 
     /**
@@ -128,7 +128,7 @@ public final class Waiters implements WaiterShare.Group {
     /* Many waits can end at once, so their last queries run in slices too. */
     private void readLast(List<Waiter<?>> timedOut) {
         if (!timedOut.isEmpty()) {
-            var unused = barrier.catchUp(true).whenComplete((any, failure) -> {
+            var _ = barrier.catchUp(true).whenComplete((any, failure) -> {
                 for (Waiter<?> waiter : timedOut) {
                     if (failure == null) {
                         enqueue(asLast(waiter));
@@ -141,7 +141,7 @@ public final class Waiters implements WaiterShare.Group {
     }
 
     private void check() {
-        var unused = barrier.catchUp(false).whenComplete((any, thrown) -> {
+        var _ = barrier.catchUp(false).whenComplete((any, thrown) -> {
             if (thrown instanceof RequestFailedException why && why.failure() != RequestFailure.TOO_MANY_REQUESTS) {
                 stop(why);
             }

@@ -51,7 +51,6 @@ public final class Write {
      * @param term the only term whose log may get the command; 0 for any
      * @param future gets the result, or a {@link RequestFailedException}
      */
-    @SuppressWarnings("deprecation") // Thread.threadId needs JDK 19.
     public Write(
             @Nullable Command command, long bytes, long term, long timeoutNanos, CompletableFuture<Object> future) {
         this.command = command;
@@ -60,7 +59,7 @@ public final class Write {
         this.timeoutNanos = timeoutNanos;
         this.future = future;
         this.client = command == null || command.client() == 0
-                ? -Thread.currentThread().getId()
+                ? -Thread.currentThread().threadId()
                 : command.client();
     }
 

@@ -56,7 +56,7 @@ public final class Deadlines {
         synchronized (this) {
             Lasting entry = new Lasting(deadlineNanos, count++, future);
             lasting.add(entry);
-            var unused = future.whenComplete((any, failure) -> forget(entry));
+            var _ = future.whenComplete((any, failure) -> forget(entry));
         }
         if (isClosed) {
             close();

@@ -55,7 +55,7 @@ public final class Backups {
      */
     public CompletableFuture<Backup> take(GroupHandle handle, Path file, Duration readTimeout, Duration timeout) {
         CompletableFuture<Backup> done = validator.future(validator.deadline(timeout));
-        var unused = take(handle.scheduled(), readTimeout, done, (source, writer) -> {
+        var _ = take(handle.scheduled(), readTimeout, done, (source, writer) -> {
             deleteAbandoned(file);
             return BackupFile.write(file, source, writer, () -> !done.isDone());
         });
@@ -70,8 +70,8 @@ public final class Backups {
         // The timeouts of the reads run on the loop thread, which may be stuck. This one does not.
         CompletableFuture<Boolean> begun =
                 validator.future(validator.deadline(readTimeout) + RequestValidator.nanosOf(readTimeout));
-        var unused = read.thenRun(() -> begun.complete(true));
-        var unusedToo = begun.exceptionally(done::completeExceptionally);
+        var _ = read.thenRun(() -> begun.complete(true));
+        var _ = begun.exceptionally(done::completeExceptionally);
         return done;
     }
 
@@ -111,7 +111,7 @@ public final class Backups {
             Target<T> target,
             Consumer<Throwable> otherwise) {
         CompletableFuture<Object> state = new CompletableFuture<>();
-        var unused = state.whenComplete((any, failure) -> {
+        var _ = state.whenComplete((any, failure) -> {
             if (failure != null) {
                 otherwise.accept(failure);
             } else if (!done.isDone()) {

@@ -19,11 +19,13 @@ import java.util.function.BooleanSupplier;
  */
 final class ConcurrentQueries {
     private final GroupContext context;
+
+    @SuppressWarnings("UndefinedEquals")
     private final Set<CompletableFuture<?>> open = Collections.synchronizedSet(new LinkedHashSet<>());
 
     ConcurrentQueries(GroupDriver driver) {
         this.context = driver.context();
-        var unused = driver.ended()
+        var _ = driver.ended()
                 .thenRun(() -> List.copyOf(open).forEach(answer -> answer.completeExceptionally(driver.stopped())));
     }
 

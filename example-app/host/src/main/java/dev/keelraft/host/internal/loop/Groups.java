@@ -161,7 +161,7 @@ public final class Groups {
             try {
                 return start(id, source, members, joins, self.incarnation());
             } catch (Throwable thrown) {
-                var unused = source.close();
+                var _ = source.close();
                 throw thrown;
             }
         });
@@ -373,7 +373,7 @@ public final class Groups {
         if (group.driver().view().leads()) {
             // The requests that the transfer has interrupted go to the next leader, before this member stops.
             CompletableFuture<Boolean> left = new CompletableFuture<>();
-            var unused = left.thenCompose(
+            var _ = left.thenCompose(
                             hasLeft -> hasLeft ? group.driver().answered().handle((any, failure) -> true) : left)
                     .thenAccept(done::complete);
             group.run(() -> group.driver().leadershipTransfers().leave(left));
@@ -421,7 +421,7 @@ public final class Groups {
             return;
         }
         CompletableFuture<Void> removed = new CompletableFuture<>();
-        var unused = removed.whenComplete((nothing, failure) -> {
+        var _ = removed.whenComplete((nothing, failure) -> {
             if (failure == null) {
                 groups.remove(id);
             }
@@ -448,7 +448,7 @@ public final class Groups {
         // The log refers to the storage until the group is removed from it.
         group.driver().context().storage().readInBackground(Runnable::run, () -> {});
         // A new state machine of this group must not meet a command of this one.
-        var unused = group.driver().released().thenRun(() -> deleteData(id, done));
+        var _ = group.driver().released().thenRun(() -> deleteData(id, done));
     }
 
     /* First the log: after a crash, the next start deletes the stores of a group that the log has removed. */
@@ -459,7 +459,7 @@ public final class Groups {
         }
         StoreDirectories stores = new StoreDirectories(shared.wal, id);
         CompletableFuture<Void> removed = new CompletableFuture<>();
-        var unused = removed.whenComplete((nothing, failure) -> {
+        var _ = removed.whenComplete((nothing, failure) -> {
             if (failure == null) {
                 host.known().noteDiffers(id, false);
             }

@@ -112,7 +112,7 @@ final class Copies {
         parts.moved().addresses().forEach((member, address) -> {
             Suspect suspect = suspects.get(member);
             if (suspect != null || (isAlone && !isRecorded)) {
-                var unused = parts.transport().probe(member, address).thenAccept(answers -> {
+                var _ = parts.transport().probe(member, address).thenAccept(answers -> {
                     if (suspect != null && suspects.remove(member, suspect) && answers) {
                         copies.put(member, suspect.process);
                         found = suspect.process;

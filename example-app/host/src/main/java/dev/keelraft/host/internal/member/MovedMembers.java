@@ -95,7 +95,7 @@ public final class MovedMembers {
     }
 
     private void checkDetour(long member, String address) {
-        var unused = transport.probe(member, address).thenAccept(answers -> {
+        var _ = transport.probe(member, address).thenAccept(answers -> {
             synchronized (this) {
                 if ((!answers || address.equals(stored.get(member))) && detours.remove(member, address)) {
                     tellTransport();
@@ -203,7 +203,7 @@ public final class MovedMembers {
 
     private void probe(long member, String address, String known) {
         boolean isDeclared = declared.contains(member);
-        var unused = transport
+        var _ = transport
                 .probe(member, address)
                 .thenCompose(isThere -> isThere && !isDeclared
                         ? transport.probe(member, known).thenApply(isAlsoHere -> !isAlsoHere)

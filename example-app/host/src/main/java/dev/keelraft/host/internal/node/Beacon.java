@@ -45,7 +45,7 @@ final class Beacon {
         GroupStatus status = own.group.status();
         Query query = own.query(false, own.handle.wasMember());
         for (String address : addressesToCall(status)) {
-            var unused = surroundings
+            var _ = surroundings
                     .ask(address, query)
                     .thenAccept(reply -> surroundings.later(0, () -> {
                         if (query.accepts(reply)) {

@@ -27,7 +27,7 @@ record Round(Query query, Map<String, Standing> replies, Map<String, String> pro
         int asked = addresses.size();
         AtomicBoolean isOver = new AtomicBoolean();
         for (String address : addresses) {
-            var unused = surroundings
+            var _ = surroundings
                     .ask(address, query)
                     .whenComplete((reply, failure) -> surroundings.later(0, () -> {
                         if (reply == null) {

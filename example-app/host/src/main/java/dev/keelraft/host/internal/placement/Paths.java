@@ -43,7 +43,7 @@ final class Paths {
                 for (Hop hop = reachedBy.get(process); hop != null; hop = reachedBy.get(hop.from)) {
                     path.add(hop);
                 }
-                return path;
+                return List.copyOf(path);
             }
             groups.getOrDefault(process, Map.of()).forEach((to, through) -> {
                 if (!through.isEmpty() && to != first && isUsable.test(to) && !reachedBy.containsKey(to)) {

@@ -389,7 +389,7 @@ public final class DiskStates implements StateSource {
     private void deleteWhenClosed(OpenStore store) {
         try {
             CompletableFuture<Boolean> deleted = open.reserve();
-            var unused = store.closed().thenRun(() -> {
+            var _ = store.closed().thenRun(() -> {
                 delete(store.directory);
                 deleted.complete(true);
             });

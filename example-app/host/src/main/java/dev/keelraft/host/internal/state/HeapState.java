@@ -36,6 +36,7 @@ public final class HeapState extends MachineState {
         }
 
         /* An object that has executed commands would execute them again, or be restored while it executes others. */
+        @SuppressWarnings("ReferenceEquality")
         HeapState make(HostData data) {
             StateMachine machine = requireNonNull(machines.get(), "the supplier of state machines has returned null");
             if (machine == last) {
@@ -87,6 +88,7 @@ public final class HeapState extends MachineState {
      * The processes open new sessions, and tell the new group their incarnations, which differ from group to group.
      */
     @Override
+    @SuppressWarnings("ReferenceEquality")
     Split split(long group, byte[] what) {
         if (!(machine instanceof SplittableStateMachine<?> splittable)) {
             return Split.UNSUPPORTED;

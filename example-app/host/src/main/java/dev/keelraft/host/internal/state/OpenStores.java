@@ -31,12 +31,13 @@ final class OpenStores {
 
     synchronized void add(OpenStore store) throws IOException {
         CompletableFuture<Boolean> done = reserve();
-        var unused = store.closed().thenRun(() -> done.complete(true));
+        var _ = store.closed().thenRun(() -> done.complete(true));
         stores.removeIf(other -> other.closed().isDone());
         stores.add(store);
     }
 
     /** Returns whether a store that is open has this very state machine. */
+    @SuppressWarnings("ReferenceEquality")
     synchronized boolean has(DiskStateMachine machine) {
         return stores.stream()
                 .anyMatch(store -> store.machine == machine && !store.closed().isDone());

@@ -28,7 +28,7 @@ public final class EndFutures<T> {
     public EndFutures(CompletableFuture<T> end, HostThreads threads) {
         this.end = end;
         this.threads = threads;
-        var unused = end.whenComplete((value, failure) -> completeAll());
+        var _ = end.whenComplete((value, failure) -> completeAll());
     }
 
     /** Returns a future that completes as the end does. */
@@ -72,7 +72,7 @@ public final class EndFutures<T> {
 
         Shared() {
             super(threads);
-            var unused = source.handle(
+            var _ = source.handle(
                     (value, failure) -> failure == null ? super.complete(value) : super.completeExceptionally(failure));
         }
 

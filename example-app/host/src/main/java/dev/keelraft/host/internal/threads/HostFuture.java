@@ -36,7 +36,7 @@ public class HostFuture<T> extends CompletableFuture<T> {
 
     /** Completes one future as another one does, with the same exception. */
     public static <T> void forward(CompletableFuture<T> from, CompletableFuture<T> to) {
-        var unused = from.whenComplete((value, failure) -> {
+        var _ = from.whenComplete((value, failure) -> {
             if (failure == null) {
                 to.complete(value);
             } else {

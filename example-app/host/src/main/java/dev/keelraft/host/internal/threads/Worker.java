@@ -94,6 +94,7 @@ public final class Worker {
     }
 
     /** Returns whether this thread may wait for the work of a host. */
+    @SuppressWarnings("ReferenceEquality")
     boolean mayWaitFor(Object other) {
         return mayWait || other != host;
     }

@@ -131,7 +131,7 @@ class CallsTest {
     @Test
     void a_new_connection_sends_what_waits_and_opens_no_second_session() {
         Arrays.fill(members, 0);
-        var unused = add(Request.Kind.COMMAND, 1);
+        var _ = add(Request.Kind.COMMAND, 1);
         members[1] = 2;
 
         calls.connected();
@@ -145,11 +145,11 @@ class CallsTest {
         List<CompletableFuture<byte[]>> commands = List.of(propose(), propose());
         Sent first = sent.remove();
         answer(sent.remove(), 0);
-        var unused = propose();
+        var _ = propose();
         assertThat(sent.getLast().request.acknowledgedBelow()).isEqualTo(first.request.id());
 
         answer(first, 0);
-        unused = propose();
+        var _ = propose();
 
         assertThat(sent.getLast().request.acknowledgedBelow())
                 .isEqualTo(sent.getFirst().request.id());
@@ -158,10 +158,10 @@ class CallsTest {
 
     @Test
     void new_requests_go_to_the_leader_that_an_answer_names() {
-        var unused = propose();
+        var _ = propose();
         answer(sent.remove(), 3);
 
-        unused = propose();
+        var _ = propose();
 
         assertThat(sent.remove().connection).isEqualTo(2);
     }
@@ -230,7 +230,7 @@ class CallsTest {
     /** In a new session, the group would execute the copy a second time. */
     @Test
     void renewing_a_session_that_has_not_expired_moves_no_command_to_another_session() {
-        var unused = propose();
+        var _ = propose();
 
         calls.renewSession(1);
         fail(sent.remove(), RequestFailure.LEADER_FAILED);
@@ -243,7 +243,7 @@ class CallsTest {
 
     @Test
     void the_bytes_of_an_answered_request_no_longer_count() {
-        var unused = add(Request.Kind.READ, 600);
+        var _ = add(Request.Kind.READ, 600);
         assertThat(add(Request.Kind.READ, 400)).isNotDone();
 
         answer(sent.remove(), 0);
@@ -259,7 +259,7 @@ class CallsTest {
     @Test
     void a_member_has_two_seconds_to_answer_however_long_the_client_was_idle() {
         pass(60_000);
-        var unused = add(Request.Kind.READ, 1);
+        var _ = add(Request.Kind.READ, 1);
 
         pass(2_000);
         assertThat(sent).extracting(Sent::connection).containsExactly(0);
@@ -271,7 +271,7 @@ class CallsTest {
     void a_silent_member_gets_no_second_copy_if_it_is_the_only_one() {
         members[1] = 0;
         members[2] = 0;
-        var unused = add(Request.Kind.READ, 1);
+        var _ = add(Request.Kind.READ, 1);
 
         pass(2_100);
 
@@ -280,7 +280,7 @@ class CallsTest {
 
     @Test
     void the_end_of_another_connection_repeats_no_request() {
-        var unused = propose();
+        var _ = propose();
 
         members[1] = 0;
         calls.lost(1);
@@ -290,10 +290,10 @@ class CallsTest {
 
     @Test
     void requests_stay_with_their_member_if_the_leader_has_no_connection() {
-        var unused = propose();
+        var _ = propose();
         answer(sent.remove(), 4);
 
-        unused = propose();
+        var _ = propose();
 
         assertThat(sent.remove().connection).isZero();
     }
@@ -332,7 +332,7 @@ class CallsTest {
 
     @Test
     void no_session_is_requested_after_the_last_command_has_given_up() {
-        var unused = add(Request.Kind.COMMAND, 1);
+        var _ = add(Request.Kind.COMMAND, 1);
         sent.clear();
 
         pass(10_000);
@@ -351,7 +351,7 @@ class CallsTest {
         CompletableFuture<byte[]> command = propose();
         CompletableFuture<byte[]> read = add(Request.Kind.READ, 1);
 
-        var unused = closeSession();
+        var _ = closeSession();
 
         assertThat(failureOf(command)).isEqualTo(RequestFailure.SESSION_EXPIRED);
         assertThat(read).isNotDone();
@@ -359,11 +359,11 @@ class CallsTest {
 
     @Test
     void the_group_hears_of_a_closed_session_and_the_next_command_opens_another() {
-        var unused = propose();
+        var _ = propose();
         sent.clear();
 
         assertThat(closeSession()).isNotDone();
-        unused = add(Request.Kind.COMMAND, 1);
+        var _ = add(Request.Kind.COMMAND, 1);
 
         assertThat(sent)
                 .extracting(copy -> copy.request.kind() + " " + copy.request.session())
@@ -377,7 +377,7 @@ class CallsTest {
 
     @Test
     void an_expired_session_is_closed_at_once() {
-        var unused = propose();
+        var _ = propose();
         fail(sent.remove(), RequestFailure.SESSION_EXPIRED);
 
         assertThat(closeSession()).isCompleted();
@@ -385,7 +385,7 @@ class CallsTest {
 
     @Test
     void the_session_of_a_stopped_client_is_closed_at_once() {
-        var unused = propose();
+        var _ = propose();
         calls.stop();
 
         assertThat(closeSession()).isCompleted();
@@ -405,7 +405,7 @@ class CallsTest {
     /** The client closes the sessions of these groups in the end. */
     @Test
     void the_client_knows_the_groups_that_have_had_a_request() {
-        var unused = propose();
+        var _ = propose();
         answer(sent.remove(), 0);
 
         assertThat(calls.groups()).containsExactly(1L);
@@ -481,13 +481,13 @@ class CallsTest {
     }
 
     private Sent read() {
-        var unused = add(Request.Kind.READ, 1);
+        var _ = add(Request.Kind.READ, 1);
         return sent.removeLast();
     }
 
     @Test
     void a_failed_request_tries_each_member_at_once_and_then_waits_longer_each_time() {
-        var unused = add(Request.Kind.READ, 1);
+        var _ = add(Request.Kind.READ, 1);
         List<Long> rounds = new ArrayList<>();
         for (long millis = 0; millis < 2_000; millis += 100) {
             int copies = 0;
@@ -570,7 +570,7 @@ class CallsTest {
     @Test
     void a_command_that_would_wait_longer_than_its_timeout_is_refused_at_once() {
         for (int i = 0; i < 100; i++) {
-            var unused = propose();
+            var _ = propose();
         }
         answer(sent.remove(), 1);
         pass(1_000);
@@ -595,7 +595,7 @@ class CallsTest {
 
     @Test
     void a_large_request_gets_the_time_to_cross_a_thin_line() {
-        var unused = add(Request.Kind.READ, 1_000_000);
+        var _ = add(Request.Kind.READ, 1_000_000);
         pass(5_000);
         assertThat(sent).hasSize(1);
     }
@@ -635,7 +635,7 @@ class CallsTest {
         Sent query = read();
         calls.answered(0, Answer.notice(query.request.id(), Answer.RUNNING));
         pass(3_000);
-        var unused = propose();
+        var _ = propose();
         pass(3_000);
         assertThat(sent)
                 .extracting(copy -> copy.request.kind() + " " + copy.connection)
@@ -658,7 +658,7 @@ class CallsTest {
         calls.answered(0, Answer.notice(sent.remove().request.id(), Answer.WAITING));
         pass(9_000);
         assertThat(sent).isEmpty();
-        var unused = propose();
+        var _ = propose();
         assertThat(sent.getLast().request.acknowledgedBelow())
                 .isEqualTo(sent.getLast().request.id());
         answer(sent.remove(), 0);

@@ -73,7 +73,7 @@ class DivergedLeaderTest {
     @Test
     void its_job_ends_and_does_not_begin_again() {
         List<Leadership> terms = new ArrayList<>();
-        var unused = parts.member
+        var _ = parts.member
                 .client()
                 .handle()
                 .whileLeading(terms::add, (term, command) -> new CompletableFuture<>(), Runnable::run);

@@ -154,7 +154,7 @@ final class GroupParts implements Scheduler, NoTransport {
     /** Lets too many Readys wait for a full disk. */
     void standStill() {
         disk.fill();
-        var unused = member.write("large", 1 << 19);
+        var _ = member.write("large", 1 << 19);
         for (int i = 0; i < 20; i++) {
             member.tick();
         }

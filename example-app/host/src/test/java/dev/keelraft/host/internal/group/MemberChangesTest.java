@@ -225,7 +225,7 @@ class MemberChangesTest {
         CompletableFuture<List<GroupMember>> impossible = ask(2, Goal.REMOVED, "", true);
         assertThat(errorOf(impossible)).isEqualTo(RequestFailure.CHANGE_REFUSED);
         group.answer = Outcome.ACCEPTED;
-        var unused = ask(3, Goal.LEARNER, "c", true);
+        var _ = ask(3, Goal.LEARNER, "c", true);
         assertThat(group.last()).startsWith("ADD_LEARNER 3");
     }
 
@@ -253,7 +253,7 @@ class MemberChangesTest {
 
     @Test
     void a_lost_change_is_proposed_again() {
-        var unused = ask(3, Goal.LEARNER, "c", true);
+        var _ = ask(3, Goal.LEARNER, "c", true);
         for (int i = 0; i <= ANSWER_TICKS; i++) {
             changes.tick(++now);
         }
@@ -337,7 +337,7 @@ class MemberChangesTest {
     @Test
     void a_member_that_has_moved_keeps_its_role() {
         group.known.put(2L, new MemberInfo("b", 0));
-        var unused = ask(2, Goal.MOVED, "other", true);
+        var _ = ask(2, Goal.MOVED, "other", true);
         assertThat(group.last()).isEqualTo(new Change(ChangeType.UPDATE, 2) + " other");
     }
 
@@ -423,7 +423,7 @@ class MemberChangesTest {
 
     @Test
     void a_request_waits_here_until_its_deadline() {
-        var unused = ask(3, Goal.LEARNER, "c", true);
+        var _ = ask(3, Goal.LEARNER, "c", true);
         assertThat(changes.hasNoRequests()).isFalse();
 
         changes.tick(1000);
@@ -433,7 +433,7 @@ class MemberChangesTest {
 
     @Test
     void no_request_waits_after_a_stop() {
-        var unused = ask(3, Goal.LEARNER, "c", true);
+        var _ = ask(3, Goal.LEARNER, "c", true);
 
         changes.stop(new RequestFailedException(RequestFailure.STOPPED));
 
@@ -442,7 +442,7 @@ class MemberChangesTest {
 
     @Test
     void a_step_is_not_proposed_again_within_an_election_timeout() {
-        var unused = ask(3, Goal.LEARNER, "c", true);
+        var _ = ask(3, Goal.LEARNER, "c", true);
 
         pass(ANSWER_TICKS);
 
@@ -461,7 +461,7 @@ class MemberChangesTest {
 
     @Test
     void a_late_refusal_does_not_bring_back_a_request_that_has_ended() {
-        var unused = ask(3, Goal.LEARNER, "c", true);
+        var _ = ask(3, Goal.LEARNER, "c", true);
         changes.tick(1000);
 
         group.refuse(0, Outcome.CONF_CHANGE_PENDING);
@@ -539,7 +539,7 @@ class MemberChangesTest {
 
     @Test
     void a_voter_that_is_to_be_a_learner_is_demoted() {
-        var unused = ask(2, Goal.LEARNER, "", true);
+        var _ = ask(2, Goal.LEARNER, "", true);
 
         assertThat(group.last()).isEqualTo(new Change(ChangeType.ADD_LEARNER, 2) + " ");
     }
@@ -603,7 +603,7 @@ class MemberChangesTest {
     @Test
     void a_request_that_waits_for_an_election_timeout_logs_its_reason_once() {
         group.hindrance = Optional.of(new Hindrance(Hindrance.Reason.BEHIND, 3));
-        var unused = ask(3, Goal.LEARNER, "c", true);
+        var _ = ask(3, Goal.LEARNER, "c", true);
 
         pass(ANSWER_TICKS - 1);
         assertThat(group.logged).isEmpty();
@@ -625,7 +625,7 @@ class MemberChangesTest {
     @Test
     void reasons_that_take_turns_are_logged_once_each() {
         group.hindrance = Optional.of(new Hindrance(Hindrance.Reason.BEHIND, 3));
-        var unused = ask(3, Goal.LEARNER, "c", true);
+        var _ = ask(3, Goal.LEARNER, "c", true);
         pass(ANSWER_TICKS);
 
         for (int tick = 0; tick < 6; tick++) {

@@ -137,7 +137,7 @@ class MissingStateTest {
                         .anyMatch(entry -> ConfChange.decode(entry)
                                 .filter(ConfChange::isLeave)
                                 .isPresent()));
-        var unused = on(leader).replace(loser, 4, address(4));
+        var _ = on(leader).replace(loser, 4, address(4));
         hosts.until(() -> on(leader).status().members().stream().noneMatch(member -> member.id() == loser));
 
         hosts.kill(other);

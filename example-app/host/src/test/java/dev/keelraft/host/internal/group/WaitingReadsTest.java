@@ -76,7 +76,7 @@ class WaitingReadsTest implements Reads.Question {
     void a_read_keeps_its_group_busy(Stage stage) {
         assertThat(reads.isIdle()).isTrue();
 
-        var unused = add(stage);
+        var _ = add(stage);
 
         assertThat(reads.isIdle()).isFalse();
     }
@@ -106,7 +106,7 @@ class WaitingReadsTest implements Reads.Question {
 
     @Test
     void the_reads_of_all_stages_count_for_the_bound_until_their_deadline() {
-        var unused = List.of(add(Stage.FOR_ITS_INDEX), add(Stage.FOR_THE_LEADER), add(Stage.FOR_A_QUESTION));
+        var _ = List.of(add(Stage.FOR_ITS_INDEX), add(Stage.FOR_THE_LEADER), add(Stage.FOR_A_QUESTION));
         assertThat(reads.size()).isEqualTo(3);
 
         reads.tick(DEADLINE, RequestFailure.TIMEOUT);
@@ -118,7 +118,7 @@ class WaitingReadsTest implements Reads.Question {
     void a_read_that_the_kernel_has_refused_is_forgotten() {
         result = ReadResult.TOO_MANY;
 
-        var unused = add(Stage.FOR_THE_LEADER);
+        var _ = add(Stage.FOR_THE_LEADER);
 
         assertThat(reads.isIdle()).isTrue();
     }
@@ -126,7 +126,7 @@ class WaitingReadsTest implements Reads.Question {
     /** The health of a member that is behind needs it. */
     @Test
     void the_commit_index_in_the_last_answer_is_known() {
-        var unused = add(Stage.FOR_ITS_INDEX);
+        var _ = add(Stage.FOR_ITS_INDEX);
 
         assertThat(reads.confirmedIndex()).isEqualTo(5);
     }

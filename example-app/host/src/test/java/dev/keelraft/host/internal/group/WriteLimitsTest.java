@@ -190,8 +190,8 @@ class WriteLimitsTest implements Writes.Proposer {
         tick(0);
         assertThat(proposed).isEmpty();
 
-        var unused = add(1);
-        unused = add(1);
+        var _ = add(1);
+        var _ = add(1);
 
         assertThat(proposed).containsExactly(0);
     }
@@ -206,7 +206,7 @@ class WriteLimitsTest implements Writes.Proposer {
     @Test
     void a_command_keeps_a_group_busy_until_it_has_its_result() {
         mayRegisterLater = true;
-        var unused = add(1);
+        var _ = add(1);
         assertThat(writes.isIdle()).as("it waits for the session").isFalse();
         register();
         assertThat(writes.isIdle()).as("it is in the log").isFalse();
@@ -263,9 +263,9 @@ class WriteLimitsTest implements Writes.Proposer {
 
     @Test
     void the_bytes_of_a_command_that_has_never_left_are_free_after_its_deadline() {
-        var unused = add(WaitingWrites.MAX_BYTES - 1);
+        var _ = add(WaitingWrites.MAX_BYTES - 1);
         tick(DEADLINE);
-        unused = add(1);
+        var _ = add(1);
 
         assertThat(add(WaitingWrites.MAX_BYTES - 1)).isNotDone();
     }
@@ -273,8 +273,8 @@ class WriteLimitsTest implements Writes.Proposer {
     @Test
     void a_command_in_the_log_keeps_its_place_in_the_window_after_its_deadline() {
         register();
-        var unused = add(Window.SHARED_BYTES);
-        unused = add(name -> new byte[] {9}, 1, 0, 2 * DEADLINE);
+        var _ = add(Window.SHARED_BYTES);
+        var _ = add(name -> new byte[] {9}, 1, 0, 2 * DEADLINE);
 
         tick(DEADLINE);
         assertThat(proposed).containsExactly(2);
@@ -287,7 +287,7 @@ class WriteLimitsTest implements Writes.Proposer {
     void a_command_that_is_held_back_until_its_deadline_was_one_too_many() {
         register();
 
-        var unused = add(name -> new byte[] {9}, Window.SHARED_BYTES, 0, 2 * DEADLINE);
+        var _ = add(name -> new byte[] {9}, Window.SHARED_BYTES, 0, 2 * DEADLINE);
         CompletableFuture<Object> heldBack = add(1);
 
         tick(DEADLINE);

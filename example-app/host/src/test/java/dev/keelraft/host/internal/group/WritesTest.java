@@ -151,7 +151,7 @@ class WritesTest {
 
     /** Adds a write whose answer does not matter. */
     private void start(String key) {
-        var unused = add(key);
+        var _ = add(key);
     }
 
     /** Tells the writes what has become of a command, without applying it. */

@@ -92,7 +92,7 @@ class LoopThreadTest {
         groups.add(member.addGroup(2));
         complete(member, groups);
         disk.fill();
-        var unused = groups.get(0).propose(Proposal.of(Store.put("large", 64 << 10)), PATIENCE);
+        var _ = groups.get(0).propose(Proposal.of(Store.put("large", 64 << 10)), PATIENCE);
         tickUntil(member, () -> member.status().isDiskFull());
         member.addLoop();
         groups.add(member.addGroup(3));

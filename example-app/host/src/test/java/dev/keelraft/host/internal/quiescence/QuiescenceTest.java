@@ -368,8 +368,7 @@ class QuiescenceTest {
                 .filter(group -> Campaigns.chosen(group, voters) == 1)
                 .findFirst()
                 .orElseThrow();
-        var unused =
-                Objects.requireNonNull(groups.get(wanted)).propose(Proposal.of(Store.put("k", 1)), Duration.ofHours(1));
+        var _ = Objects.requireNonNull(groups.get(wanted)).propose(Proposal.of(Store.put("k", 1)), Duration.ofHours(1));
         member.tick();
         member.tick();
         assertThat(campaigning).containsExactly(wanted);
@@ -423,7 +422,7 @@ class QuiescenceTest {
         startAll();
         int group = ledBy(2, 1).get(0);
         lost = packet -> packet.message().from() == 2 && packet.group() == SingleMember.GROUP + group;
-        var unused = client(2L, group).propose(Proposal.of(Store.put("k", 1)), Duration.ofHours(1));
+        var _ = client(2L, group).propose(Proposal.of(Store.put("k", 1)), Duration.ofHours(1));
         tick(LONG);
         assertThat(leaderOf(group, 1)).isIn(1L, 3L);
     }
@@ -447,7 +446,7 @@ class QuiescenceTest {
     void groups_rest_although_the_answers_take_some_ticks() {
         startAll();
         wayTicks = 2;
-        var unused = client(1L, 0).propose(Proposal.of(Store.put("k", 1)), Duration.ofHours(1));
+        var _ = client(1L, 0).propose(Proposal.of(Store.put("k", 1)), Duration.ofHours(1));
         tick(LONG);
         assertThat(talking(LONG)).isEmpty();
     }
@@ -528,7 +527,7 @@ class QuiescenceTest {
         assertThat(leaderOf(group, 2)).isEqualTo(1);
         byte[] command = Proposal.of(Store.put("k", 1)).encode(new CommandName(7, 2, 2));
         SingleMember member = Objects.requireNonNull(members.get(2L));
-        var unused = member.inbound().propose(SingleMember.GROUP + group, command, Duration.ofHours(1));
+        var _ = member.inbound().propose(SingleMember.GROUP + group, command, Duration.ofHours(1));
         member.turn();
         assertThat(leaderOf(group, 2)).isZero();
     }
@@ -564,7 +563,7 @@ class QuiescenceTest {
         moreTurns = 40;
         startAll();
         var leader = client(leaderOf(0, 1), 0);
-        var unused = leader.propose(Proposal.of(Store.put("first", 1)), Duration.ofHours(1));
+        var _ = leader.propose(Proposal.of(Store.put("first", 1)), Duration.ofHours(1));
         tick(LONG);
 
         CompletableFuture<byte[]> answer = leader.propose(Proposal.of(Store.put("second", 1)), Duration.ofHours(1));
@@ -595,7 +594,7 @@ class QuiescenceTest {
             lost = packet -> (packet.message().from() == 1 && packet.message().to() == 2)
                     || (packet.message().to() == 1 && packet.group() == SingleMember.GROUP + group);
             tick(ELECTION_TICKS);
-            var unused = client(2, group).propose(Proposal.of(Store.put("k", ticks)), Duration.ofHours(1));
+            var _ = client(2, group).propose(Proposal.of(Store.put("k", ticks)), Duration.ofHours(1));
             tick(ticks);
             lost = packet -> false;
             tick(LONG);
@@ -652,7 +651,7 @@ class QuiescenceTest {
     private void tickUnderFullLoad(List<Integer> used) {
         for (int group : used) {
             for (int i = 0; i < Recoveries.BUSY_REQUESTS; i++) {
-                var unused = client(2, group).propose(Proposal.of(Store.put("k", i)), Duration.ofHours(1));
+                var _ = client(2, group).propose(Proposal.of(Store.put("k", i)), Duration.ofHours(1));
             }
         }
         tick(1);
@@ -696,7 +695,7 @@ class QuiescenceTest {
     void a_request_that_is_no_command_and_no_read_also_lets_the_chosen_member_campaign() {
         loseProcessDuringWrites();
         for (int group : ledBy(0, 2)) {
-            var unused = client(2, group).handle().kernelStatus();
+            var _ = client(2, group).handle().kernelStatus();
         }
         tick(3);
         assertThat(ledBy(0, 2)).isEmpty();
@@ -785,7 +784,7 @@ class QuiescenceTest {
         moreTurns = 20;
         startAll();
         for (int group : ledBy(2, 2)) {
-            var unused = client(2, group).propose(Proposal.of(Store.put("k", 1)), Duration.ofHours(1));
+            var _ = client(2, group).propose(Proposal.of(Store.put("k", 1)), Duration.ofHours(1));
             tick(1);
         }
         // The groups still hear each other for a moment, when the processes no longer do.
@@ -825,7 +824,7 @@ class QuiescenceTest {
     void a_follower_that_wakes_alone_keeps_its_leader_and_quiesces_again() {
         startAll();
         int group = ledBy(1, 2).get(0);
-        var unused = client(2, group).handle().kernelStatus();
+        var _ = client(2, group).handle().kernelStatus();
         Set<MessageType> types = new TreeSet<>();
         lost = packet -> {
             if (packet.group() != PeerHeartbeat.GROUP) {
@@ -937,7 +936,7 @@ class QuiescenceTest {
             lost = random.nextBoolean() ? between(one, other) : from(one, other);
             for (int left = random.nextInt(random.nextBoolean() ? 15 : 60); left > 0; left--) {
                 SingleMember.Client client = client(1 + random.nextInt(3), random.nextInt(groupCount));
-                var unused = random.nextBoolean()
+                var _ = random.nextBoolean()
                         ? client.handle().kernelStatus()
                         : client.propose(Proposal.of(Store.put("k", 1)), Duration.ofMillis(20));
                 tick(1);
@@ -956,7 +955,7 @@ class QuiescenceTest {
         List<Integer> groups = ledBy(1, 3);
         lost = from(3, 1);
         for (int group : groups) {
-            var unused = client(3, group).handle().kernelStatus();
+            var _ = client(3, group).handle().kernelStatus();
         }
         tick(2 * ELECTION_TICKS);
         assertThat(ledBy(1, 3)).isEmpty();
@@ -974,7 +973,7 @@ class QuiescenceTest {
         lost = between(1, 3);
         tick(ELECTION_TICKS / 2 + 1);
         for (int group : groups) {
-            var unused = client(3, group).handle().kernelStatus();
+            var _ = client(3, group).handle().kernelStatus();
         }
         tick(1);
 

@@ -52,7 +52,7 @@ class ClientCommandsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void another_command_does_not_get_the_answer_of_the_first(boolean isOneOfMany) {
-        var unused = apply(1, isOneOfMany, "a");
+        var _ = apply(1, isOneOfMany, "a");
 
         assertThatThrownBy(apply(1, isOneOfMany, "b")::join)
                 .hasMessageContaining("has used the number 1 for another command");

@@ -604,7 +604,7 @@ class DiskStatesTest {
 
         private void failSyncInClose(IOException failure) {
             failSync(() -> {
-                var unused = state.close();
+                var _ = state.close();
                 throw failure;
             });
         }
@@ -666,7 +666,7 @@ class DiskStatesTest {
         @Test
         void the_interrupt_of_a_close_damages_nothing_if_only_the_thread_shows_it() throws IOException {
             failSync(() -> {
-                var unused = state.close();
+                var _ = state.close();
                 Thread.currentThread().interrupt();
                 throw new ClosedByInterruptException();
             });
@@ -763,7 +763,7 @@ class DiskStatesTest {
             List<Boolean> wasClosed = new ArrayList<>();
             script.before.put("restore", () -> wasClosed.add(old.close().isDone()));
 
-            var unused = catchThrowable(() -> receive(old, 7));
+            var _ = catchThrowable(() -> receive(old, 7));
 
             assertThat(wasClosed).containsExactly(false);
             assertThat(old.close()).isCompleted();

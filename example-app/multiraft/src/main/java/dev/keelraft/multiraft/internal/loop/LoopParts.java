@@ -446,14 +446,11 @@ final class LoopParts
     }
 
     private void lost(Packet.Item item, int process, boolean mayHaveArrived) {
-        if (item instanceof Packet.Raft raft) {
-            groups.find(raft.group()).ifPresent(group -> lost(group, raft.message()));
-        } else if (item instanceof Packet.Wake wake) {
-            groups.find(wake.group()).ifPresent(quiescence::wakeLost);
-        } else if (item instanceof Packet.Gone gone) {
-            inventory.tellLater(process, gone);
-        } else {
-            messenger.lost(item, process, mayHaveArrived);
+        switch (item) {
+            case Packet.Raft raft -> groups.find(raft.group()).ifPresent(group -> lost(group, raft.message()));
+            case Packet.Wake wake -> groups.find(wake.group()).ifPresent(quiescence::wakeLost);
+            case Packet.Gone gone -> inventory.tellLater(process, gone);
+            default -> messenger.lost(item, process, mayHaveArrived);
         }
     }
 

@@ -130,7 +130,7 @@ public final class ProcessRuntime {
             // A restart binds last: a caller must not wait while the process reads its groups.
             boolean isNew = !Wal.exists(settings.directory);
             ServerSocket firstPort = isNew && settings.network.isEmpty() ? bind(settings) : null;
-            database.filter(unused -> isNew).ifPresent(users -> GroupLoop.requireEmpty(users, settings.directory));
+            database.filter(_ -> isNew).ifPresent(users -> GroupLoop.requireEmpty(users, settings.directory));
             WalOptions options = WalOptions.defaults()
                     .onItsOwnThread()
                     .withSegmentBytes(Settings.SEGMENT_BYTES)
@@ -390,7 +390,7 @@ public final class ProcessRuntime {
             return hasTurn;
         } finally {
             if (!hasTurn) {
-                var unused = claimStop(false);
+                var _ = claimStop(false);
             }
         }
     }

@@ -14,7 +14,7 @@ public final class ShutdownHook {
     public static void add(Runnable close, CompletableFuture<Void> closed, Duration grace) {
         Thread hook = new Thread(() -> run(close, grace), "keel shutdown");
         Runtime.getRuntime().addShutdownHook(hook);
-        var unused = closed.whenComplete((none, failure) -> remove(hook));
+        var _ = closed.whenComplete((none, failure) -> remove(hook));
     }
 
     private static void remove(Thread hook) {

@@ -70,7 +70,7 @@ class GroupsTest {
         assertThat(RecordingFile.readAllEvents(file))
                 .filteredOn(event -> event.getEventType().getName().equals("dev.keelraft.wal.Sync"))
                 .filteredOn(event -> event.getThread().getJavaThreadId()
-                        == Thread.currentThread().getId())
+                        == Thread.currentThread().threadId())
                 .hasSizeBetween(1, 10);
     }
 

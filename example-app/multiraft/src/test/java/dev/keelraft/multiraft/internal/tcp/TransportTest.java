@@ -46,7 +46,6 @@ class TransportTest {
 
     private final List<AutoCloseable> opened = new ArrayList<>();
     private final Path directory;
-    /** Plays the HTTP server of all members. */
     /** Plays the port of process 9. */
     private final ServerSocket fake;
 

@@ -155,7 +155,6 @@ class WireBytesTest {
         String setVoters = "71 09 0d  01 01 07 07 08 0000000000000001";
         String start = "71 09 0d  01 01 08 07 08 0000000000000001";
         String ledWithout = "71 09 15  01 01 0a 07 10 0000000000000003 0000000000000001";
-        String spare = "71 09 0d  01 01 09 07 08 %016x";
         VirtualCluster cluster = new VirtualCluster(0, VirtualCluster.NO_SNAPSHOTS, Text::new, 1);
 
         assertThat(traceIn(serve(cluster, inquire))).isEqualTo(Holding.Trace.NONE);
@@ -172,7 +171,7 @@ class WireBytesTest {
         assertThat(serve(cluster, read).result()).asString(UTF_8).isEqualTo("ab");
         assertThat(serve(cluster, setVoters).result()).asString(UTF_8).isEqualTo("moved");
         assertThat(serve(cluster, ledWithout).result()).isEmpty();
-        assertThat(serve(cluster, spare.formatted(cluster.group(1, 7).member)))
+        assertThat(serve(cluster, "71 09 0d  01 01 09 07 08 %016x".formatted(cluster.group(1, 7).member)))
                 .is(ofKind(Kind.INVALID, "no majority without it"));
 
         assertThat(traceIn(serve(cluster, remove))).isEqualTo(Holding.Trace.MEMBER);

@@ -95,7 +95,7 @@ final class LoopHost implements Host, Transport, Observer, Compaction {
         node.ifPresent(running -> {
             call.accept(running);
             if (running.hasReady()) {
-                var unused = loop.call(any -> true);
+                var _ = loop.call(any -> true);
             }
         });
     }
@@ -112,7 +112,7 @@ final class LoopHost implements Host, Transport, Observer, Compaction {
 
     /** Answers in a job of its own, because a future would swallow what the simulator throws. */
     private void answer(CompletableFuture<Outcome<byte[]>> request, Reply reply) {
-        var unused = request.thenAccept(outcome -> site.later(0, () -> {
+        var _ = request.thenAccept(outcome -> site.later(0, () -> {
             if (outcome.kind() == Outcome.Kind.OK) {
                 reply.done(outcome.result());
             } else {
