@@ -4,7 +4,6 @@ import dev.keelraft.multiraft.internal.model.Clock;
 import dev.keelraft.multiraft.internal.wire.Packet;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Shares the way to one process. What does not fit the {@link Window} waits here, where it can be ordered and refused.
@@ -35,14 +34,13 @@ public final class Line {
 
     final Channel channel;
     private final int process;
+    private final Channel.Sender sender;
     private final Clock clock;
     private final Listener listener;
     private final FairQueue entries = new FairQueue(change -> {});
     private final FairQueue calls = new FairQueue(this::countResults);
 
-    /** What is left of the one budget for the results that wait or are in flight on any line, and what this line has of it. */
-    private final AtomicLong freeResultBytes;
-
+    /** What this line has of the budget for results. */
     private long resultBytes;
 
     /** How many bytes the entries have had more than the calls, while both have waited. */
@@ -51,8 +49,8 @@ public final class Line {
     /** The last tick at which nothing has waited. */
     private long emptyTick;
 
-    Line(int process, Channel.Sender sender, AtomicLong freeResultBytes, Listener listener) {
-        this.freeResultBytes = freeResultBytes;
+    Line(int process, Channel.Sender sender, Listener listener) {
+        this.sender = sender;
         this.process = process;
         this.listener = listener;
         clock = sender.clock;
@@ -88,12 +86,12 @@ public final class Line {
 
     /** A line may take only as much as is still free, so a thin one leaves space for the others. */
     private boolean hasSpaceForResult() {
-        return resultBytes < freeResultBytes.get();
+        return resultBytes < sender.freeResultBytes;
     }
 
     private void countResults(long change) {
         resultBytes += change;
-        freeResultBytes.addAndGet(-change);
+        sender.freeResultBytes -= change;
     }
 
     private boolean sendsAtOnce(FairQueue queue, long flow, Packet.Item item, long bytes) {
@@ -164,10 +162,11 @@ public final class Line {
 
     public Figures figures() {
         return new Figures(
-                channel.roundTripMicros(),
-                channel.sentBytes(),
-                entries.bytes() + calls.bytes(),
-                hasBacklog() && !clock.pace.isBusy() && !channel.pace.isBusy() ? clock.now() - emptyTick : 0);
+                channel.roundTripMicros(), channel.sentBytes(), entries.bytes() + calls.bytes(), fullTicks());
+    }
+
+    long fullTicks() {
+        return hasBacklog() && !clock.pace.isBusy() && !channel.pace.isBusy() ? clock.now() - emptyTick : 0;
     }
 
     /** Returns how many bytes of entries wait. */

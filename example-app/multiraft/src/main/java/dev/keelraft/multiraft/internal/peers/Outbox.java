@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +22,6 @@ public final class Outbox {
 
     private final Channel.Sender sender;
     private final Line.Listener listener;
-    private final AtomicLong freeResultBytes;
     private final @Nullable Line[] byProcess = new Line[Ids.MAX_PROCESSES];
     private final List<Line> lines = new ArrayList<>();
 
@@ -37,8 +35,7 @@ public final class Outbox {
             long maxResultBytes,
             ObjLongConsumer<Packet> network,
             Line.Listener listener) {
-        freeResultBytes = new AtomicLong(maxResultBytes);
-        sender = new Channel.Sender(store, boot, clock, network);
+        sender = new Channel.Sender(store, boot, clock, maxResultBytes, network);
         this.listener = listener;
     }
 
@@ -82,7 +79,7 @@ public final class Outbox {
     public boolean needsWay() {
         long fullTicks = 0;
         for (int i = 0; i < lines.size(); i++) {
-            fullTicks = Math.max(fullTicks, lines.get(i).figures().fullTicks());
+            fullTicks = Math.max(fullTicks, lines.get(i).fullTicks());
         }
         return fullTicks > 1 && fullTicks / ((long) TURN_TIMEOUTS * sender.clock.timeout) % 2 == 0;
     }
@@ -122,7 +119,7 @@ public final class Outbox {
     public Line lineTo(long id) {
         Line line = byProcess[Ids.process(id)];
         if (line == null) {
-            line = new Line(Ids.process(id), sender, freeResultBytes, listener);
+            line = new Line(Ids.process(id), sender, listener);
             byProcess[Ids.process(id)] = line;
             lines.add(line);
         }

@@ -68,7 +68,7 @@ final class RandomLines {
                 cluster,
                 25,
                 (i, reply) -> cluster.any().gateway().forwardWrite((group + 1) % GROUPS, Tally.sized(0, 1), reply));
-        cluster.pass(2 * TIMEOUT);
+        cluster.pass(3 * TIMEOUT); // So long the library can take its own queue for that of other traffic.
         List.of(bulk, small).forEach(VirtualLoad::reset);
         cluster.pass(SECONDS * TIMEOUT);
         double usefulShare = bulk.count(OK) / capacity / SECONDS;
