@@ -315,6 +315,9 @@ public final class VirtualCluster {
     }
 
     public void start(int id) {
+        if (member(id).isFull) { // Its next start has space again.
+            member(id).database.ifPresent(each -> each.refusesFlush = false);
+        }
         start(id, volumeOf(id));
     }
 
