@@ -43,12 +43,7 @@ class WrongDirectoriesTest {
     private void restoreBackupOfProcess2(LocalCluster cluster) throws IOException {
         cluster.increment(4);
         cluster.process(2).close();
-        Path backup = directory.resolve("backup");
-        try (Stream<Path> files = Files.walk(pathOf(2))) {
-            for (Path file : files.toList()) {
-                Files.copy(file, backup.resolve(pathOf(2).relativize(file)));
-            }
-        }
+        Path backup = copyOf(2);
         byte[] before = Files.readAllBytes(backup.resolve("MARKS"));
         cluster.start(2);
         cluster.acquaint();
@@ -58,6 +53,16 @@ class WrongDirectoriesTest {
         cluster.process(2).close();
         unmount(2);
         Files.move(backup, pathOf(2));
+    }
+
+    private Path copyOf(int id) throws IOException {
+        Path backup = directory.resolve("backup " + id);
+        try (Stream<Path> files = Files.walk(pathOf(id))) {
+            for (Path file : files.toList()) {
+                Files.copy(file, backup.resolve(pathOf(id).relativize(file)));
+            }
+        }
+        return backup;
     }
 
     private static boolean hasChanged(Path file, byte[] before) {
@@ -87,6 +92,50 @@ class WrongDirectoriesTest {
             cluster.start(2);
             insist(() -> cluster.process(1).repair(2));
             assertThat(cluster.read(2, 4)).isGreaterThanOrEqualTo(2);
+        }
+    }
+
+    @LongRun
+    @Test
+    void a_rescue_lets_no_older_copies_outvote_a_true_directory(@TempDir Path surveys, @TempDir Path again)
+            throws IOException {
+        try (LocalCluster cluster = new LocalCluster(directory, 3, false)) {
+            for (int id = 1; id <= 3; id++) {
+cluster.start(id);
+}
+            cluster.create(4);
+            cluster.increment(4);
+            cluster.stopAll();
+            List<Path> backups = List.of(copyOf(2), copyOf(3));
+            for (int id = 1; id <= 3; id++) {
+cluster.start(id);
+}
+            cluster.acquaint();
+            // The last write makes process 1 store that those before it are committed.
+            for (int write = 0; write < 3; write++) {
+                cluster.increment(4);
+                cluster.read(1, 4);
+            }
+            long count = cluster.read(1, 4);
+            cluster.stopAll();
+            for (int id = 2; id <= 3; id++) {
+                unmount(id);
+                Files.move(backups.get(id - 2), pathOf(id));
+                MultiRaft.Builder copy = cluster.builder(id);
+                assertThatIllegalArgumentException().isThrownBy(() -> copy.planRescue(List.of(), surveys));
+            }
+
+            for (int id = 1; id <= 3; id++) {
+                MultiRaft.Builder builder = cluster.builder(id);
+                assertThatIllegalArgumentException()
+                        .isThrownBy(() -> builder.rescue(List.of(), surveys))
+                        .withMessageContaining("the processes [2, 3] are a majority of group 4")
+                        .withMessageContaining("Name them as lost");
+            }
+            cluster.builder(1).rescue(List.of(2, 3), again);
+            cluster.start(1);
+
+            assertThat(cluster.read(1, 4)).isEqualTo(count);
         }
     }
 

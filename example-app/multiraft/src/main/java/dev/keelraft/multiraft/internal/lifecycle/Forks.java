@@ -7,7 +7,7 @@ import dev.keelraft.multiraft.internal.model.Ids;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Names the groups whose leader has committed other entries than the member here. Such a member takes no further ones. */
+/** Names the groups whose leader has committed other entries than the member here. Such a member takes no further ones, and serves no read. */
 public final class Forks {
     private static final int FORGET_TIMEOUTS = 5;
 
@@ -29,6 +29,10 @@ public final class Forks {
             events.warn(
                     "the catalog: " + describe(refusal) + ". Replace the directory of one of the two as a lost disk");
         }
+    }
+
+    public boolean has(Group own) {
+        return refusals.containsKey(own);
     }
 
     private static String describe(Refusal refusal) {

@@ -10,6 +10,7 @@ import dev.keelraft.multiraft.internal.group.Quiescence;
 import dev.keelraft.multiraft.internal.group.Requests;
 import dev.keelraft.multiraft.internal.lifecycle.Creations;
 import dev.keelraft.multiraft.internal.lifecycle.FirstMembers;
+import dev.keelraft.multiraft.internal.lifecycle.Forks;
 import dev.keelraft.multiraft.internal.lifecycle.Removals;
 import dev.keelraft.multiraft.internal.model.Clock;
 import dev.keelraft.multiraft.internal.model.Ids;
@@ -63,7 +64,8 @@ public final class Gateway {
             CatalogClient catalog,
             Pacer pacer,
             Router router,
-            Compactor compactor) {}
+            Compactor compactor,
+            Forks forks) {}
 
     private final Clock clock;
     private final Loop loop;
@@ -80,6 +82,7 @@ public final class Gateway {
     private final Pacer pacer;
     private final Router router;
     private final Compactor compactor;
+    private final Forks forks;
     private final Admission admission;
     private final Admission.Account operators = new Admission.Account();
     private final Deadlines deadlines;
@@ -103,6 +106,7 @@ public final class Gateway {
         pacer = parts.pacer();
         router = parts.router();
         compactor = parts.compactor();
+        forks = parts.forks();
         deadlines = new Deadlines(clock);
     }
 
@@ -152,6 +156,10 @@ public final class Gateway {
         if (group.leads()) {
             reads.add(group, read);
             loop.planTurn();
+        } else if (forks.has(group)) {
+            // The leader's index says nothing about this state.
+            read.accept(Response.unavailable(
+                    Reason.OTHER, "the member of group " + group.id + " here has another history than its leader"));
         } else {
             group.call(node -> group.requests.read(read));
         }

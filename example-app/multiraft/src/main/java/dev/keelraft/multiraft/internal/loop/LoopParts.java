@@ -268,7 +268,8 @@ final class LoopParts
                         catalogClient,
                         pacer,
                         router,
-                        compactor),
+                        compactor,
+                        forks),
                 loop);
     }
 

@@ -157,10 +157,11 @@ public final class Rescue {
     /**
      * Returns what a rescue does to each group of the remaining directories, in ascending order. Changes nothing.
      *
-     * @throws IllegalArgumentException if a survey is missing or out of date, or contradicts the list of the lost
+     * @throws IllegalArgumentException if a survey is missing or out of date, or contradicts the list of the lost or another survey
      */
     public List<Finding> plan() {
         checkSurveys();
+        groups(own).forEach(group -> group.forgetfulMajority().ifPresent(problem -> require(false, problem)));
         Set<Long> agreed = groups(published).stream()
                 .map(this::judge)
                 .filter(finding -> finding.verdict() == Verdict.FORCE_HERE)

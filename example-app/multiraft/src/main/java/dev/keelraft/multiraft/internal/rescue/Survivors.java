@@ -5,6 +5,7 @@ import dev.keelraft.multiraft.internal.rescue.Survey.Log;
 import dev.keelraft.multiraft.internal.rescue.Survey.Voters;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -36,6 +37,27 @@ public record Survivors(List<Log> logs, Set<Long> stores) {
                 && committed.haveQuorum(voter ->
                         logs.stream().anyMatch(log -> log.member() == voter && UP_TO_DATE.compare(log, candidate) <= 0))
                 && all.get(all.size() - 1).haveQuorum(voter -> logs.stream().anyMatch(log -> log.member() == voter));
+    }
+
+    /**
+     * Describes a majority that lacks a committed entry, which only older copies of directories can. It could elect a leader
+     * with another history. The entries of the first term need no majority: they create the group.
+     */
+    Optional<String> forgetfulMajority() {
+        for (Log knowing : logs) {
+            List<Long> lacking = logs.stream()
+                    .filter(log -> log.commit() <= knowing.commit() && !log.hasCommitOf(knowing))
+                    .map(Log::member)
+                    .toList();
+            if (knowing.commitTerm() > 1 && knowing.configurations().getFirst().haveQuorum(lacking::contains)) {
+                return Optional.of("the processes "
+                        + lacking.stream().map(Ids::process).sorted().toList() + " are a majority of group "
+                        + knowing.group() + ", but lack writes that process " + Ids.process(knowing.member())
+                        + " has committed. So their directories are older copies. Name them as lost, and begin again with an"
+                        + " empty folder. Or name that process as lost, which gives up its writes");
+            }
+        }
+        return Optional.empty();
     }
 
     /** Returns the log to continue. A log can have the highest last term, and lack a committed entry (paper, figure 8). */

@@ -148,6 +148,7 @@ class HellosTest {
         operator.start(1);
 
         assertThat(cluster.status(1).faults().get(5L)).contains("on process 2 has another history", "discard");
+        assertThat(cluster.read(1, 5).toString()).contains("UNAVAILABLE", "another history than its leader");
 
         assertThat(operator.discard(2, 5)).is(ok());
         cluster.rescue(List.of(1, 2), List.of(3L), surveys);
