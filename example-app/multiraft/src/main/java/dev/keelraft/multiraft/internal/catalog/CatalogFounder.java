@@ -79,7 +79,8 @@ public final class CatalogFounder {
 
     private boolean isLowest() {
         int self = messenger.self();
-        return !placement.orders().hasEmptied(self)
+        return !founders.isEmpty() // It would know nobody.
+                && !placement.orders().hasEmptied(self)
                 && placement.roster().absent(List.of()).stream().allMatch(process -> process > self);
     }
 

@@ -23,6 +23,12 @@ class HostPropertyTest {
     }
 
     @Example
+    void a_joiner_that_knows_no_founder_begins_no_catalog() {
+        long seed = -5522859559851686391L;
+        Simulation.check(SimulatedHost.options(seed), seed);
+    }
+
+    @Example
     void the_groups_begin_although_the_catalog_refuses_their_first_creation() {
         long seed = 110;
         Simulation.check(SimulatedHost.options(seed), seed);
