@@ -53,7 +53,8 @@ final class Window {
     /** False while the window doubles, because the line may then carry much more than it has so far. */
     private boolean isMeasured;
 
-    private boolean followsLoad;
+    /** Whether the window follows the load, and has reached its limit. A backlog then says nothing about the line. */
+    private boolean isAtLimit;
 
     /** Since when each packet has left a backlog. */
     private long backlogMicros = NEVER;
@@ -148,12 +149,14 @@ final class Window {
         long doubled = Math.min(2 * sent.inFlightBytes(), MAX_BYTES);
         backlogMicros = sent.hadBacklog() ? Math.min(backlogMicros, nowMicros) : NEVER;
         overload.note(roundTripMicros, sent.hadBacklog(), nowMicros - Math.min(backlogMicros, nowMicros), nowMicros);
-        followsLoad =
-                (followsLoad || !sent.hadBacklog()) && queuedMicros >= targetMicros / 4 && !overload.lasts(nowMicros);
+        boolean followsLoad =
+                (isAtLimit || !sent.hadBacklog()) && queuedMicros >= targetMicros / 4 && !overload.lasts(nowMicros);
+        isAtLimit = false;
         if (followsLoad) {
             lateMicros = NEVER;
             long limit = Math.max(FIRST_BYTES, (long) (rate * clock.timeoutMicros() * MAX_FOLLOWED_TIMEOUTS));
             bytes = Math.min(Math.max(bytes, doubled), limit);
+            isAtLimit = bytes == limit && limit > FIRST_BYTES;
             isMeasured = false;
         } else if (queuedMicros < targetMicros) {
             lateMicros = NEVER;
