@@ -33,7 +33,6 @@ final class Channel {
         final long boot;
         final Clock clock;
         final ObjLongConsumer<Packet> network;
-        final Overload overload;
         long inFlightBytes;
 
         /** What is left of the one budget for the results that wait or are in flight on any line. */
@@ -44,7 +43,6 @@ final class Channel {
             this.boot = boot;
             this.clock = clock;
             this.network = network;
-            overload = new Overload(clock.timeoutMicros());
             freeResultBytes = maxResultBytes;
         }
     }
@@ -128,7 +126,7 @@ final class Channel {
         this.lost = lost;
         clock = sender.clock;
         pace = new Pace(clock.timeout, clock.tickMicros);
-        window = new Window(clock, sender.overload);
+        window = new Window(clock);
         number = firstNumber(sender.store, sender.boot);
         acknowledged = number;
         firstSequence = number + 1;
@@ -403,7 +401,7 @@ final class Channel {
         next = new Batch(0);
         firstSequence = nextSequence;
         confirmedSequence = nextSequence;
-        window = new Window(clock, sender.overload);
+        window = new Window(clock);
         batches.forEach(batch -> settle(batch, true));
     }
 }

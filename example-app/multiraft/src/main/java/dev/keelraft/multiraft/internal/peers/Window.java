@@ -10,8 +10,8 @@ import dev.keelraft.multiraft.internal.model.Clock;
  * one direction, so the traffic of the other direction does not count, and the two clocks need not agree. A delay counts as
  * the lowest only if several packets in a row have stayed below it, so that jitter does not look like a queue.
  *
- * <p>A queue can also be that of other traffic, to which a smaller window would only yield. So without an {@link Overload},
- * the window follows the load, up to a round trip of a little over half an election timeout.
+ * <p>A queue can also be that of other traffic, to which a smaller window would only yield. So while nothing waits here, the
+ * window follows the load, up to a round trip of half an election timeout. Only the line's own overload soon exceeds that.
  */
 final class Window {
     /** A line of 20 Mbit/s carries this within the target. */
@@ -35,9 +35,6 @@ final class Window {
     /** A queue that ends sooner was a passing delay, and does not show the line's rate. */
     private static final int MEASURED_ROUND_TRIPS = 2;
 
-    /** Above the round trip at which an {@link Overload} begins, so that a window that follows the load reaches it. */
-    private static final double MAX_FOLLOWED_TIMEOUTS = 0.6;
-
     private static final int DELAYS_IN_ROW = 8;
     private static final long NEVER = Long.MAX_VALUE;
 
@@ -45,19 +42,12 @@ final class Window {
     record Departure(long micros, long inFlightBytes, boolean hadBacklog) {}
 
     private final Clock clock;
-    private final Overload overload;
     private final long targetMicros;
     private long bytes = FIRST_BYTES;
     private double bytesPerMicro;
 
     /** False while the window doubles, because the line may then carry much more than it has so far. */
     private boolean isMeasured;
-
-    /** Whether the window follows the load, and has reached its limit. A backlog then says nothing about the line. */
-    private boolean isAtLimit;
-
-    /** Since when each packet has left a backlog. */
-    private long backlogMicros = NEVER;
 
     /** The queue that the last acknowledged packet has met. */
     private long queuedMicros;
@@ -83,8 +73,7 @@ final class Window {
 
     private long unhalvedBytes = MAX_BYTES;
 
-    Window(Clock clock, Overload overload) {
-        this.overload = overload;
+    Window(Clock clock) {
         this.clock = clock;
         targetMicros = Math.max(MIN_TARGET_MICROS, clock.timeoutMicros() / TARGETS_PER_TIMEOUT);
     }
@@ -147,16 +136,9 @@ final class Window {
         // The root gives a smaller window more, so lines that share an uplink approach equal shares.
         long fitting = (long) (rate * (roundTrip - queuedMicros + targetMicros) + 32 * Math.sqrt((double) bytes));
         long doubled = Math.min(2 * sent.inFlightBytes(), MAX_BYTES);
-        backlogMicros = sent.hadBacklog() ? Math.min(backlogMicros, nowMicros) : NEVER;
-        overload.note(roundTripMicros, sent.hadBacklog(), nowMicros - Math.min(backlogMicros, nowMicros), nowMicros);
-        boolean followsLoad =
-                (isAtLimit || !sent.hadBacklog()) && queuedMicros >= targetMicros / 4 && !overload.lasts(nowMicros);
-        isAtLimit = false;
-        if (followsLoad) {
+        if (!sent.hadBacklog() && queuedMicros >= targetMicros / 4 && 2 * roundTripMicros < clock.timeoutMicros()) {
             lateMicros = NEVER;
-            long limit = Math.max(FIRST_BYTES, (long) (rate * clock.timeoutMicros() * MAX_FOLLOWED_TIMEOUTS));
-            bytes = Math.min(Math.max(bytes, doubled), limit);
-            isAtLimit = bytes == limit && limit > FIRST_BYTES;
+            bytes = Math.max(bytes, doubled);
             isMeasured = false;
         } else if (queuedMicros < targetMicros) {
             lateMicros = NEVER;
