@@ -101,15 +101,15 @@ class WrongDirectoriesTest {
             throws IOException {
         try (LocalCluster cluster = new LocalCluster(directory, 3, false)) {
             for (int id = 1; id <= 3; id++) {
-cluster.start(id);
-}
+                cluster.start(id);
+            }
             cluster.create(4);
             cluster.increment(4);
             cluster.stopAll();
             List<Path> backups = List.of(copyOf(2), copyOf(3));
             for (int id = 1; id <= 3; id++) {
-cluster.start(id);
-}
+                cluster.start(id);
+            }
             cluster.acquaint();
             // The last write makes process 1 store that those before it are committed.
             for (int write = 0; write < 3; write++) {
