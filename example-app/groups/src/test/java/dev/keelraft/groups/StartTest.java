@@ -148,23 +148,19 @@ class StartTest {
     @Test
     @LongRun
     void a_state_that_blocks_fails_the_probe_and_its_request() throws IOException {
-        CompletableFuture<Boolean> entered = new CompletableFuture<>();
         CompletableFuture<Boolean> released = new CompletableFuture<>();
         try (LocalServers servers = new LocalServers(directory, 1)) {
             servers.start(1, servers.flags(1), group -> {
-                entered.complete(true);
                 released.join();
                 return new Numbers();
             });
             servers.server(1).raft.started().join();
-            CompletableFuture<String> request =
-                    CompletableFuture.supplyAsync(() -> servers.ask(1, "POST /", "create 7"));
-            entered.join();
-            List<String> answers = List.of(servers.ask(1, "GET /", ""), request.join());
+            String answer = servers.ask(1, "POST /", "create 7");
+            String probe = servers.ask(1, "GET /", "");
             released.complete(true);
 
-            assertThat(answers.get(0)).startsWith("503 ");
-            assertThat(answers.get(1)).startsWith("200 unknown ");
+            assertThat(answer).startsWith("200 unknown ");
+            assertThat(probe).startsWith("503 a call blocks");
             Await.that("the probe succeeds", () -> servers.ask(1, "GET /", "").equals("200 ok"));
         }
     }
