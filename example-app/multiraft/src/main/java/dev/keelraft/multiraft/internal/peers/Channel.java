@@ -33,6 +33,7 @@ final class Channel {
         final long boot;
         final Clock clock;
         final ObjLongConsumer<Packet> network;
+        final Overload overload;
         long inFlightBytes;
 
         /** What is left of the one budget for the results that wait or are in flight on any line. */
@@ -43,6 +44,7 @@ final class Channel {
             this.boot = boot;
             this.clock = clock;
             this.network = network;
+            overload = new Overload(clock.timeoutMicros());
             freeResultBytes = maxResultBytes;
         }
     }
@@ -126,7 +128,7 @@ final class Channel {
         this.lost = lost;
         clock = sender.clock;
         pace = new Pace(clock.timeout, clock.tickMicros);
-        window = new Window(clock);
+        window = new Window(clock, sender.overload);
         number = firstNumber(sender.store, sender.boot);
         acknowledged = number;
         firstSequence = number + 1;
@@ -401,7 +403,7 @@ final class Channel {
         next = new Batch(0);
         firstSequence = nextSequence;
         confirmedSequence = nextSequence;
-        window = new Window(clock);
+        window = new Window(clock, sender.overload);
         batches.forEach(batch -> settle(batch, true));
     }
 }

@@ -10,8 +10,8 @@ import dev.keelraft.multiraft.internal.model.Clock;
  * one direction, so the traffic of the other direction does not count, and the two clocks need not agree. A delay counts as
  * the lowest only if several packets in a row have stayed below it, so that jitter does not look like a queue.
  *
- * <p>A queue can also be that of other traffic, to which a smaller window would only yield. So while nothing waits here, the
- * window follows the load, up to a round trip of half an election timeout. Only the line's own overload soon exceeds that.
+ * <p>A queue can also be that of other traffic, to which a smaller window would only yield. So while nothing waits here, and
+ * the process has no {@link Overload}, the window follows the load.
  */
 final class Window {
     /** A line of 20 Mbit/s carries this within the target. */
@@ -42,12 +42,19 @@ final class Window {
     record Departure(long micros, long inFlightBytes, boolean hadBacklog) {}
 
     private final Clock clock;
+    private final Overload overload;
     private final long targetMicros;
     private long bytes = FIRST_BYTES;
     private double bytesPerMicro;
 
     /** False while the window doubles, because the line may then carry much more than it has so far. */
     private boolean isMeasured;
+
+    /** When the window has last followed the load. */
+    private long followedMicros = Long.MIN_VALUE;
+
+    /** Since when each packet has left a backlog. */
+    private long backlogMicros = NEVER;
 
     /** The queue that the last acknowledged packet has met. */
     private long queuedMicros;
@@ -73,7 +80,8 @@ final class Window {
 
     private long unhalvedBytes = MAX_BYTES;
 
-    Window(Clock clock) {
+    Window(Clock clock, Overload overload) {
+        this.overload = overload;
         this.clock = clock;
         targetMicros = Math.max(MIN_TARGET_MICROS, clock.timeoutMicros() / TARGETS_PER_TIMEOUT);
     }
@@ -113,6 +121,7 @@ final class Window {
         if (metNoQueue) {
             lowestMicros = Math.max(lowestMicros, delayMicros);
             lastLowestMicros = Math.max(lastLowestMicros, delayMicros);
+            drainingReceipts = 0; // Nothing is left to drain.
         }
     }
 
@@ -136,9 +145,12 @@ final class Window {
         // The root gives a smaller window more, so lines that share an uplink approach equal shares.
         long fitting = (long) (rate * (roundTrip - queuedMicros + targetMicros) + 32 * Math.sqrt((double) bytes));
         long doubled = Math.min(2 * sent.inFlightBytes(), MAX_BYTES);
-        if (!sent.hadBacklog() && queuedMicros >= targetMicros / 4 && 2 * roundTripMicros < clock.timeoutMicros()) {
+        backlogMicros = sent.hadBacklog() ? Math.min(backlogMicros, nowMicros) : NEVER;
+        overload.note(roundTripMicros, sent.hadBacklog(), nowMicros - Math.min(backlogMicros, nowMicros), nowMicros);
+        if (!sent.hadBacklog() && queuedMicros >= targetMicros / 4 && !overload.lasts(nowMicros)) {
             lateMicros = NEVER;
             bytes = Math.max(bytes, doubled);
+            followedMicros = nowMicros;
             isMeasured = false;
         } else if (queuedMicros < targetMicros) {
             lateMicros = NEVER;
@@ -160,20 +172,23 @@ final class Window {
 
     /**
      * Halves the window at the begin of each period. That drains the queue, which would otherwise become a part of the lowest
-     * delay. All lines of a process do so at the same tick, because they may share an uplink.
+     * delay. All lines of a process do so at the same tick, because they may share an uplink. A window that follows the load
+     * stays whole: it would only yield to the other traffic, and cause a backlog.
      */
     void tick() {
         if (clock.isEvery((long) PERIOD_TIMEOUTS * clock.timeout)) {
             boolean isIdle = usedBytes < Math.min(bytes, FIRST_BYTES) / 2;
-            unhalvedBytes = isIdle ? MAX_BYTES : bytes;
-            bytes = isIdle ? FIRST_BYTES : Math.max(MIN_BYTES, Math.min(bytes / 2, 2 * usedBytes));
+            boolean follows = followedMicros >= clock.micros() - clock.timeoutMicros() / 4;
+            boolean drains = !isIdle && (!follows || overload.lasts(clock.micros()));
+            unhalvedBytes = drains ? bytes : MAX_BYTES;
+            bytes = isIdle ? FIRST_BYTES : Math.max(MIN_BYTES, Math.min(drains ? bytes / 2 : bytes, 2 * usedBytes));
             bytesPerMicro = isIdle ? 0 : bytesPerMicro;
             isMeasured &= !isIdle;
             lastLowestMicros = lowestMicros;
             lowestMicros = NEVER;
-            periodMicros = isIdle ? periodMicros : clock.micros();
+            periodMicros = drains ? clock.micros() : periodMicros;
             queuedMicros = isIdle ? 0 : queuedMicros;
-            drainingReceipts = isIdle ? 0 : DELAYS_IN_ROW;
+            drainingReceipts = drains ? DELAYS_IN_ROW : 0;
             usedBytes = 0;
         }
     }

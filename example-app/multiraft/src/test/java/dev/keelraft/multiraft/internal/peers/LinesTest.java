@@ -368,6 +368,25 @@ class LinesTest {
         assertThat(cluster.lines.maxQueueMillis).as("the own queue, afterwards").isLessThan(150);
     }
 
+    @Test
+    void the_share_beside_a_bulk_flow_returns_after_a_long_delay() {
+        found(7);
+        cluster.lines.shape(20, ROUND_TRIP);
+        cluster.lines.shareUplinks();
+        VirtualLoad load = writes(1, 7, 12_000, perSecond(20, 12_000) / 6);
+        cluster.lines.rivals.put(1L, new RivalFlow(cluster.now, 20, ROUND_TRIP, 300));
+        cluster.lines.roundTripMillis = (from, to) -> from == 1 || to == 1 ? ROUND_TRIP : 300;
+        cluster.pass(5 * TIMEOUT);
+        cluster.lines.extraMillis = () -> 150;
+        cluster.pass(TIMEOUT);
+        cluster.lines.extraMillis = () -> 0;
+        cluster.pass(8 * TIMEOUT);
+
+        measure(15, load);
+
+        assertThat(load.failures()).as("%s", load).isZero();
+    }
+
     @ParameterizedTest
     @CsvSource({"40, 160, 2000", "20, 250, 700"})
     void a_round_trip_that_changes_refuses_nothing(int shortMillis, int longMillis, int periodMillis) {
