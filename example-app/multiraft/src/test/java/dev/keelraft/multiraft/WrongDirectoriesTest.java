@@ -96,15 +96,17 @@ class WrongDirectoriesTest {
     }
 
     @LongRun
-    @Test
-    void a_rescue_lets_no_older_copies_outvote_a_true_directory(@TempDir Path surveys, @TempDir Path again)
-            throws IOException {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_rescue_lets_no_older_copies_outvote_a_true_directory(
+            boolean keepsCopies, @TempDir Path surveys, @TempDir Path again) throws IOException {
         try (LocalCluster cluster = new LocalCluster(directory, 3, false)) {
             for (int id = 1; id <= 3; id++) {
                 cluster.start(id);
             }
             cluster.create(4);
             cluster.increment(4);
+            long copied = cluster.read(2, 4);
             cluster.stopAll();
             List<Path> backups = List.of(copyOf(2), copyOf(3));
             for (int id = 1; id <= 3; id++) {
@@ -132,10 +134,21 @@ class WrongDirectoriesTest {
                         .withMessageContaining("the processes [2, 3] are a majority of group 4")
                         .withMessageContaining("Name them as lost");
             }
-            cluster.builder(1).rescue(List.of(2, 3), again);
-            cluster.start(1);
+            List<Integer> kept = keepsCopies ? List.of(2, 3) : List.of(1);
+            List<Integer> lost = keepsCopies ? List.of(1) : List.of(2, 3);
+            if (keepsCopies) {
+                assertThatIllegalArgumentException()
+                        .isThrownBy(() -> cluster.builder(3).planRescue(lost, again))
+                        .withMessageContaining("may have better logs");
+            }
+            for (int id : kept) {
+                cluster.builder(id).rescue(lost, again);
+            }
+            for (int id : kept) {
+                cluster.start(id);
+            }
 
-            assertThat(cluster.read(1, 4)).isEqualTo(count);
+            assertThat(cluster.read(kept.getFirst(), 4)).isEqualTo(keepsCopies ? copied : count);
         }
     }
 

@@ -161,13 +161,14 @@ public final class Rescue {
      */
     public List<Finding> plan() {
         checkSurveys();
-        groups(own).forEach(group -> group.forgetfulMajority().ifPresent(problem -> require(false, problem)));
+        List<Survivors> groups = groups(own);
+        groups.forEach(Survivors::refuseForgetfulMajority);
         Set<Long> agreed = groups(published).stream()
                 .map(this::judge)
                 .filter(finding -> finding.verdict() == Verdict.FORCE_HERE)
                 .map(Finding::group)
                 .collect(Collectors.toSet());
-        List<Finding> plan = groups(own).stream()
+        List<Finding> plan = groups.stream()
                 .map(this::judge)
                 .sorted(Comparator.comparingLong(Finding::group))
                 .toList();

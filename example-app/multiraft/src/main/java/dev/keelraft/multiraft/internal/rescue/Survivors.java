@@ -5,7 +5,6 @@ import dev.keelraft.multiraft.internal.rescue.Survey.Log;
 import dev.keelraft.multiraft.internal.rescue.Survey.Voters;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -40,24 +39,24 @@ public record Survivors(List<Log> logs, Set<Long> stores) {
     }
 
     /**
-     * Describes a majority that lacks a committed entry, which only older copies of directories can. It could elect a leader
+     * Refuses a majority that lacks a committed entry, which only older copies of directories can. It could elect a leader
      * with another history. The entries of the first term need no majority: they create the group.
      */
-    Optional<String> forgetfulMajority() {
+    void refuseForgetfulMajority() {
         for (Log knowing : logs) {
             List<Long> lacking = logs.stream()
                     .filter(log -> log.commit() <= knowing.commit() && !log.hasCommitOf(knowing))
                     .map(Log::member)
                     .toList();
             if (knowing.commitTerm() > 1 && knowing.configurations().getFirst().haveQuorum(lacking::contains)) {
-                return Optional.of("the processes "
+                throw new IllegalArgumentException("the processes "
                         + lacking.stream().map(Ids::process).sorted().toList() + " are a majority of group "
                         + knowing.group() + ", but lack writes that process " + Ids.process(knowing.member())
-                        + " has committed. So their directories are older copies. Name them as lost, and begin again with an"
-                        + " empty folder. Or name that process as lost, which gives up its writes");
+                        + " has committed. So their directories are older copies. Begin again with an empty folder. Name them"
+                        + " as lost, which gives up each group that only they have. Or name that process as lost, which"
+                        + " gives up its writes");
             }
         }
-        return Optional.empty();
     }
 
     /** Returns the log to continue. A log can have the highest last term, and lack a committed entry (paper, figure 8). */
