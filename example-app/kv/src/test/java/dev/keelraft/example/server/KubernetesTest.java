@@ -54,6 +54,7 @@ class KubernetesTest {
         String[] objects = page.replaceAll("(?s).*```yaml\\R(.*?)```.*", "$1").split("---\\R", -1);
         List<String> paths = List.of(
                 "/api/v1/namespaces/default/services",
+                "/api/v1/namespaces/default/configmaps",
                 "/apis/policy/v1/namespaces/default/poddisruptionbudgets",
                 "/apis/apps/v1/namespaces/default/statefulsets");
         assertThat(objects).hasSameSizeAs(paths);
@@ -64,9 +65,9 @@ class KubernetesTest {
                     () -> api.codeOf("GET", "/readyz", "") == 200 && api.codeOf("POST", MAPS, map("first", "")) == 201);
             for (int i = 0; i < objects.length; i++) {
                 String path = paths.get(i) + "?fieldValidation=Strict";
-                assertThat(api.codeOf("POST", path, objects[i].replace("selector:", "selektor:")))
+                assertThat(api.codeOf("POST", path, objects[i].replace("metadata: {", "metadata: {unknown: 1, ")))
                         .isEqualTo(400);
-                assertThat(metadata(api.call("POST", path, objects[i]), "name")).isEqualTo("bank");
+                assertThat(metadata(api.call("POST", path, objects[i]), "name")).startsWith("bank");
             }
         }
     }
