@@ -116,8 +116,7 @@ public final class Requests {
     private long ledTick;
     private long lagEndTick;
 
-    /* The last read that this member has taken has failed, in this term and at this index. That counts until the tick. */
-    private long failedTerm;
+    /* The last read that this member has taken has failed, at this index. That counts until the tick, and while later reads wait. */
     private long failedIndex;
     private long failureEndTick;
 
@@ -327,7 +326,6 @@ public final class Requests {
     }
 
     private void fail(Read read, Response refusal) {
-        failedTerm = node.term();
         failedIndex = read.reader.index();
         failureEndTick = clock.deadline();
         read.accept(refusal);
@@ -335,7 +333,7 @@ public final class Requests {
 
     /** Returns whether a read has just failed, and the member has not advanced since. It may be far behind, or removed. */
     public boolean failsReads(long stateIndex) {
-        return clock.now() < failureEndTick && node.term() == failedTerm && stateIndex == failedIndex;
+        return (clock.now() < failureEndTick || (failureEndTick > 0 && reads > 0)) && stateIndex == failedIndex;
     }
 
     public int openWrites() {

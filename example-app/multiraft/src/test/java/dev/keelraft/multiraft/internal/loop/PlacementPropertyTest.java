@@ -23,6 +23,12 @@ class PlacementPropertyTest {
         }
     }
 
+    /** The member has missed its removal, and reaches only its leader. */
+    @Example
+    void a_new_term_alone_does_not_make_a_process_ready() {
+        new RandomMoves(331094).run();
+    }
+
     @Property(tries = 100)
     void no_write_is_lost_no_read_is_stale_and_each_answer_is_true(@ForAll Random random) {
         long seed = random.nextLong();

@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -52,6 +53,10 @@ final class RandomOperators {
     private final Set<Long> settled = new HashSet<>();
 
     private final Set<Long> destroyed = new HashSet<>();
+
+    /** A repair that has ended as {@code INCOMPLETE} may have stopped a damaged member, so the operator repeats it. */
+    private final Set<Long> halfRepaired = new TreeSet<>();
+
     private final Queue<Runnable> reactions = new ArrayDeque<>();
     private Runnable turnBack = () -> {};
 
@@ -184,6 +189,7 @@ final class RandomOperators {
         cluster.replace((int) asked.id, from, to.orElse(0), truth.noted(asked, request, outcome -> {
             if (outcome.kind() == INCOMPLETE && target == from) {
                 checkIncomplete(outcome, emptiedBefore, from);
+                halfRepaired.add(from);
             }
             if (hasEnded(outcome) && target != from && wanted.getOrDefault(from, 0L) < posted) {
                 permits.removeIf(permit -> permit.process() == from
@@ -383,6 +389,11 @@ final class RandomOperators {
                 .toList()
                 .forEach(process -> repair(process, cluster.add().id));
         waiting.forEach(process -> repair(process, process));
+        List.copyOf(halfRepaired).stream()
+                .filter(process -> cluster.member(process.intValue()).runs() && !emptied.contains(process))
+                .filter(process -> !cluster.status(process.intValue()).faults().isEmpty())
+                .forEach(process -> repair(process, process));
+        halfRepaired.clear();
     }
 
     private void repair(long from, long to) {
