@@ -141,7 +141,7 @@ class FailedStartTest {
                 "2 | --data-dir DIR/n --nam m1   | '--nam'                                | keel-kv server --help",
                 "2 | --data-dir DIR/n -name m1   | '-name'                                | Possible solutions: --name",
                 "2 | --data-dir DIR/n m1         | 'm1'                                   | keel-kv server --help",
-                "2 | --data-dir DIR/n --election-timeout 1s  | '1s' is not an int         | keel-kv server --help",
+                "2 | --data-dir DIR/n --election-timeout 1s  | '''1s'' is not an int'     | keel-kv server --help",
                 "2 | --data-dir DIR/n --initial-cluster m1=http://127.0.0.1:1 | is not among its members | add default=",
             })
     @LongRun
