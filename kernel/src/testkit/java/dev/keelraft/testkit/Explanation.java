@@ -55,7 +55,7 @@ final class Explanation {
     }
 
     private void describe(Script.Failure script) {
-        List<String> calls = script.lines();
+        List<String> calls = script.lines(options.names());
         lines.add(String.valueOf(script.violation().getMessage()));
         lines.add(
                 "the state machine fails without a cluster" + (script.needsB() ? ", on two instances A and B:" : ":"));
@@ -100,8 +100,9 @@ final class Explanation {
                                     : "the applied commands:");
                     for (int position = Math.max(0, count - MAX_COMMANDS); position < count; position++) {
                         Replay.Step step = replay.step(position);
-                        lines.add("  apply(" + step.index() + ", " + Replay.text(step.command()) + ") -> "
-                                + Replay.text(step.answer()));
+                        lines.add(
+                                "  apply(" + step.index() + ", " + step.names().request(step.command()) + ") -> "
+                                        + step.names().answer(Replay.bytes(step.answer())));
                     }
                 });
     }

@@ -74,6 +74,12 @@ public interface Host {
         return Optional.empty();
     }
 
+    /**
+     * Checks what must hold in the end, and reports it with {@link Site#violated}. Each member gets this call once: when the
+     * faults are over, the clients have stopped, and all members have applied all entries. Other calls may follow.
+     */
+    default void checkAtEnd() {}
+
     /** Tells the client the outcome; the host calls at most one method, once. */
     interface Reply {
         /** Ignores the outcome. */

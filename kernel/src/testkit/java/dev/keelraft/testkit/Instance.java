@@ -1,7 +1,5 @@
 package dev.keelraft.testkit;
 
-import static dev.keelraft.testkit.internal.UserBytes.textOf;
-
 import dev.keelraft.testkit.Violation.Rule;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
@@ -15,13 +13,14 @@ record Instance(
         StateMachine machine,
         BooleanSupplier invariant,
         Function<RandomGenerator, byte[]> commands,
-        Function<RandomGenerator, byte[]> questions) {
+        Function<RandomGenerator, byte[]> questions,
+        Names names) {
     byte[] apply(long index, byte[] command) {
-        return call(() -> "apply of " + textOf(command), () -> orEmpty(machine.apply(index, command)));
+        return call(() -> "apply of " + names.request(command), () -> orEmpty(machine.apply(index, command)));
     }
 
     byte[] query(byte[] question) {
-        return call(() -> "the query " + textOf(question), () -> orEmpty(machine.query(question.clone())));
+        return call(() -> "the query " + names.request(question), () -> orEmpty(machine.query(question.clone())));
     }
 
     static byte[] orEmpty(byte @Nullable [] answer) {

@@ -8,7 +8,6 @@ import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.Snapshot;
-import dev.keelraft.testkit.internal.UserBytes;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -72,9 +71,9 @@ final class MessageText {
     }
 
     /** Does the same, but shows the command of a user's service as text. */
-    static String of(Entry entry, boolean hasRegisters) {
+    static String of(Entry entry, boolean hasRegisters, Names names) {
         boolean isCommand = !entry.type().isConfChange() && entry.payloadBytes() > 0;
-        return isCommand && !hasRegisters ? UserBytes.textOf(entry.data()) : of(entry);
+        return isCommand && !hasRegisters ? names.request(entry.data()) : of(entry);
     }
 
     private static String of(List<Change> changes) {

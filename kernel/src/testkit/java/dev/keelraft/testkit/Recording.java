@@ -95,7 +95,8 @@ final class Recording {
                         log,
                         index -> MessageText.of(
                                 log.entries(index, index + 1, Long.MAX_VALUE).get(0),
-                                cluster.serviceChecker().hasRegisters()));
+                                cluster.serviceChecker().hasRegisters(),
+                                cluster.options().names()));
                 page.state(now, member.id(), lookOf(member));
             }
         }

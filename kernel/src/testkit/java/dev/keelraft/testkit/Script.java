@@ -3,7 +3,7 @@ package dev.keelraft.testkit;
 import static dev.keelraft.testkit.internal.UserBytes.textOf;
 
 import dev.keelraft.testkit.Violation.Rule;
-import dev.keelraft.testkit.internal.UserBytes;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -49,13 +49,14 @@ final class Script {
     record Failure(
             String symptom, Violation violation, List<Call> calls, List<Optional<byte[]>> answers, boolean needsB) {
         /** Returns a line for each call. */
-        List<String> lines() {
+        List<String> lines(Names names) {
             List<String> lines = new ArrayList<>();
             boolean isBehind = false;
             for (int i = 0; i < calls.size(); i++) {
                 Call call = calls.get(i);
                 String both = !needsB ? "" : isBehind ? "A:    " : "A, B: ";
-                String argument = textOf(Instance.orEmpty(call.bytes()), MAX_SHOWN_OF_CALL);
+                String argument =
+                        names.request(Instance.orEmpty(call.bytes()), bytes -> textOf(bytes, MAX_SHOWN_OF_CALL));
                 lines.add(switch (call.kind()) {
                             case APPLY -> both + "apply(" + call.number() + ", " + argument + ")";
                             case QUERY -> both + "query(" + argument + ")";
@@ -65,7 +66,9 @@ final class Script {
                             case FALL_BEHIND -> "B:    falls behind";
                             case INSTALL -> "B:    restore(A.snapshot())";
                         }
-                        + answers.get(i).map(answer -> " -> " + textOf(answer)).orElse(""));
+                        + answers.get(i)
+                                .map(answer -> " -> " + names.answer(answer))
+                                .orElse(""));
                 isBehind = isBehindAfter(call, isBehind);
             }
             return lines;
@@ -182,8 +185,10 @@ final class Script {
             answers.set(answers.size() - 1, Optional.empty());
             throw new Violation(
                     Rule.STATE_MACHINE_SAFETY,
-                    "A answers the last call with " + UserBytes.differenceOf(expected, found) + ", but B with "
-                            + UserBytes.differenceOf(found, expected),
+                    "A answers the last call with "
+                            + a.names().answerBeside(ByteBuffer.wrap(expected), ByteBuffer.wrap(found))
+                            + ", but B with "
+                            + a.names().answerBeside(ByteBuffer.wrap(found), ByteBuffer.wrap(expected)),
                     duty());
         }
         checkInvariantOfB();

@@ -272,6 +272,12 @@ final class SimulatedCluster {
         }
         recover();
         Clients.check(clients.history());
+        ConfState last = safetyChecker.newestConfiguration();
+        memberList().stream()
+                .filter(member ->
+                        last.voters().contains(member.id()) || last.learners().contains(member.id()))
+                .forEach(SimulatedMember::checkAtEnd);
+        queue.runUntil(queue.now());
         slowFollowers.checkCatchUp();
         if (setup.clients() > 0 && memberList().stream().noneMatch(SimulatedMember::hasPlainLoop)) {
             if (packets.areUsed()) {

@@ -616,6 +616,14 @@ final class SimulatedMember {
         guarded(() -> call.accept(host));
     }
 
+    /** Unlike {@link #call}, this gives the host no tick, so the run stays the same. */
+    void checkAtEnd() {
+        Instance.call(() -> "checkAtEnd of node " + id, () -> {
+            Optional.ofNullable(host()).ifPresent(Host::checkAtEnd);
+            return true;
+        });
+    }
+
     void reportUnreachable(long peer) {
         call(host -> host.tell(node -> {
             flowChecker().reportedUnreachable(peer);

@@ -524,6 +524,16 @@ final class SimulatedProcess implements Site {
         }
     }
 
+    @Override
+    public void violated(String rule, String what) {
+        if (!isOver()) {
+            Violation violation = Violation.ofPromise(String.valueOf(rule), "node " + member.id() + ": " + what);
+            cluster.queue().in(0, () -> {
+                throw violation;
+            });
+        }
+    }
+
     /* This need not wait for the rare crash that leaves such a state ahead of its log. */
     private void checkStateIsOnHeap(Snapshot restored) {
         long stored = member.expectedLog().written().snapshot().index();

@@ -22,10 +22,11 @@ public final class SimulationOptions implements Cloneable {
     private boolean hasOwnDisks;
     private boolean hasOwnConfig;
     private Optional<Supplier<StateMachine>> machines = Optional.empty();
-    private Optional<Supplier<Instance>> service = Optional.empty();
+    private Optional<Function<Names, Instance>> service = Optional.empty();
     private Consumer<RaftConfig.Builder> configure = builder -> {};
     private Function<Dice, HostChoices> choices = HostChoices::draw;
     private Set<Fault.Kind> kinds = EnumSet.allOf(Fault.Kind.class);
+    private Names names = Names.NONE;
     private Runnable cleanup = () -> {};
     private int members;
     private int clients = -1;
@@ -156,7 +157,7 @@ public final class SimulationOptions implements Cloneable {
             BiFunction<? super M, RandomGenerator, byte[]> commands,
             BiFunction<? super M, RandomGenerator, byte[]> queries,
             Predicate<? super M> invariant) {
-        Supplier<Instance> instances = () -> {
+        Function<Names, Instance> instances = names -> {
             M machine = Instance.call(
                     () -> "making a state machine",
                     () -> Objects.requireNonNull(machines.get(), "the state machine is null"));
@@ -164,12 +165,23 @@ public final class SimulationOptions implements Cloneable {
                     machine,
                     () -> invariant.test(machine),
                     random -> commands.apply(machine, random),
-                    random -> queries.apply(machine, random));
+                    random -> queries.apply(machine, random),
+                    names);
         };
         return with(options -> {
             options.service = Optional.of(instances);
             options.machines = Optional.empty();
         });
+    }
+
+    /**
+     * Lets reports show the binary commands, questions and answers of a service by name. Bytes for which a function throws appear
+     * as they would without it.
+     *
+     * @param requests gets a command or a question
+     */
+    public SimulationOptions withNames(Function<byte[], String> requests, Function<byte[], String> answers) {
+        return with(options -> options.names = new Names(requests, answers));
     }
 
     /** Changes the drawn settings of every node. */
@@ -250,6 +262,10 @@ public final class SimulationOptions implements Cloneable {
         return with(options -> options.cleanup = action);
     }
 
+    Names names() {
+        return names;
+    }
+
     Runnable cleanup() {
         return cleanup;
     }
@@ -270,7 +286,7 @@ public final class SimulationOptions implements Cloneable {
         return hasOwnHosts;
     }
 
-    Optional<Supplier<Instance>> service() {
+    Optional<Function<Names, Instance>> service() {
         return service;
     }
 

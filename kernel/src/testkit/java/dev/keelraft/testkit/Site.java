@@ -180,4 +180,14 @@ public interface Site {
      * continue to run, but the simulator never starts the member again.
      */
     default void deletes() {}
+
+    /**
+     * Ends the run, because the host has broken a promise of its own. This call returns, so no future can swallow the failure.
+     *
+     * @param rule the name of the promise. Shrinking keeps a run only if it breaks the same one
+     */
+    default void violated(String rule, String what) {
+        throw new UnsupportedOperationException(
+                getClass().getName() + " must pass violated on to the simulator's site");
+    }
 }

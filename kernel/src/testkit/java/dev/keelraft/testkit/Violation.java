@@ -14,6 +14,7 @@ public final class Violation extends RuntimeException {
 
     private final Rule rule;
     private @Nullable Duty duty;
+    private String promise = "";
 
     /** The checked rules. */
     public enum Rule {
@@ -56,7 +57,9 @@ public final class Violation extends RuntimeException {
          * brings all members up to date, finishes all open work, and does what it is told. A leader steps down when no
          * majority answers it, and only then.
          */
-        LIVENESS
+        LIVENESS,
+        /** A host keeps its own promises. The message names the one that it has reported with {@link Site#violated}. */
+        HOST_PROMISE
     }
 
     Violation(Rule rule, String text) {
@@ -73,13 +76,19 @@ public final class Violation extends RuntimeException {
         this.rule = rule;
     }
 
+    static Violation ofPromise(String promise, String text) {
+        Violation violation = new Violation(Rule.HOST_PROMISE, promise + ": " + text);
+        violation.promise = promise;
+        return violation;
+    }
+
     boolean namesDuty() {
         return duty != null;
     }
 
-    /** Returns whether another violation has the same rule, and names the same duty. */
+    /** Returns whether another violation has the same rule, and names the same duty or promise. */
     boolean isLike(Violation other) {
-        return rule == other.rule && duty == other.duty;
+        return rule == other.rule && duty == other.duty && promise.equals(other.promise);
     }
 
     /** Returns this violation with its likely cause, before the lines with the members' states. */

@@ -1,7 +1,5 @@
 package dev.keelraft.testkit;
 
-import static dev.keelraft.testkit.internal.UserBytes.textOf;
-
 import dev.keelraft.testkit.Violation.Rule;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -65,7 +63,7 @@ final class WatchedMachine implements StateMachine {
         if (step == null || step.index() != index || !step.command().equals(ByteBuffer.wrap(command))) {
             throw new Violation(
                     Rule.STATE_MACHINE_SAFETY,
-                    name + " applies the command " + textOf(command) + " of entry " + index
+                    name + " applies the command " + instance.names().request(command) + " of entry " + index
                             + " to a state whose last command is that of entry " + replay.indexAt(position)
                             + (step == null ? "" : "; another state machine has continued with " + step),
                     Duty.APPLY_ONCE);

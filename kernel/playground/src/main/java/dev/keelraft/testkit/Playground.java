@@ -75,7 +75,7 @@ public final class Playground {
     /** Returns how many rules the simulator checks. */
     @JSExport
     public static int rules() {
-        return Violation.Rule.values().length;
+        return Violation.Rule.values().length - 1; // Its hosts make no promise of their own.
     }
 
     /** Returns after how many steps it has checked them in this visit. */
