@@ -12,9 +12,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executors;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Keel's log in {@link LogComparison}. Each append has entries and a higher commit index. */
+/** Keel's log in {@link LogComparison}. Each append has entries, and commits those before them. */
 final class KeelWorker extends LogWorker {
     private static final WalIdentity IDENTITY = new WalIdentity(1, 1);
 
@@ -68,9 +69,17 @@ final class KeelWorker extends LogWorker {
 
     @Override
     List<ByteBuffer> read(long group, long first, int count) {
-        return wal().storage(group).entries(first, first + count, Long.MAX_VALUE).stream()
-                .map(entry -> ByteBuffer.wrap(entry.data()))
-                .toList();
+        return payloadsOf(wal().storage(group).entries(first, first + count, Long.MAX_VALUE));
+    }
+
+    @Override
+    BiFunction<Long, Integer, List<ByteBuffer>> newConsumer() {
+        WalReader reader = wal().reader();
+        return (first, count) -> payloadsOf(reader.read(first, first + count, Long.MAX_VALUE));
+    }
+
+    private static List<ByteBuffer> payloadsOf(List<Entry> entries) {
+        return entries.stream().map(entry -> ByteBuffer.wrap(entry.data())).toList();
     }
 
     private Wal wal() {

@@ -11,15 +11,17 @@ import java.util.stream.Stream;
  * the module.
  *
  * <p>The first argument is a directory on the disk to measure. Further arguments select some of {@link #PARTS}, and
- * the logs that {@link LogPrograms} knows. {@code steady} selects all {@link #STEADY_PARTS}. The ratios compare the
+ * the logs that {@link LogPrograms} knows. {@code steady} selects all {@link #STEADY_PARTS}, and {@code consumers} likewise. The ratios compare the
  * first log with each other log.
  */
 public final class LogComparison {
     private static final List<String> STEADY_PARTS =
             List.of("steady-1000", "steady-10000", "catch-up-1000", "catch-up-1");
+    private static final List<String> CONSUMER_PARTS = List.of("consumers-1", "consumers-64", "consumers-8192");
     private static final List<String> DEFAULT_PARTS =
             concat(STEADY_PARTS, "small", "releases", "fresh", "groups", "reopen");
-    private static final List<String> PARTS = concat(DEFAULT_PARTS, "reads");
+    private static final List<String> PARTS =
+            concat(concat(DEFAULT_PARTS, "reads"), CONSUMER_PARTS.toArray(String[]::new));
     private static final List<String> DEFAULT_LOGS = List.of("keel", "raft-engine");
 
     private final LogPrograms programs;
@@ -27,6 +29,7 @@ public final class LogComparison {
     private final ComparisonTable latency = new ComparisonTable("latency of steady writes");
     private final ComparisonTable space = new ComparisonTable("heap and disk");
     private final ComparisonTable fresh = new ComparisonTable("fresh log");
+    private final ComparisonTable consumers = new ComparisonTable("consumers");
 
     private LogComparison(LogPrograms programs) {
         this.programs = programs;
@@ -44,7 +47,11 @@ public final class LogComparison {
                         new Thread(() -> ProcessHandle.current().children().forEach(ProcessHandle::destroyForcibly)));
         List<String> words = Arrays.stream(arguments)
                 .skip(1)
-                .flatMap(word -> word.equals("steady") ? STEADY_PARTS.stream() : Stream.of(word))
+                .flatMap(word -> switch (word) {
+                    case "steady" -> STEADY_PARTS.stream();
+                    case "consumers" -> CONSUMER_PARTS.stream();
+                    default -> Stream.of(word);
+                })
                 .toList();
         List<String> parts = words.stream().filter(PARTS::contains).toList();
         List<String> logs = words.stream().filter(word -> !PARTS.contains(word)).toList();
@@ -64,6 +71,9 @@ public final class LogComparison {
             case "steady-10000" -> new SteadyParts(programs, rounds, 10_000).writes(steady, latency, space);
             case "catch-up-1000" -> new SteadyParts(programs, rounds, 1000).catchUp(steady);
             case "catch-up-1" -> new SteadyParts(programs, rounds, 1).catchUp(steady);
+            case "consumers-1" -> new ConsumerParts(rounds, 1).run(programs, consumers);
+            case "consumers-64" -> new ConsumerParts(rounds, 64).run(programs, consumers);
+            case "consumers-8192" -> new ConsumerParts(rounds, 8192).run(programs, consumers);
             default -> new FreshParts(part, rounds, fresh).run(programs);
         }
     }
@@ -71,7 +81,7 @@ public final class LogComparison {
     private void print() {
         System.out.println(
                 "\nThe cells are medians, with quartiles. A ratio above 1 means that the first log is better.");
-        List.of(steady, latency, space, fresh).forEach(table -> table.print(programs.names()));
+        List.of(steady, latency, space, fresh, consumers).forEach(table -> table.print(programs.names()));
     }
 
     private static List<String> concat(List<String> first, String... more) {

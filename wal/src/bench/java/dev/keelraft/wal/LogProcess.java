@@ -4,6 +4,7 @@ import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -39,6 +40,13 @@ final class LogProcess {
 
     LogFiles files() {
         return new LogFiles(new File(builder.directory(), "log"));
+    }
+
+    /** Returns how many bytes the process has read with system calls. */
+    long readBytes() throws IOException {
+        String rchar =
+                Files.readAllLines(Path.of("/proc/" + process.pid() + "/io")).getFirst();
+        return Long.parseLong(rchar.substring(rchar.indexOf(' ') + 1));
     }
 
     /** Kills the process, and starts a new one in the same directory. */

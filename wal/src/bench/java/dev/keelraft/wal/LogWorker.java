@@ -9,6 +9,10 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
 
 /**
  * Runs the commands of {@link FreshParts} on one log, and answers each with {@code = NANOSECONDS RESULT}. The
@@ -22,11 +26,16 @@ import java.util.Random;
  *   release KEPT                releases all entries of group 0 except for the last ones
  *   check GROUP FIRST           reads from an index to the end; returns how many entries have the right payload
  *   random COUNT                does the same for single entries of group 0 at random indexes
+ *   consume THREADS COUNT       lets each thread read COUNT entries of group 0 from a random index on, 64 at a time
+ *   beside THREADS FIRST        does a check of group 0 while so many threads consume; returns its nanoseconds. Only
+ *                               Keel has this command
  * </pre>
  */
 abstract class LogWorker {
     private static final int POOL_BYTES = 2 << 20;
     private static final int ENTRIES_PER_READ = 1000;
+    private static final int ENTRIES_PER_FETCH = 64;
+    static final int ENTRIES_PER_SCAN = 16 << 10;
 
     private final Random random = new Random(1);
     private byte[][] payloads = {};
@@ -42,6 +51,11 @@ abstract class LogWorker {
 
     /** Returns the payloads of consecutive entries. */
     abstract List<ByteBuffer> read(long group, long first, int count);
+
+    /** Returns what reads consecutive entries of group 0 for one consumer: it gets the first index and the count. */
+    BiFunction<Long, Integer, List<ByteBuffer>> newConsumer() {
+        return (first, count) -> read(0, first, count);
+    }
 
     final byte[] payload(long group, long index) {
         return payloads[(int) (group + index) & (payloads.length - 1)];
@@ -84,14 +98,21 @@ abstract class LogWorker {
                 }
             }
             case "release" -> release(last - numbers[0]);
-            case "check" -> {
-                for (long first = numbers[1]; first <= last; first += ENTRIES_PER_READ) {
-                    result += countCorrect(numbers[0], first, (int) Math.min(ENTRIES_PER_READ, last + 1 - first));
-                }
+            case "check" -> result = check(numbers[0], numbers[1]);
+            case "consume" -> result = join(consume(numbers[0], numbers[1], new AtomicBoolean()));
+            case "beside" -> {
+                AtomicBoolean repeats = new AtomicBoolean(true);
+                List<CompletableFuture<Long>> consumers = consume(numbers[0], ENTRIES_PER_SCAN, repeats);
+                long start = System.nanoTime();
+                boolean isCorrect = check(0, numbers[1]) == last + 1 - numbers[1];
+                result = isCorrect ? System.nanoTime() - start : -1;
+                repeats.set(false);
+                join(consumers);
             }
             case "random" -> {
                 for (int i = 0; i < numbers[0]; i++) {
-                    result += countCorrect(0, 1 + random.nextLong(last), 1);
+                    long index = 1 + random.nextLong(last);
+                    result += countCorrect(0, index, read(0, index, 1));
                 }
             }
             default -> throw new IllegalArgumentException("unknown command: " + command);
@@ -99,10 +120,43 @@ abstract class LogWorker {
         return result;
     }
 
-    private int countCorrect(long group, long first, int count) {
+    private long check(long group, long from) {
+        long correct = 0;
+        for (long first = from; first <= last; first += ENTRIES_PER_READ) {
+            correct +=
+                    countCorrect(group, first, read(group, first, (int) Math.min(ENTRIES_PER_READ, last + 1 - first)));
+        }
+        return correct;
+    }
+
+    private List<CompletableFuture<Long>> consume(int threads, int count, AtomicBoolean repeats) {
+        return Stream.generate(() -> new Random(random.nextLong()))
+                .limit(threads)
+                .map(own ->
+                        CompletableFuture.supplyAsync(() -> scan(own, count, repeats), job -> new Thread(job).start()))
+                .toList();
+    }
+
+    private long scan(Random own, int count, AtomicBoolean repeats) {
+        BiFunction<Long, Integer, List<ByteBuffer>> consumer = newConsumer();
+        long correct = 0;
+        do {
+            long from = 1 + own.nextLong(last - count);
+            for (long first = from; first < from + count; first += ENTRIES_PER_FETCH) {
+                correct += countCorrect(0, first, consumer.apply(first, ENTRIES_PER_FETCH));
+            }
+        } while (repeats.get());
+        return correct;
+    }
+
+    private static long join(List<CompletableFuture<Long>> consumers) {
+        return consumers.stream().mapToLong(CompletableFuture::join).sum();
+    }
+
+    private int countCorrect(long group, long first, List<ByteBuffer> payloads) {
         int correct = 0;
         long index = first;
-        for (ByteBuffer found : read(group, first, count)) {
+        for (ByteBuffer found : payloads) {
             correct += found.equals(ByteBuffer.wrap(payload(group, index++))) ? 1 : 0;
         }
         return correct;

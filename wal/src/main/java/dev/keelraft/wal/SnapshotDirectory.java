@@ -198,6 +198,10 @@ final class SnapshotDirectory {
         return Optional.of(use);
     }
 
+    Optional<SnapshotInUse> useIfExists(SnapshotFile file) {
+        return file.isNone() ? Optional.empty() : use(file, () -> files.exists(path(file)));
+    }
+
     /**
      * Marks a file that the log is about to refer to as in use, even if the host has not.
      *

@@ -14,6 +14,7 @@ public abstract sealed class WalException extends RuntimeException
                 WalLocked,
                 WalMustRejoin,
                 WalNotFound,
+                WalReleased,
                 WalSpaceExhausted,
                 WalUnsupportedVersion {
     private static final long serialVersionUID = 1L;

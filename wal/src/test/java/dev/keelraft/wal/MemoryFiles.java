@@ -574,6 +574,7 @@ public final class MemoryFiles implements FileLayer, Executor {
 
         @Override
         public void read(ByteBuffer into, long position) throws IOException {
+            runIfAwaited("read");
             check();
             MemoryFiles.this.read();
             if (position + into.remaining() > inode.bytes()) {

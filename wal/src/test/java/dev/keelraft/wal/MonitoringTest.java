@@ -3,6 +3,7 @@ package dev.keelraft.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.wal.SteadyLog.Member;
+import dev.keelraft.wal.internal.directory.Layout;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -30,6 +31,7 @@ class MonitoringTest {
     private List<?> ask() {
         Wal wal = log.wal;
         return List.of(
+                wal.stats(),
                 wal.spareStatus(),
                 wal.remainingBytes(),
                 wal.groupsHolding(1),
@@ -58,6 +60,38 @@ class MonitoringTest {
         log.wal.sync();
         assertThat(during).containsExactly(before);
         assertThat(ask()).isEqualTo(askOnAnotherThread());
+    }
+
+    @Example
+    void the_figures_count_what_the_files_see() {
+        member.append(1, 10);
+        log.wal.sync();
+        WalStats before = log.wal.stats();
+        member.append(2, 1000);
+        member.append(1, 1000);
+        log.wal.sync();
+        log.wal.sync();
+        WalStats written = log.wal.stats();
+
+        assertThat(written.appends() - before.appends()).isEqualTo(2);
+        assertThat(written.appendedBytes() - before.appendedBytes())
+                .isBetween(3000L, 3000L + 3 * SteadyLog.ENTRY_BYTES + 2 * SteadyLog.BATCH_BYTES);
+        assertThat(written.syncs() - before.syncs()).isOne();
+        assertThat(written.diskBytes())
+                .isEqualTo(log.names("wal").stream()
+                        .filter(name -> Layout.sequenceOf(name) > 0)
+                        .mapToLong(name -> log.files.content(Driver.RAFT.resolve("wal/" + name)).length)
+                        .sum());
+
+        assertThat(log.wal.reader(1).read(2, 3, 0)).hasSize(1);
+        WalStats consumed = log.wal.stats();
+        assertThat(consumed.readBytes() - written.readBytes()).isBetween(2000L, 2200L);
+        assertThat(consumed.cacheMisses()).isEqualTo(written.cacheMisses());
+
+        assertThat(member.storage().entries(2, 3, 0)).hasSize(1);
+        log.wal.close();
+        assertThat(log.wal.stats().readBytes() - consumed.readBytes()).isBetween(2000L, 2200L);
+        assertThat(log.wal.stats().cacheMisses()).isEqualTo(written.cacheMisses() + 1);
     }
 
     @Example

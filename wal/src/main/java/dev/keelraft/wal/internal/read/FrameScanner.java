@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;
+import java.util.function.IntConsumer;
 import java.util.function.IntUnaryOperator;
 
 /** Reads a list of frames in its order. Frames that follow each other closely in a file share one read. */
@@ -15,6 +16,7 @@ public final class FrameScanner {
 
     private final List<FramePlace> frames;
     private final IntUnaryOperator maxGapBytes;
+    private final IntConsumer counter;
     private final Checksum checksum = new Checksum();
     private ByteBuffer window;
     private long windowLsn;
@@ -32,8 +34,10 @@ public final class FrameScanner {
      *
      * @param buffer is used if it is large enough
      * @param maxGapBytes returns how many other bytes may be read to reach a frame of a given length
+     * @param counter gets the length of each read
      */
-    public FrameScanner(List<FramePlace> frames, ByteBuffer buffer, IntUnaryOperator maxGapBytes) {
+    public FrameScanner(List<FramePlace> frames, ByteBuffer buffer, IntUnaryOperator maxGapBytes, IntConsumer counter) {
+        this.counter = counter;
         this.frames = frames;
         this.window = buffer;
         this.maxGapBytes = maxGapBytes;
@@ -56,12 +60,20 @@ public final class FrameScanner {
 
     /** Returns entries of the next frame, as {@link FramePlace#decode} describes. */
     Block next(long from, long index, long atMostBytes) throws IOException, MalformedRecordException {
+        return frames.get(next).decode(nextBytes(), checksum, from, index, atMostBytes);
+    }
+
+    /** Returns the checked records of the next frame. They are valid until the next call. */
+    ByteBuffer nextPayload() throws IOException, MalformedRecordException {
+        return frames.get(next).payload(nextBytes(), checksum);
+    }
+
+    private ByteBuffer nextBytes() throws IOException {
         if (next == end) {
             fill();
         }
         FramePlace frame = frames.get(next++);
-        ByteBuffer bytes = window.slice((int) (frame.lsn() - windowLsn), frame.bytes());
-        return frame.decode(bytes.order(ByteOrder.LITTLE_ENDIAN), checksum, from, index, atMostBytes);
+        return window.slice((int) (frame.lsn() - windowLsn), frame.bytes()).order(ByteOrder.LITTLE_ENDIAN);
     }
 
     private void fill() throws IOException {
@@ -77,6 +89,7 @@ public final class FrameScanner {
         }
         try {
             first.read(window, bytes);
+            counter.accept(bytes);
         } catch (IOException e) {
             if (end == next + 1) {
                 throw e;
