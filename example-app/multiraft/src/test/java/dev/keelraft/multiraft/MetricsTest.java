@@ -224,7 +224,7 @@ class MetricsTest {
             cluster.start(2);
             Await.that(
                     "all are measured",
-                    () -> namesOf(raft).containsAll(List.of("keel_log_bytes", "keel_peer_stopped")));
+                    () -> namesOf(raft).containsAll(List.of("keel_disk_free_bytes", "keel_peer_stopped")));
 
             Set<String> names = new HashSet<>(namesOf(raft));
             names.addAll(List.of("keel_certificate_remaining_seconds", "keel_certificate_ends_soon")); // See TlsTest.

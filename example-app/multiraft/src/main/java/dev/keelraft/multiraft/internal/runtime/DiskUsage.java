@@ -1,25 +1,21 @@
 package dev.keelraft.multiraft.internal.runtime;
 
-import dev.keelraft.multiraft.Metric;
 import dev.keelraft.multiraft.internal.model.Samples;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
+import dev.keelraft.wal.Wal;
 import java.nio.file.Path;
-import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Stream;
 
-/** Measures the log and its file system off the loop, so that a disk which hangs delays no reader of the metrics. */
+/** Measures the log's file system off the loop, so that a disk which hangs delays no reader of the metrics. */
 final class DiskUsage {
-    private final Path segments;
+    private final Wal wal;
     private final Executor disk;
     private final AtomicBoolean isMeasuring = new AtomicBoolean();
-    private volatile List<Metric> last = List.of();
+    private volatile OptionalLong freeBytes = OptionalLong.empty();
 
-    DiskUsage(Path segments, Executor disk) {
-        this.segments = segments;
+    DiskUsage(Wal wal, Executor disk) {
+        this.wal = wal;
         this.disk = disk;
     }
 
@@ -31,26 +27,17 @@ final class DiskUsage {
     }
 
     private void measure() {
-        try (Stream<Path> files = Files.list(segments)) {
-            Samples samples = new Samples();
-            samples.add("log_bytes", files.mapToLong(DiskUsage::sizeOf).sum());
-            samples.add("disk_free_bytes", segments.toFile().getUsableSpace()); // A FileStore needs a mount point.
-            last = samples.toList();
-        } catch (IOException | UncheckedIOException | UnsupportedOperationException unreadable) {
-            last = List.of(); // The log reports a disk that fails. An old figure would look healthy.
+        Path segments = wal.snapshotDirectory().resolveSibling("wal"); // It can be a mount of its own.
+        try {
+            freeBytes = OptionalLong.of(segments.toFile().getUsableSpace()); // A FileStore needs a mount point.
+        } catch (UnsupportedOperationException otherFileSystem) {
+            freeBytes = OptionalLong.empty();
         }
         isMeasuring.set(false);
     }
 
-    private static long sizeOf(Path file) {
-        try {
-            return Files.size(file);
-        } catch (IOException deleted) {
-            return 0;
-        }
-    }
-
     void addTo(Samples samples) {
-        samples.addAll(last);
+        samples.add("log_bytes", wal.stats().diskBytes());
+        freeBytes.ifPresent(bytes -> samples.add("disk_free_bytes", bytes));
     }
 }

@@ -139,7 +139,7 @@ public final class ProcessRuntime {
                     ? Wal.create(settings.directory, settings.identity(), options)
                     : Wal.open(settings.directory, settings.identity(), options);
             files.push(wal);
-            diskUsage = new DiskUsage(wal.snapshotDirectory().resolveSibling("wal"), threads.disk);
+            diskUsage = new DiskUsage(wal, threads.disk);
             founders = new Founders(wal, process, founderIds);
             startIfDecided();
             Arrivals arrivals = new Arrivals(
