@@ -80,6 +80,15 @@ public final class AsyncLoop {
     }
 
     /**
+     * Returns a future that completes when a {@linkplain Wal#reader() reader} of this member's log shows an index, or has passed
+     * it. Its result is the last such index. It fails after the stop, and if 100,000 others wait. Cancel it,
+     * or let it time out, if you no longer wait.
+     */
+    public CompletableFuture<Long> whenCommitted(long index) {
+        return driver.consumers.whenCommitted(index);
+    }
+
+    /**
      * Calls the node on the loop's thread, for instance for its status, or to report an unreachable peer. Ticks, messages and
      * Readys are the loop's alone. The future has the result or the exception of the call, and fails after the stop.
      */

@@ -1,7 +1,7 @@
 package dev.keelraft.loop;
 
 /**
- * Chooses when the loop takes a snapshot, and which entries it then releases. Both methods run on the loop's thread, so they
+ * Chooses when the loop takes a snapshot, and which entries it then releases. Its methods run on the loop's thread, so they
  * may read the machine. After an exception, the loop warns, and takes no snapshot or releases nothing.
  */
 public interface Compaction {
@@ -18,9 +18,23 @@ public interface Compaction {
     }
 
     /**
+     * Returns the first entry that each member must keep for its {@linkplain dev.keelraft.wal.WalReader readers}. A new member gets
+     * these entries too: the loop keeps an older snapshot, and sends that one. By default no entry is retained.
+     *
+     * <p>The loop asks when it stores or sends a snapshot. Give all members the same rule. A new or a longer retention reaches
+     * new members only from the leader's oldest snapshot on, and the leader warns until that is old enough.
+     *
+     * @param snapshotIndex of the newest snapshot
+     */
+    default long retainFrom(long snapshotIndex) {
+        return Long.MAX_VALUE;
+    }
+
+    /**
      * Returns the last entry to release after a snapshot. A member that needs a released entry gets the snapshot instead.
      *
-     * @param snapshotIndex of that snapshot. The loop releases no later entry
+     * @param snapshotIndex of that snapshot, or of the last one before the retained entries. The loop releases no later entry,
+     *     and does not ask while it has no such snapshot
      * @param safeIndex no live follower needs an entry up to this one: see {@link dev.keelraft.RawNode#safeCompactIndex}
      * @param defaultIndex keeps entries of 16 MiB plus twice the snapshot's size, for members that lag or are away
      */

@@ -1,12 +1,8 @@
 package dev.keelraft.loop;
 
-import dev.keelraft.wal.files.FileNames;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -14,7 +10,7 @@ import java.util.Map;
 
 /**
  * The founders of the group, and the random number of the directory of each member that is known. The bytes are a count and
- * the founders, and then a count and the id and the number of each member. The file has a checksum and its version before these.
+ * the founders, and then a count and the id and the number of each member.
  *
  * @param founders empty if they are not known
  */
@@ -63,24 +59,15 @@ record Directories(List<Long> founders, Map<Long, Long> byMember) {
     }
 
     static Directories load(Path file) throws IOException {
-        if (Files.notExists(file)) {
-            return new Directories(List.of(), Map.of());
-        }
-        ByteBuffer in = Packet.unseal(Files.readAllBytes(file), "replace this member by a new one, because " + file);
-        if (in.get() != VERSION) {
-            throw new IOException("a newer release has written " + file);
-        }
-        return read(in);
+        return new StoredFile(file, VERSION)
+                .load("replace this member by a new one")
+                .map(Directories::read)
+                .orElse(new Directories(List.of(), Map.of()));
     }
 
     void save(Path file) throws IOException {
-        Path next = file.resolveSibling(file.getFileName() + ".next");
-        ByteBuffer out = ByteBuffer.allocate(Integer.BYTES + 1 + encodedBytes());
-        Files.write(next, Packet.seal(writeTo(out.putInt(0).put(VERSION)).array()));
-        try (FileChannel written = FileChannel.open(next, StandardOpenOption.WRITE)) {
-            written.force(true);
-        }
-        FileNames.rename(next, file);
-        FileNames.sync(file.resolveSibling(""));
+        byte[] content = new byte[encodedBytes()];
+        writeTo(ByteBuffer.wrap(content));
+        new StoredFile(file, VERSION).save(content);
     }
 }

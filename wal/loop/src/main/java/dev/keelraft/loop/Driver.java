@@ -36,6 +36,7 @@ final class Driver implements Jobs.Turn {
 
     final Jobs jobs;
     final Requests requests;
+    final Consumers consumers;
     private final Wal wal;
     private final Machine machine;
     private final Observer observer;
@@ -69,6 +70,7 @@ final class Driver implements Jobs.Turn {
         snapshots = new Snapshots(wal, machine, settings.compaction, jobs, writes, observer);
         node = startNode(config, settings.founders, snapshots.start());
         requests = new Requests(node, machine, jobs, writes, peers, snapshots);
+        consumers = new Consumers(wal.storage(), jobs);
         sender = new SnapshotSender(node, wal, jobs, peers, snapshots, observer, config.electionTicks());
         receiver = new SnapshotReceiver(node, wal, jobs, peers, snapshots, config.electionTicks());
         handOver = new HandOver(node, peers, config.electionTicks());
@@ -104,6 +106,7 @@ final class Driver implements Jobs.Turn {
         sender.tick();
         receiver.tick();
         handOver.tick();
+        consumers.tick();
     }
 
     /** After a pause, packets can be in the queue before the timer. Its ticks would then end the promise that these renew. */
@@ -190,6 +193,7 @@ final class Driver implements Jobs.Turn {
             }
         }
         writes.maybeWrite();
+        consumers.wake();
     }
 
     private void handleReadys() {
@@ -268,6 +272,7 @@ final class Driver implements Jobs.Turn {
     public void afterStop() {
         observer.stopped();
         requests.endAll();
+        consumers.endAll();
         handOver.end(true);
     }
 }

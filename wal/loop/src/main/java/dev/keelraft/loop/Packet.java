@@ -27,8 +27,7 @@ record Packet(long from, boolean hasBegun, Directories directories, Content cont
     private static final int CHUNK_HEADER_BYTES = 24;
 
     /** The checksum and the cluster come first, so the length of the packet is limit enough. */
-    private static final DecodeLimits LIMITS =
-            new DecodeLimits(Integer.MAX_VALUE, Integer.MAX_VALUE, Integer.MAX_VALUE);
+    static final DecodeLimits LIMITS = new DecodeLimits(Integer.MAX_VALUE, Integer.MAX_VALUE, Integer.MAX_VALUE);
 
     sealed interface Content {}
 

@@ -62,7 +62,7 @@ final class Peers {
         cluster = wal.identity().clusterId();
         directory =
                 wal.incarnation().getMostSignificantBits() ^ wal.incarnation().getLeastSignificantBits();
-        file = wal.snapshotDirectory().resolve("../../DIRECTORIES").normalize();
+        file = StoredFile.beside(wal, "DIRECTORIES");
         Directories own = new Directories(founders, Map.of(self, directory));
         Directories stored = Directories.load(file);
         boolean isBound = !wal.storage().isNew() && !stored.founders().isEmpty();

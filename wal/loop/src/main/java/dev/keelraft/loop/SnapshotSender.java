@@ -70,24 +70,49 @@ final class SnapshotSender {
     }
 
     /** A transfer that outlasts the node's timeout or its term continues: a new one would take as long. */
-    void begin(Message message) {
-        if (transfers.containsKey(message.to())) {
+    void begin(Message request) {
+        if (transfers.containsKey(request.to())) {
             return;
         }
-        Snapshot snapshot = ((Body.InstallSnapshot) message.body()).snapshot();
+        Snapshot newest = ((Body.InstallSnapshot) request.body()).snapshot();
+        Optional<Retained.Kept> older = snapshots.insteadOf(newest);
+        Snapshot snapshot = older.map(Retained.Kept::snapshot).orElse(newest);
+        Message message = older.isEmpty() ? request : withSnapshot(request, snapshot);
         // A newer snapshot can have replaced the file, or be about to release the entries after this one.
-        Optional<SnapshotInUse> file =
-                snapshot.index() < snapshots.releasedIndex() ? Optional.empty() : wal.snapshotToSend(snapshot);
+        Optional<SnapshotInUse> file = snapshot.index() < snapshots.releasedIndex()
+                ? Optional.empty()
+                : older.flatMap(kept -> wal.keepSnapshotFile(kept.use().file())).or(() -> wal.snapshotToSend(snapshot));
         if (file.isEmpty()) {
+            older.ifPresent(snapshots::lose);
             jobs.onLoop(() -> node.reportSnapshot(message.to(), false));
             return;
         }
         Transfer transfer = new Transfer(message, snapshot.index(), file.get());
         transfers.put(message.to(), transfer);
         jobs.onDisk(() -> {
-            snapshots.verify(transfer.file.file()); // Otherwise the receiver would take the damage for its own.
-            jobs.onLoop(() -> send(transfer, List.of()));
+            try {
+                snapshots.verify(transfer.file.file()); // Otherwise the receiver would take the damage for its own.
+            } catch (IOException damaged) {
+                Retained.Kept lost = older.orElseThrow(() -> damaged);
+                jobs.onLoop(() -> {
+                    snapshots.lose(lost);
+                    if (transfers.get(message.to()) == transfer) {
+                        end(transfer, false);
+                    }
+                    snapshots.discard(transfer.file);
+                });
+                return;
+            }
+            jobs.onLoop(() -> {
+                snapshots.warnIfAfterRetained(snapshot, message.to());
+                send(transfer, List.of());
+            });
         });
+    }
+
+    private static Message withSnapshot(Message request, Snapshot snapshot) {
+        Body body = new Body.InstallSnapshot(snapshot);
+        return new Message(request.type(), request.from(), request.to(), request.term(), body, request.incarnation());
     }
 
     void receive(long member, Packet.Receipt receipt) {

@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
@@ -43,6 +44,7 @@ final class Snapshots {
     /** The captures before which the log still has entries, oldest first. */
     private final Queue<Position> kept = new ArrayDeque<>();
 
+    private final Retained retained;
     private final Wal wal;
     private final Machine machine;
     private final Compaction compaction;
@@ -62,6 +64,7 @@ final class Snapshots {
 
     Snapshots(Wal wal, Machine machine, Compaction compaction, Jobs jobs, Writes writes, Observer observer) {
         this.wal = wal;
+        retained = new Retained(wal);
         this.machine = machine;
         this.compaction = compaction;
         this.jobs = jobs;
@@ -74,13 +77,8 @@ final class Snapshots {
         Snapshot snapshot = wal.recovered().snapshot();
         SnapshotFile file = wal.recovered().snapshotFile();
         snapshotIndex = snapshot.index();
-        // Counts the entries that the snapshot covers. Otherwise frequent restarts would let the log grow.
-        for (long index = wal.storage().firstIndex() - 1; index < snapshotIndex; ) {
-            List<Entry> entries = wal.storage().entries(index + 1, snapshotIndex + 1, KEPT_BYTES / 16);
-            index += entries.size();
-            appliedBytes += bytesOf(entries);
-            kept.add(new Position(index, appliedBytes));
-        }
+        retained.load(snapshot, file, jobs);
+        countKeptEntries();
         if (snapshot.isNone()) {
             machine.clear();
         } else {
@@ -90,6 +88,22 @@ final class Snapshots {
         }
         deleteUnused();
         return snapshot;
+    }
+
+    /** Counts the entries that the snapshots cover. Otherwise frequent restarts would let the log grow. */
+    private void countKeptEntries() {
+        long end = retained.oldest().map(Retained.Kept::index).orElse(0L);
+        for (long index = wal.storage().firstIndex() - 1; index < end; ) {
+            List<Entry> entries = wal.storage().entries(index + 1, end + 1, KEPT_BYTES / 16);
+            index += entries.size();
+            appliedBytes += bytesOf(entries);
+            kept.add(new Position(index, appliedBytes));
+        }
+        retained.countFrom(appliedBytes);
+        for (Retained.Kept each : retained.all()) {
+            appliedBytes = each.entryBytes();
+            kept.add(new Position(each.index(), appliedBytes));
+        }
     }
 
     static long bytesOf(List<Entry> entries) {
@@ -107,6 +121,28 @@ final class Snapshots {
 
     long releasedIndex() {
         return releasedIndex;
+    }
+
+    /** Returns the snapshot that lets a member get the retained entries, if that is older than the given one. */
+    Optional<Retained.Kept> insteadOf(Snapshot newest) {
+        return retained.oldest().filter(oldest -> oldest.index() < newest.index());
+    }
+
+    /** The member does not need this file itself, so the next snapshot takes its place. */
+    void lose(Retained.Kept older) {
+        if (retained.remove(older)) {
+            jobs.warn("cannot read " + older.use().path() + ", and sends a later snapshot");
+            discard(older.use());
+        }
+    }
+
+    /** A new or a longer retention has no snapshot before its first entry yet. */
+    void warnIfAfterRetained(Snapshot sent, long member) {
+        long firstRetained = chooseRetained();
+        if (firstRetained <= sent.index()) {
+            jobs.warn("has no snapshot before the retained entries from " + Math.max(1, firstRetained)
+                    + " on, so member " + Long.toUnsignedString(member) + " gets only those after " + sent.index());
+        }
     }
 
     // Capturing
@@ -168,27 +204,50 @@ final class Snapshots {
         }
         snapshotIndex = snapshot.index();
         snapshotBytes = file.prepared().file().bytes();
-        long releaseIndex = Math.min(chooseRelease(node, position), snapshotIndex);
-        releasedIndex = releaseIndex;
+        kept.add(position);
+        var _ = retained.add(snapshot, file.prepared().file(), position.bytes());
+        long firstRetained = chooseRetained();
+        List<SnapshotInUse> ended = retained.keepFor(firstRetained);
+        retained.oldest()
+                .filter(oldest -> oldest.index() < firstRetained)
+                .ifPresent(oldest -> releasedIndex = chooseRelease(node, oldest));
+        long releaseIndex = releasedIndex;
+        Jobs.Job list = retained.storing();
         Jobs.Job store = () -> {
             observer.saves(snapshot, releaseIndex);
+            list.run(); // First: after a crash, nothing else names the snapshot that this one replaces.
             wal.saveSnapshot(snapshot, file.prepared());
             wal.release(releaseIndex);
         };
-        writes.add(0, store, true, () -> endCapture(file.inUse()));
+        writes.add(0, store, true, () -> {
+            ended.forEach(SnapshotInUse::close);
+            endCapture(file.inUse());
+        });
     }
 
-    /** By default, the newest entries stay on each member: a silent member may return, and a follower may be the next leader. */
-    private long chooseRelease(RawNode node, Position newest) {
-        kept.add(newest);
+    private long chooseRetained() {
+        try {
+            return compaction.retainFrom(snapshotIndex);
+        } catch (Throwable e) {
+            jobs.warn("cannot release entries, so its log grows", e);
+            return 0;
+        }
+    }
+
+    /**
+     * By default, the entries before the snapshot that is sent stay on each member for a while: a silent member may return, a
+     * follower may be the next leader, and an earlier snapshot may be on its way.
+     */
+    private long chooseRelease(RawNode node, Retained.Kept sent) {
         long index = releasedIndex;
-        long oldestBytes = newest.bytes() - 2 * snapshotBytes - KEPT_BYTES;
+        long oldestBytes = sent.entryBytes() - 2 * snapshotBytes - KEPT_BYTES;
         while (!kept.isEmpty()
                 && (kept.element().index() <= index || kept.element().bytes() < oldestBytes)) {
             index = Math.max(index, kept.remove().index());
         }
         try {
-            return Math.max(releasedIndex, compaction.releaseUpTo(snapshotIndex, node.safeCompactIndex(), index));
+            long chosen = compaction.releaseUpTo(sent.index(), node.safeCompactIndex(), index);
+            return Math.max(releasedIndex, Math.min(chosen, sent.index()));
         } catch (Throwable e) {
             jobs.warn("cannot release entries, so its log grows", e);
             return releasedIndex;
@@ -206,6 +265,8 @@ final class Snapshots {
     void install(Ready ready, NewFile file, Jobs.Job then) {
         SnapshotFile stored = file.prepared().file();
         snapshotIndex = ready.snapshot().index();
+        var _ = retained.add(ready.snapshot(), stored, appliedBytes);
+        List<SnapshotInUse> ended = retained.keepFor(Long.MAX_VALUE); // The log loses the entries after the others.
         Jobs.Job append = () -> {
             observer.appends(ready);
             wal.append(ready, file.prepared());
@@ -215,6 +276,7 @@ final class Snapshots {
         };
         writes.add(bytesOf(ready.entries()), append, false, () -> {
             restored(ready.snapshot(), stored);
+            ended.forEach(SnapshotInUse::close);
             discard(file.inUse());
             then.run();
         });

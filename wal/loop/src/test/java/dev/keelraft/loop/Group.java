@@ -28,6 +28,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 
 /** Runs several loops on one queue of jobs. Member 1 leads, and time passes only when a test ticks. */
 final class Group {
@@ -47,6 +48,7 @@ final class Group {
 
     Consumer<RaftConfig.Builder> settings = builder -> {};
     Compaction compaction = keeping(false);
+    LongUnaryOperator retention = new Compaction() {}::retainFrom;
     LongSupplier clock = () -> 0;
 
     /** A snapshot has this many further bytes. */
@@ -98,6 +100,11 @@ final class Group {
                 @Override
                 public long releaseUpTo(long snapshotIndex, long safeIndex, long defaultIndex) {
                     return compaction.releaseUpTo(snapshotIndex, safeIndex, defaultIndex);
+                }
+
+                @Override
+                public long retainFrom(long snapshotIndex) {
+                    return retention.applyAsLong(snapshotIndex);
                 }
             };
             try {

@@ -10,58 +10,29 @@ import dev.keelraft.loop.Compaction;
 import dev.keelraft.loop.Machine;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
-import dev.keelraft.testsupport.Ports;
 import dev.keelraft.wal.example.Member.Answer;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs {@link Member} as processes, which must either work, or end and say why. */
 @LongRun
-class ProcessTest {
-    private static final HttpClient CLIENT =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-    private static final Duration PAUSE = Duration.ofMillis(50);
+class ProcessTest extends Processes {
     private static final int STATE_MIB = Integer.getInteger("keel.loop.stateMib", 160);
     private static final int HEAP_MIB = Integer.getInteger("keel.loop.heapMib", 80);
 
-    private final Map<Integer, Process> processes = new TreeMap<>();
-    private final List<Integer> ports = new ArrayList<>();
     private final List<String> acknowledged = new ArrayList<>();
     private int writes;
-
-    @TempDir
-    private Path directory;
-
-    @AfterEach
-    void kill() {
-        processes.keySet().forEach(this::kill);
-    }
 
     @ParameterizedTest
     @CsvSource({"thread, planned failure", "heap-in-apply, OutOfMemoryError", "heap-in-handler, OutOfMemoryError"})
@@ -131,58 +102,14 @@ class ProcessTest {
         return files != null && files.length > 0;
     }
 
-    private Process process(int id) {
-        return Objects.requireNonNull(processes.get(id));
-    }
-
-    private void kill(int id) {
-        process(id).destroyForcibly().onExit().join();
-    }
-
     private void assertEnds(Process process, String cause) {
         Await.that("the end of the process", () -> !process.isAlive());
         assertThat(directory.resolve("1.log")).content().contains(cause);
         assertThat(process.exitValue()).isEqualTo(1);
     }
 
-    private void choosePorts(int count) throws IOException {
-        for (int i = 0; i < count; i++) {
-            ports.add(Ports.reserve());
-        }
-    }
-
     private Process start(int id, int heapMib, String mode) throws IOException {
-        Path data = directory.resolve("m" + id);
-        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        String founders = IntStream.range(0, ports.size())
-                .mapToObj(i -> (i + 1) + "=" + ports.get(i))
-                .collect(Collectors.joining(","));
-        List<String> command = new ArrayList<>(List.of(java, "-cp", System.getProperty("java.class.path")));
-        command.addAll(List.of("-Xmx" + heapMib + "m", "-XX:+UseG1GC", "-XX:TieredStopAtLevel=1", "-Dmode=" + mode));
-        command.add("-Dmib=" + STATE_MIB);
-        command.addAll(List.of(Service.class.getName(), "--id=" + id, "--data=" + data, "--founders=" + founders));
-        if (!Files.exists(data)) {
-            command.add("--first-start");
-        }
-        Process process = new ProcessBuilder(command)
-                .redirectError(ProcessBuilder.Redirect.appendTo(
-                        directory.resolve(id + ".log").toFile()))
-                .start();
-        processes.put(id, process);
-        return process;
-    }
-
-    private String await(int id, String request) {
-        return Await.value(request, PAUSE, () -> Optional.of(ask(id, request)).filter(body -> !body.isEmpty()));
-    }
-
-    /** Returns the body of the answer, or nothing after a failure. */
-    private String ask(int id, String request) {
-        URI uri = URI.create("http://127.0.0.1:" + ports.get(id % Flags.GENERATION - 1) + "/" + request);
-        return CLIENT.sendAsync(
-                        HttpRequest.newBuilder(uri).timeout(Await.PATIENCE).build(), BodyHandlers.ofString())
-                .handle((answer, failure) -> failure == null && answer.statusCode() == 200 ? answer.body() : "")
-                .join();
+        return start(id, Service.class, "-Xmx" + heapMib + "m", "-XX:+UseG1GC", "-Dmode=" + mode, "-Dmib=" + STATE_MIB);
     }
 
     /** A user's program. Its state is a set of names. With the name "grow", its snapshots also have many generated bytes. */

@@ -30,6 +30,7 @@ final class LoopHost implements Host, Transport, Observer, Compaction {
     private static final int MAX_CAPTURE_MILLIS = 2_000;
 
     private final Site site;
+    private final Program program;
     private final Wal wal;
     private final Dice dice;
     private final SiteMachine machine;
@@ -40,7 +41,12 @@ final class LoopHost implements Host, Transport, Observer, Compaction {
     private long clockTicks;
 
     LoopHost(Site site) {
+        this(site, new Program() {});
+    }
+
+    LoopHost(Site site, Program program) {
         this.site = site;
+        this.program = program;
         wal = WalDisk.walOf(site.log());
         dice = new Dice(wal.incarnation().hashCode() + wal.recovered().bootCount());
         machine = new SiteMachine(site.machine(), dice.chance(200) ? dice.nextInt(MAX_PADDING_BYTES) : 0);
@@ -53,6 +59,7 @@ final class LoopHost implements Host, Transport, Observer, Compaction {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+        program.start(loop, wal);
     }
 
     /** Some captures take so long to write that a leader's snapshot overtakes them. */
@@ -121,6 +128,11 @@ final class LoopHost implements Host, Transport, Observer, Compaction {
         }));
     }
 
+    @Override
+    public void checkAtEnd() {
+        program.checkAtEnd();
+    }
+
     // Short runs must send snapshots, so they are frequent, and the log keeps entries only for live followers.
 
     @Override
@@ -131,6 +143,11 @@ final class LoopHost implements Host, Transport, Observer, Compaction {
     @Override
     public long releaseUpTo(long snapshotIndex, long safeIndex, long defaultIndex) {
         return safeIndex;
+    }
+
+    @Override
+    public long retainFrom(long snapshotIndex) {
+        return program.retainFrom(snapshotIndex);
     }
 
     // Calls of the loop

@@ -1,7 +1,9 @@
 package dev.keelraft.loop.testkit;
 
 import dev.keelraft.loop.Machine;
+import dev.keelraft.testkit.Host;
 import dev.keelraft.testkit.SimulationOptions;
+import dev.keelraft.testkit.Site;
 import dev.keelraft.wal.WalOptions;
 import dev.keelraft.wal.testkit.WalDisk;
 import java.util.function.BiFunction;
@@ -38,6 +40,14 @@ public final class SimulatedLoop {
                 (state, random) -> commands.apply(random),
                 (state, random) -> queries.apply(random),
                 invariant);
+    }
+
+    /**
+     * Returns hosts that each run a loop and a program of yours, for {@link SimulationOptions#withHostsOfRun}. The function is
+     * called at each start of a process.
+     */
+    public static Host.Factory hosts(Function<Site, Program> programs) {
+        return site -> new LoopHost(site, programs.apply(site));
     }
 
     /** Does the same as {@link #withService}, with the generators of {@link SimulationOptions#withStatefulService}. */

@@ -1,0 +1,61 @@
+package dev.keelraft.loop;
+
+import dev.keelraft.wal.WalStorage;
+import java.util.Comparator;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+
+/** The consumers that wait for an entry of the log. The log's view gets a commit only after the write of its entries. */
+final class Consumers {
+    static final int MAX_WAITING = 100_000;
+
+    private record Waiting(long index, CompletableFuture<Long> future) {}
+
+    private final Queue<Waiting> waiting = new PriorityQueue<>(Comparator.comparingLong(Waiting::index));
+    private final WalStorage log;
+    private final Jobs jobs;
+
+    Consumers(WalStorage log, Jobs jobs) {
+        this.log = log;
+        this.jobs = jobs;
+    }
+
+    /** Any thread may call this. */
+    CompletableFuture<Long> whenCommitted(long index) {
+        CompletableFuture<Long> future = new CompletableFuture<>();
+        jobs.onLoop(() -> add(new Waiting(index, future)), () -> end(future));
+        return future;
+    }
+
+    private void add(Waiting consumer) {
+        if (waiting.size() < MAX_WAITING || consumer.index() <= log.hardState().commit()) {
+            waiting.add(consumer);
+        } else {
+            consumer.future()
+                    .completeExceptionally(new IllegalStateException(
+                            MAX_WAITING + " calls of whenCommitted wait: cancel a future that you no longer need"));
+        }
+    }
+
+    void wake() {
+        while (!waiting.isEmpty()
+                && waiting.element().index() <= log.hardState().commit()) {
+            waiting.remove().future().complete(log.hardState().commit());
+        }
+    }
+
+    /** Forgets the futures that were cancelled, or have timed out. */
+    void tick() {
+        waiting.removeIf(each -> each.future().isDone());
+    }
+
+    void endAll() {
+        waiting.forEach(each -> end(each.future()));
+        waiting.clear();
+    }
+
+    private static void end(CompletableFuture<Long> future) {
+        future.completeExceptionally(new IllegalStateException("the member has stopped"));
+    }
+}
