@@ -229,7 +229,7 @@ class DocumentationTest {
             List<Path> all = new ArrayList<>(files);
             all.add(ROOT.resolve(".ci/parent/pom.xml"));
             for (Path file : all) {
-                boolean isMain = file.toUri().getPath().matches(".*/src/(main|example)/java/.*\\.java");
+                boolean isMain = file.toUri().getPath().matches(".*/src/(main|example|testkit)/java/.*\\.java");
                 if (isMain || file.endsWith("pom.xml")) {
                     CONSTANT.matcher(Files.readString(file, UTF_8))
                             .results()
