@@ -49,8 +49,8 @@ enum Mistake {
                     + " if (!ready.entries().isEmpty() && ready.entries().get(0).index() <= wal.storage().lastIndex()) return;"),
     COMPACTS_BEYOND_THE_SNAPSHOT(
             "never compact the log beyond the newest snapshot",
-            "Math.min(chooseRelease(node, position), snapshotIndex)",
-            "chooseRelease(node, position)"),
+            "long releaseIndex = releasedIndex;",
+            "long releaseIndex = Math.max(releasedIndex, node.safeCompactIndex());"),
     RESTARTS_WITH_A_WRONG_INDEX(
             "give restart the index that the state machine has applied",
             "Applied.of(snapshot)",
