@@ -11,5 +11,6 @@ module dev.keelraft.wal {
     exports dev.keelraft.wal;
     exports dev.keelraft.wal.files to
             dev.keelraft.host,
-            dev.keelraft.loop;
+            dev.keelraft.loop,
+            dev.keelraft.multiraft;
 }

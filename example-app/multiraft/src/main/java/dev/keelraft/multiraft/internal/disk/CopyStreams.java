@@ -4,8 +4,8 @@ import dev.keelraft.multiraft.StateMachine;
 import dev.keelraft.multiraft.internal.model.Ids;
 import dev.keelraft.multiraft.internal.wire.Offer;
 import dev.keelraft.wal.SnapshotFile;
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
+import dev.keelraft.wal.files.UnlockedInput;
+import dev.keelraft.wal.files.UnlockedOutput;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -25,8 +25,6 @@ import org.jspecify.annotations.Nullable;
  * swallow.
  */
 public final class CopyStreams {
-    private static final int BUFFER_BYTES = 16 << 10;
-
     public interface Decoder<T> {
         T decode(InputStream in) throws IOException;
     }
@@ -187,7 +185,7 @@ public final class CopyStreams {
             private boolean isClosed;
 
             Output(OutputStream file) {
-                this.file = new BufferedOutputStream(file, BUFFER_BYTES);
+                this.file = new UnlockedOutput(file);
             }
 
             private void beforeWrite() throws IOException {
@@ -228,13 +226,13 @@ public final class CopyStreams {
             }
         }
 
-        private final class Input extends BufferedInputStream {
+        private final class Input extends UnlockedInput {
             Input(InputStream file) {
-                super(file, BUFFER_BYTES);
+                super(file);
             }
 
             @Override
-            public synchronized int read() throws IOException {
+            public int read() throws IOException {
                 beforeUse();
                 try {
                     return super.read();
@@ -244,7 +242,7 @@ public final class CopyStreams {
             }
 
             @Override
-            public synchronized int read(byte[] bytes, int offset, int length) throws IOException {
+            public int read(byte[] bytes, int offset, int length) throws IOException {
                 beforeUse();
                 try {
                     return super.read(bytes, offset, length);

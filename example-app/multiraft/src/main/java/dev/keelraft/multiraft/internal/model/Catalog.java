@@ -1,8 +1,6 @@
 package dev.keelraft.multiraft.internal.model;
 
 import dev.keelraft.multiraft.StateMachine;
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -234,7 +232,7 @@ public final class Catalog implements StateMachine {
                     .forEach(id -> byListing
                             .computeIfAbsent(copy.get(id), key -> new ArrayList<>())
                             .add(id));
-            DataOutputStream out = new DataOutputStream(new BufferedOutputStream(snapshot));
+            DataOutputStream out = new DataOutputStream(snapshot);
             out.writeInt(VERSION);
             for (Map.Entry<Listing, List<Long>> each : byListing.entrySet()) {
                 write(imports(each.getKey(), each.getValue()), out);
@@ -254,7 +252,7 @@ public final class Catalog implements StateMachine {
 
     @Override
     public Staged stage(InputStream snapshot) throws IOException {
-        DataInputStream in = new DataInputStream(new BufferedInputStream(snapshot));
+        DataInputStream in = new DataInputStream(snapshot);
         if (in.readInt() != VERSION) {
             throw new IOException("a newer release has written this snapshot of the catalog");
         }
