@@ -94,8 +94,8 @@ record Arrivals(
     }
 
     @Override
-    public void converse(long from, DataInputStream in, DataOutputStream out) throws IOException {
-        Calls.answer(from, founders, host, threads::isStopped, in, out);
+    public boolean converse(long from, DataInputStream in, DataOutputStream out) throws IOException {
+        return Calls.answer(from, founders, host, threads::isStopped, in, out);
     }
 
     @Override

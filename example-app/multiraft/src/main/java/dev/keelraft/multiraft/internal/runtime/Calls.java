@@ -104,8 +104,8 @@ final class Calls {
         write(own, out);
     }
 
-    /** Answers either call. */
-    static void answer(
+    /** Answers either call. Returns whether it has served a whole transfer, which further ones often follow. */
+    static boolean answer(
             long from,
             Founders founders,
             CompletableFuture<GroupLoop> host,
@@ -118,7 +118,9 @@ final class Calls {
             write(founders.answer(from, readTokens(in)), out);
         } else if (kind == SNAPSHOT && host.isDone()) {
             receiveSnapshot(host.join(), isStopped, in, out);
+            return true;
         }
+        return false;
     }
 
     private static void receiveSnapshot(
@@ -184,7 +186,7 @@ final class Calls {
     }
 
     private static void copy(DataInputStream in, long bytes, Offer.Intake intake) throws IOException {
-        byte[] buffer = new byte[BUFFER_BYTES];
+        byte[] buffer = new byte[Math.clamp(bytes, 1, BUFFER_BYTES)];
         try (OutputStream out = intake.create()) {
             for (long left = bytes; left > 0; ) {
                 int count = in.read(buffer, 0, (int) Math.min(left, buffer.length));

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -28,6 +29,7 @@ final class Sockets {
     private final Set<Socket> connecting = ConcurrentHashMap.newKeySet();
     private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
     private final Map<String, InetSocketAddress> accepted = new ConcurrentHashMap<>();
+    private final List<Runnable> checks = new CopyOnWriteArrayList<>();
     private final ExecutorService threads;
     private final OwnThreads owner;
 
@@ -38,8 +40,14 @@ final class Sockets {
             while (!isClosed()) {
                 Thread.sleep(checkMillis);
                 connections.forEach(Connection::closeIfStalled);
+                checks.forEach(Runnable::run);
             }
         });
+    }
+
+    /** Repeats a job that never blocks, together with the check of the writes. */
+    void addCheck(Runnable check) {
+        checks.add(check);
     }
 
     /** Runs the job on a thread of its own, unless the transport is closed. */

@@ -43,8 +43,11 @@ public final class Transport<P> implements AutoCloseable {
         /** Reports that the process has closed its connection, and that its address refuses a new one. */
         void ended(long process);
 
-        /** Serves the far end of {@link Transport#call}. The output is flushed and closed afterwards. */
-        void converse(long from, DataInputStream in, DataOutputStream out) throws IOException;
+        /**
+         * Serves the far end of {@link Transport#call}. The output is flushed afterwards. Returns true if both ends have
+         * read all of the call, so that a further one may follow. Otherwise the connection closes.
+         */
+        boolean converse(long from, DataInputStream in, DataOutputStream out) throws IOException;
 
         /** Reports a refusal, or a link that fails. A problem that lasts is reported once. */
         void warn(String problem);
@@ -73,6 +76,7 @@ public final class Transport<P> implements AutoCloseable {
     private final Optional<Tls> tls;
     private final Handshake handshake;
     private final Acceptor listener;
+    private final CallConnections calls;
     private final Map<Long, Link<P>> links = new ConcurrentHashMap<>();
     private final Map<Long, Inlet<P>> inlets = new ConcurrentHashMap<>();
 
@@ -105,6 +109,8 @@ public final class Transport<P> implements AutoCloseable {
         this.tls = tls.map(Tls::new);
         handshake = new Handshake(cluster, addresses, sockets, this.tls, warnings, receiver);
         listener = new Acceptor(limits, sockets, warnings);
+        calls = new CallConnections(handshake, limits);
+        sockets.addCheck(calls::closeExpired);
     }
 
     /** Opens a port, even if connections of an earlier process still linger there. */
@@ -203,14 +209,12 @@ public final class Transport<P> implements AutoCloseable {
     }
 
     /**
-     * Runs a call on a connection of its own, on the caller's thread. The peer runs {@link Receiver#converse}.
+     * Runs a call on a connection that carries nothing else meanwhile, on the caller's thread. The peer runs {@link Receiver#converse}.
      *
      * @throws IOException if the peer is unknown, unreachable or refuses, or if a read or write stalls for 30 seconds
      */
     public <R> R call(long to, Call<R> call) throws IOException {
-        try (Connection connection = handshake.open(to, Greeting.CALL, limits.callMillis(), connected -> {})) {
-            return call.run(connection.in, connection.out);
-        }
+        return calls.call(to, call);
     }
 
     private void serve(Connection connection) throws IOException, InterruptedException {
@@ -233,9 +237,7 @@ public final class Transport<P> implements AutoCloseable {
                         () -> handshake.hasMissed(from, sinceNanos));
                 inlet(from).read(connection, frames, greeting.address());
             } else {
-                connection.setTimeout(limits.callMillis());
-                receiver.converse(from, connection.in, connection.out);
-                connection.out.flush();
+                calls.serve(connection, () -> receiver.converse(from, connection.in, connection.out));
             }
         } catch (RuntimeException e) {
             warnings.warn("closed a connection from process " + from + ": " + e);

@@ -5,7 +5,7 @@
  *   <li>{@code Transport} is the API, and {@code Addresses} says where each process listens.
  *   <li>A {@code Link} sends to one peer, and an {@code Inlet} receives from one: {@code FrameWriter} to
  *       {@code FrameReader}, after the {@code Handshake} has exchanged a {@code Greeting} and two {@code Book}s.
- *   <li>{@code Acceptor} accepts connections. {@code Sockets} owns each thread and each {@code Connection}.
+ *   <li>{@code Acceptor} accepts connections, and {@code CallConnections} keeps those of calls. {@code Sockets} owns each thread and each {@code Connection}.
  *   <li>{@code Presence} tells a rescue whether a process runs.
  * </ol>
  *
@@ -23,7 +23,8 @@
  * <p>After a greeting of kind 'P', the sender writes frames. While they arrive, the receiver writes one byte each
  * second, so that the sender notices a receiver that has vanished. That byte is 1 if the receiver does not find the sender
  * at its address, and otherwise 0. After a greeting of kind 'C', both directions belong
- * to the call, which needs its own checksums. The greeting guards against mistakes; only TLS authenticates a process.
+ * to the call, which needs its own checksums. For a further call, the caller sends 'N', and the receiver repeats it or closes.
+ * The greeting guards against mistakes; only TLS authenticates a process.
  */
 @NullMarked
 package dev.keelraft.multiraft.internal.tcp;

@@ -30,6 +30,7 @@ final class Member implements Transport.Receiver<String>, Transport.Codec<String
     final BlockingQueue<Long> callers = new LinkedBlockingQueue<>();
     final BlockingQueue<Runnable> untaken = new LinkedBlockingQueue<>();
     volatile boolean takes = true;
+    volatile boolean allowsFurtherCalls;
     volatile Transport.Call<?> answer = (in, out) -> in.transferTo(out);
 
     Member(String cluster, Addresses addresses, ServerSocket port, Optional<SSLContext> tls, SocketLimits limits) {
@@ -103,9 +104,10 @@ final class Member implements Transport.Receiver<String>, Transport.Codec<String
     }
 
     @Override
-    public void converse(long from, DataInputStream in, DataOutputStream out) throws IOException {
+    public boolean converse(long from, DataInputStream in, DataOutputStream out) throws IOException {
         callers.add(from);
         answer.run(in, out);
+        return allowsFurtherCalls;
     }
 
     @Override

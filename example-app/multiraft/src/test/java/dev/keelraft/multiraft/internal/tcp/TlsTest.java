@@ -137,7 +137,7 @@ class TlsTest {
         ServerSocket port = Transport.listen("127.0.0.1:0");
         Addresses addresses =
                 new Addresses(directory.resolve("addresses " + id), id, "127.0.0.1:" + port.getLocalPort(), known);
-        return new Member("cluster", addresses, port, tls, new SocketLimits(5000, 60_000, 64, 64));
+        return new Member("cluster", addresses, port, tls, new SocketLimits(5000, 60_000, 0, 64, 64));
     }
 
     @Test

@@ -21,10 +21,15 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -39,10 +44,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 class TransportTest {
     private static final int WAIT_MILLIS = 1000 * Member.WAIT_SECONDS;
     /** No timeout ends a connection before the test has failed. */
-    private static final SocketLimits PATIENT = new SocketLimits(10 * WAIT_MILLIS, 10 * WAIT_MILLIS, 64, 64);
+    private static final SocketLimits PATIENT = new SocketLimits(10 * WAIT_MILLIS, 10 * WAIT_MILLIS, 0, 64, 64);
 
-    private static final SocketLimits SHORT_SILENCE = new SocketLimits(400, 10 * WAIT_MILLIS, 64, 64);
-    private static final SocketLimits SHORT_CALLS = new SocketLimits(1000, 150, 64, 64);
+    private static final SocketLimits SHORT_SILENCE = new SocketLimits(400, 10 * WAIT_MILLIS, 0, 64, 64);
+    private static final SocketLimits SHORT_CALLS = new SocketLimits(1000, 150, 0, 64, 64);
 
     private final List<AutoCloseable> opened = new ArrayList<>();
     private final Path directory;
@@ -251,7 +256,7 @@ class TransportTest {
     @LongRun
     @Test
     void a_greeting_ends_a_handshake_with_its_sender_that_hangs() throws Exception {
-        Member one = startBesideFake(1, new SocketLimits(10_000, WAIT_MILLIS, 64, 64));
+        Member one = startBesideFake(1, new SocketLimits(10_000, WAIT_MILLIS, 0, 64, 64));
         one.send(9, "first");
         accept(fake);
 
@@ -326,7 +331,7 @@ class TransportTest {
 
     @Test
     void a_frame_that_arrives_slowly_is_acknowledged_meanwhile() throws Exception {
-        Member one = start(1, new SocketLimits(1000, 1000, 64, 64));
+        Member one = start(1, new SocketLimits(1000, 1000, 0, 64, 64));
         Connection peer = greet(one);
         byte[] frame = frame("x".repeat(5000));
 
@@ -469,6 +474,56 @@ class TransportTest {
         assertThat(next(one.packets)).isEqualTo("9:still open");
     }
 
+    private static SocketLimits keeping(int millis) {
+        return new SocketLimits(10 * WAIT_MILLIS, 10 * WAIT_MILLIS, millis, 64, 64);
+    }
+
+    /** Makes three calls, and returns how many connections have carried them. */
+    private static int connectionsOfThreeCalls(Member caller, Member receiver) throws IOException {
+        receiver.answer = (in, out) -> {
+            out.write(in.read() + 1);
+            return 0;
+        };
+        Set<Object> streams = Collections.newSetFromMap(new IdentityHashMap<>());
+        for (int sent : new int[] {1, 'N', 3}) {
+            int answer = caller.transport.call(receiver.id, (in, out) -> {
+                streams.add(in);
+                out.write(sent);
+                out.flush();
+                return in.read();
+            });
+            assertThat(answer).isEqualTo(sent + 1);
+        }
+        return streams.size();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 3600000, 3600000, 1", "true, 0, 3600000, 3", "true, 3600000, 0, 3", "false, 3600000, 3600000, 3"
+    })
+    void calls_share_a_connection_until_either_end_finds_it_too_old_or_closes_it(
+            boolean allowsFurtherCalls, int callerMillis, int receiverMillis, int connections) throws Exception {
+        Member one = start(1, keeping(receiverMillis));
+        one.allowsFurtherCalls = allowsFurtherCalls;
+        Member two = start(2, keeping(callerMillis), one);
+
+        assertThat(connectionsOfThreeCalls(two, one)).isEqualTo(connections);
+        assertThat(one.warnings).isEmpty();
+        assertThat(two.warnings).isEmpty();
+    }
+
+    @Test
+    void a_kept_connection_that_no_call_needs_is_closed() throws Exception {
+        Member one = start(1, keeping(3_600_000));
+        one.allowsFurtherCalls = true;
+        BlockingQueue<Integer> lastReads = new LinkedBlockingQueue<>();
+        one.answer = (in, out) -> lastReads.add(in.read());
+        Member two = start(2, new SocketLimits(400, 10 * WAIT_MILLIS, 3_600_000, 64, 64), one);
+
+        two.transport.call(1, (in, out) -> 0);
+
+        assertThat(next(lastReads)).isEqualTo(-1);
+    }
+
     @Test
     void a_call_times_out_in_a_read_and_in_a_write() throws Exception {
         Member one = start(1, PATIENT);
@@ -491,7 +546,7 @@ class TransportTest {
 
     @Test
     void the_far_end_of_a_call_times_out_too() throws Exception {
-        Member one = start(1, new SocketLimits(WAIT_MILLIS * 10, 100, 64, 64));
+        Member one = start(1, new SocketLimits(WAIT_MILLIS * 10, 100, 0, 64, 64));
         Member two = start(2, PATIENT, one);
 
         assertThat(two.transport.<Integer>call(1, (in, out) -> in.read())).isEqualTo(-1);
@@ -532,13 +587,13 @@ class TransportTest {
 
     @Test
     void a_connection_that_never_sends_a_byte_is_closed() throws Exception {
-        assertThat(connect(start(1, new SocketLimits(50, 50, 64, 64))).in.read())
+        assertThat(connect(start(1, new SocketLimits(50, 50, 0, 64, 64))).in.read())
                 .isEqualTo(-1);
     }
 
     @Test
     void silent_connections_cannot_use_up_the_connections_of_members() throws Exception {
-        Member one = start(1, new SocketLimits(10 * WAIT_MILLIS, 10 * WAIT_MILLIS, 2, 1));
+        Member one = start(1, new SocketLimits(10 * WAIT_MILLIS, 10 * WAIT_MILLIS, 0, 2, 1));
         Connection oldestSilent = connect(one);
         connect(one);
         write(greet(one), frame("member"));
@@ -550,7 +605,7 @@ class TransportTest {
 
     @Test
     void a_connection_that_has_ended_frees_its_place() throws Exception {
-        Member one = start(1, new SocketLimits(10 * WAIT_MILLIS, 10 * WAIT_MILLIS, 1, 1));
+        Member one = start(1, new SocketLimits(10 * WAIT_MILLIS, 10 * WAIT_MILLIS, 0, 1, 1));
         Member two = start(2, PATIENT, one);
         one.answer = (in, out) -> 0;
 
