@@ -26,7 +26,7 @@ public final class OtherMembers {
         return ids;
     }
 
-    boolean has(long member) {
+    public boolean has(long member) {
         for (long id : ids) {
             if (id == member) {
                 return true;

@@ -42,6 +42,7 @@ final class Dispatcher {
         parts.placement.learn(ping);
         parts.messenger.reported(ping);
         parts.catalog.learn(ping);
+        parts.followerReads.learn(ping);
     }
 
     private void step(long id, Message message) {
@@ -90,6 +91,10 @@ final class Dispatcher {
             parts.outbox.add(from, SharedReads.answer(question, parts.groups::get));
         } else if (item instanceof Packet.Answer answer) {
             parts.reads.receive(from, answer);
+        } else if (item instanceof Packet.IndexQuestion question) {
+            parts.readIndexes.receive(from, question);
+        } else if (item instanceof Packet.IndexAnswer answer) {
+            parts.followerReads.receive(answer);
         } else if (item instanceof Packet.Backlog backlog) {
             parts.groups
                     .find(backlog.group())

@@ -21,6 +21,7 @@ import dev.keelraft.multiraft.internal.peers.Messenger;
 import dev.keelraft.multiraft.internal.placement.Orders;
 import dev.keelraft.multiraft.internal.placement.Placement;
 import dev.keelraft.multiraft.internal.requests.Deadlines;
+import dev.keelraft.multiraft.internal.requests.FollowerReads;
 import dev.keelraft.multiraft.internal.requests.MembersReader;
 import dev.keelraft.multiraft.internal.requests.Pacer;
 import dev.keelraft.multiraft.internal.requests.Router;
@@ -57,6 +58,7 @@ public final class Gateway {
             FailureDetector detector,
             Quiescence quiescence,
             SharedReads reads,
+            FollowerReads followerReads,
             Placement placement,
             Creations creations,
             FirstMembers firstMembers,
@@ -74,6 +76,7 @@ public final class Gateway {
     private final FailureDetector detector;
     private final Quiescence quiescence;
     private final SharedReads reads;
+    private final FollowerReads followerReads;
     private final Placement placement;
     private final Creations creations;
     private final FirstMembers firstMembers;
@@ -98,6 +101,7 @@ public final class Gateway {
         detector = parts.detector();
         quiescence = parts.quiescence();
         reads = parts.reads();
+        followerReads = parts.followerReads();
         placement = parts.placement();
         creations = parts.creations();
         firstMembers = parts.firstMembers();
@@ -140,7 +144,7 @@ public final class Gateway {
     }
 
     private void read(long id, byte[] question, boolean isForwarded, Consumer<Response> reply) {
-        Group group = admit(id, reply);
+        Group group = admitWithoutWaking(id, reply);
         if (group != null && group.isOnDisk && !group.state.admitsRead()) {
             reply.accept(Response.unavailable(
                     Reason.BUSY_STATE, "too much waits for the state of group " + id + " on this process"));
@@ -158,10 +162,12 @@ public final class Gateway {
             loop.planTurn();
         } else if (forks.has(group)) {
             // The leader's index says nothing about this state.
+            quiescence.requested(group);
             read.accept(Response.unavailable(
                     Reason.OTHER, "the member of group " + group.id + " here has another history than its leader"));
         } else {
-            group.call(node -> group.requests.read(read));
+            followerReads.add(group, read);
+            loop.planTurn();
         }
     }
 
@@ -468,16 +474,20 @@ public final class Gateway {
     }
 
     private @Nullable Group admit(long id, Consumer<Response> reply) {
+        Group group = admitWithoutWaking(id, reply);
+        if (group != null && !group.leads()) {
+            quiescence.requested(group);
+        }
+        return group;
+    }
+
+    private @Nullable Group admitWithoutWaking(long id, Consumer<Response> reply) {
         Group group = groups.get(id);
         if (group == null) {
             reply.accept(groups.missing(id));
-        } else if (admits(group.account, reply)) {
-            if (!group.leads()) {
-                quiescence.requested(group);
-            }
-            return group;
+            return null;
         }
-        return null;
+        return admits(group.account, reply) ? group : null;
     }
 
     private boolean admits(Admission.Account account, Consumer<Response> reply) {

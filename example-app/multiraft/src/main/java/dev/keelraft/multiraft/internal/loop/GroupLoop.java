@@ -96,6 +96,7 @@ public final class GroupLoop {
         parts.quiescence.tick();
         parts.groups.tick();
         parts.reads.tick();
+        parts.followerReads.tick();
         parts.laggards.tick();
         parts.healer.tick(parts.groups.all(), parts.groups::delete);
         parts.jobs.tick();
@@ -298,7 +299,9 @@ public final class GroupLoop {
             }
             touched.clear();
             parts.gate.resume();
+            parts.followerReads.flush();
             parts.reads.flush();
+            parts.readIndexes.flush();
             parts.laggards.flush();
             parts.jobs.flush();
         } while (!touched.isEmpty());

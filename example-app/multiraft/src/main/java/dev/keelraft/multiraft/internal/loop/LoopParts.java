@@ -48,7 +48,9 @@ import dev.keelraft.multiraft.internal.peers.Outbox;
 import dev.keelraft.multiraft.internal.placement.Placement;
 import dev.keelraft.multiraft.internal.placement.Redundancy;
 import dev.keelraft.multiraft.internal.placement.Roster;
+import dev.keelraft.multiraft.internal.requests.FollowerReads;
 import dev.keelraft.multiraft.internal.requests.Pacer;
+import dev.keelraft.multiraft.internal.requests.ReadIndexes;
 import dev.keelraft.multiraft.internal.requests.Router;
 import dev.keelraft.multiraft.internal.requests.SharedReads;
 import dev.keelraft.multiraft.internal.snapshots.CatchUpBudget;
@@ -119,6 +121,8 @@ final class LoopParts
     final SnapshotReceiver receiver;
     final Compactor compactor;
     final SharedReads reads;
+    final FollowerReads followerReads;
+    final ReadIndexes readIndexes;
     final Balancer balancer;
     final Placement placement;
     final Redundancy redundancy;
@@ -178,6 +182,7 @@ final class LoopParts
         inventory = new Inventory(clock, detector, outbox, id -> tellIfRemoved(Ids.process(store), id));
         quiescence = new Quiescence(clock, config.heartbeatTicks(), detector, outbox, this::lacksLeader);
         reads = new SharedReads(clock, detector, outbox);
+        followerReads = new FollowerReads(clock, detector, outbox, quiescence);
         watchdog = new Watchdog(clock.timeout, environment);
         files = new SnapshotFiles(wal, environment::onStates, environment::onCopy, loop::post, watchdog, environment);
         receiver = new SnapshotReceiver(wal, files, loop::post, copies::noteReceived);
@@ -228,6 +233,7 @@ final class LoopParts
                         files,
                         environment);
         groups = new Groups(store, names, environment::config, states, shared, this);
+        readIndexes = new ReadIndexes(clock, new Admission(environment.maxOpenRequests()), groups, reads, outbox);
 
         Roster roster = placement.roster();
         FirstVoters firstVoters = new FirstVoters(founders, detector, roster, placement.orders());
@@ -261,6 +267,7 @@ final class LoopParts
                         detector,
                         quiescence,
                         reads,
+                        followerReads,
                         placement,
                         creations,
                         firstMembers,
@@ -544,6 +551,7 @@ final class LoopParts
         outbox.abandon(process);
         pings.forget(process);
         messenger.peerFailed(process);
+        followerReads.peerFailed(process);
         environment.reconnect(process);
         nameLeadersOn(process);
         loop.planPing();

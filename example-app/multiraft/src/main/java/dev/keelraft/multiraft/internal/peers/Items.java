@@ -40,6 +40,10 @@ final class Items {
             payload = reply.response().content().length;
         } else if (item instanceof Packet.Question question) {
             payload = 2L * question.numbers().length;
+        } else if (item instanceof Packet.IndexQuestion question) {
+            payload = 3L * question.numbers().length;
+        } else if (item instanceof Packet.IndexAnswer answer) {
+            payload = 5L * answer.numbers().length;
         }
         return OVERHEAD_BYTES + payload;
     }

@@ -152,6 +152,11 @@ public final class Messenger {
         }
     }
 
+    /** Begins a read on this process at once, with a whole deadline. So {@code reply} may be called before this returns. */
+    public void readHere(long group, byte[] query, Consumer<Response> reply) {
+        server.serve(Operation.READ, group, query.clone(), reply);
+    }
+
     private Consumer<Response> expect(long endTick, Consumer<Response> reply) {
         long number = ++lastNumber;
         open.put(number, new Open(self(), endTick, reply));

@@ -149,7 +149,7 @@ public final class Router {
     private void readHere(Request read) {
         long id = read.route.id;
         int self = messenger.self();
-        messenger.ask(self, read.operation, id, read.content, read.endTick, response -> {
+        messenger.readHere(id, read.content, response -> {
             int leader = response.kind() == Kind.UNAVAILABLE && !response.isFailedQuery() ? leaderOf(id) : 0;
             if (leader != 0) {
                 send(read, leader);

@@ -144,12 +144,7 @@ public final class SharedReads {
         if (!batch.group.node.isConfirmed(batch.index, batch.confirmers, incarnations, batch.count)) {
             return false;
         }
-        for (int i = 0; i < batch.reads.size(); i++) {
-            batch.group.requests.serveAt(batch.index, batch.reads.get(i));
-        }
-        if (batch.index > batch.group.state.index()) {
-            batch.group.touch(); // Only a member that is awake ends its late requests.
-        }
+        batch.group.serveAt(batch.index, batch.reads);
         batch.reads.clear();
         return true;
     }
@@ -171,13 +166,7 @@ public final class SharedReads {
     }
 
     private static void fallBack(Batch batch) {
-        for (Requests.Read read : batch.reads) {
-            if (batch.group.hasEnded()) {
-                read.accept(batch.group.refusal());
-            } else {
-                batch.group.call(node -> batch.group.requests.read(read));
-            }
-        }
+        batch.group.readWithNode(batch.reads);
         batch.reads.clear();
     }
 }

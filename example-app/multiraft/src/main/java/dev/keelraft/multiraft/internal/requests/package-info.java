@@ -1,6 +1,7 @@
 /**
  * The parts of a request that concern other processes. {@code Router} finds the leader of a forwarded request, {@code
- * SharedReads} confirms the reads of all groups with one question, and {@code Pacer} slows a leader for its followers' states.
+ * SharedReads} confirms the reads of all groups with one question, {@code FollowerReads} and {@code ReadIndexes} do the
+ * same for the reads at followers, and {@code Pacer} slows a leader for its followers' states.
  * {@code Deadlines} ends the requests of operators.
  */
 @NullMarked

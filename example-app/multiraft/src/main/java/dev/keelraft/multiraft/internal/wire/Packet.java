@@ -43,7 +43,7 @@ public record Packet(long from, long to, long boot, Receipt receipt, Report repo
 
     /** What a process says of the catalog, and of itself. The bits of the wire follow the order of these constants. */
     public enum Flag {
-        /** Its release has a catalog. */
+        /** Its release has a catalog, and answers an {@link IndexQuestion}. */
         KNOWN,
         /** An open catalog has all ids of its directory. */
         LISTED,
@@ -176,6 +176,19 @@ public record Packet(long from, long to, long boot, Receipt receipt, Report repo
 
     /** Has the positions of the members in a question that do not confirm, in ascending order. */
     public record Answer(long round, long[] refusals) implements Item {}
+
+    /**
+     * Followers ask the process of their leaders for read indexes. Each takes four numbers: its group, its member, its term
+     * and its applied index.
+     *
+     * @param first the number of the first follower's question; the others count on from there
+     */
+    public record IndexQuestion(long first, long[] numbers) implements Item {
+        public static final int NUMBERS_PER_GROUP = 4;
+    }
+
+    /** Has pairs of numbers: that of a follower's question, and its read index, or 0 for a refusal. */
+    public record IndexAnswer(long[] numbers) implements Item {}
 
     /**
      * Asks another process to do something for a group.

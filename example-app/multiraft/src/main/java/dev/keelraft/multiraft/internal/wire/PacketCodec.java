@@ -90,6 +90,12 @@ public final class PacketCodec {
         } else if (item instanceof Packet.Answer answer) {
             write(out, 'A', answer.round());
             writeList(out, answer.refusals());
+        } else if (item instanceof Packet.IndexQuestion question) {
+            write(out, 'i', question.first());
+            writeListAsRest(out, question.numbers());
+        } else if (item instanceof Packet.IndexAnswer answer) {
+            write(out, 'j', 0);
+            writeListAsRest(out, answer.numbers());
         } else if (item instanceof Packet.Request request) {
             write(out, 'q', request.number());
             writeRest(out, request.content(), request.store(), request.boot(), request.operation(), request.group());
@@ -156,13 +162,22 @@ public final class PacketCodec {
     }
 
     private static void writeRest(CodedOutputStream out, byte[] content, long... numbers) throws IOException {
-        int length = CodedOutputStream.computeByteArraySizeNoTag(content);
-        for (long number : numbers) {
-            length += CodedOutputStream.computeUInt64SizeNoTag(number);
-        }
-        out.writeUInt32NoTag(length);
+        out.writeUInt32NoTag(bytesOf(numbers) + CodedOutputStream.computeByteArraySizeNoTag(content));
         write(out, numbers);
         out.writeByteArrayNoTag(content);
+    }
+
+    private static void writeListAsRest(CodedOutputStream out, long[] numbers) throws IOException {
+        out.writeUInt32NoTag(CodedOutputStream.computeUInt32SizeNoTag(numbers.length) + bytesOf(numbers));
+        writeList(out, numbers);
+    }
+
+    private static int bytesOf(long[] numbers) {
+        int bytes = 0;
+        for (long number : numbers) {
+            bytes += CodedOutputStream.computeUInt64SizeNoTag(number);
+        }
+        return bytes;
     }
 
     private static void writeList(CodedOutputStream out, long[] numbers) throws IOException {
@@ -251,6 +266,8 @@ public final class PacketCodec {
             case 'e' ->
                 items.add(new Packet.Repeat(
                         first, new Report.Delays(in.readUInt64() - 1, in.readUInt64() - 1, in.readUInt64() - 1)));
+            case 'i' -> items.add(new Packet.IndexQuestion(first, read(in, count(in, MAX_NUMBERS))));
+            case 'j' -> items.add(new Packet.IndexAnswer(read(in, count(in, MAX_NUMBERS))));
             case 'h' -> items.add(readHello(first, in));
             default -> {}
         }

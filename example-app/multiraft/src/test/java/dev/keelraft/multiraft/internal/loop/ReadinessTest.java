@@ -80,7 +80,10 @@ class ReadinessTest {
                                 .anyMatch(each -> each.host.problem().isEmpty())))
                 .isFalse();
         assertThat(moving.member(2).sumOfTerms()).isGreaterThan(terms);
-        assertThat(List.of(moving.read(1, 0), moving.read(2, 0))).areNot(ok());
+        assertThat(List.of(
+                        moving.ask(reply -> moving.gateway(1).forwardWrite(0, VirtualCluster.COMMAND, reply)),
+                        moving.read(2, 0)))
+                .areNot(ok());
     }
 
     @Test

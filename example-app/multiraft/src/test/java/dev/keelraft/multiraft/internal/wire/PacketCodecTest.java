@@ -97,6 +97,22 @@ class PacketCodecTest {
     }
 
     @Test
+    void the_question_and_the_answer_for_read_indexes_keep_their_bytes() throws IOException {
+        Packet packet = Packet.bare(
+                2,
+                1,
+                3,
+                List.of(new Packet.IndexQuestion(5, new long[] {7, 8, 9, 0}), new Packet.IndexAnswer(new long[] {5, 300
+                })));
+        byte[] stored = HexFormat.of().parseHex("02010300000000000002" + "6905050407080900" + "6a00040205ac02");
+
+        assertThat(encode(packet)).isEqualTo(stored);
+        assertThat(PacketCodec.decode(CodedInputStream.newInstance(stored)))
+                .usingRecursiveComparison()
+                .isEqualTo(packet);
+    }
+
+    @Test
     void each_part_survives_and_each_prefix_is_refused() throws IOException {
         byte[] bytes = encode(PACKET);
 
