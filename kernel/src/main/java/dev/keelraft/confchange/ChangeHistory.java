@@ -19,6 +19,9 @@ public final class ChangeHistory {
     /** Represents the joint part of a configuration among member ids. */
     private static final long JOINT = NodeId.NONE;
 
+    /** Stands for the members of a change that names none, or that is invalid. No member has this id. */
+    private static final long UNNAMED = -1;
+
     private static final Named[] NONE = {};
     private static final long[] NO_INDEXES = {};
 
@@ -55,12 +58,16 @@ public final class ChangeHistory {
             return;
         }
         boolean mayBeFounder = founderIn(entry) != NodeId.NONE;
+        int lengthBefore = length;
         ConfChange.decode(entry).ifPresent(change -> {
             change.changes().forEach(each -> add(new Named(entry.index(), each.nodeId(), mayBeFounder)));
             if (change.entersJoint() || change.isLeave()) {
                 add(new Named(entry.index(), JOINT, false));
             }
         });
+        if (length == lengthBefore) {
+            add(new Named(entry.index(), UNNAMED, false));
+        }
     }
 
     private void add(Named member) {

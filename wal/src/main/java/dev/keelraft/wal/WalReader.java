@@ -8,7 +8,6 @@ import dev.keelraft.wal.internal.read.FileReads;
 import dev.keelraft.wal.internal.read.FrameCursor;
 import dev.keelraft.wal.internal.read.FramePlace;
 import dev.keelraft.wal.internal.write.Damage;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -124,16 +123,8 @@ public final class WalReader {
     }
 
     private List<FramePlace> framesOf(EntryRequest request, long end) {
-        int row = view.frames().rowOf(request.next());
-        FramePlace frame = FramePlace.ofRow(segments, view.frames(), row);
-        List<FramePlace> frames = new ArrayList<>(List.of(frame));
-        long leftBytes = request.leftBytes() - frame.bytes();
-        while (leftBytes > 0 && frame.endIndex() < end && frames.size() < MAX_FRAMES_PER_SEARCH) {
-            frame = FramePlace.ofRow(segments, view.frames(), ++row);
-            frames.add(frame);
-            leftBytes -= frame.bytes();
-        }
-        return frames;
+        return FramePlace.from(
+                segments, view.frames(), request.next(), end, request.leftBytes(), MAX_FRAMES_PER_SEARCH);
     }
 
     /** Returns the intact entries. Only the read that begins at the damage fails. */
