@@ -10,11 +10,15 @@ public final class EtcdBehaviour {
     /**
      * Returns the setting that turns a difference off.
      *
-     * @param difference the name of a constant of {@link Deviation}
+     * @param difference the name of a constant of {@link Deviation}, in upper or lower case
      * @throws IllegalArgumentException if there is no such difference
      */
     public static Consumer<RaftConfig.Builder> without(String difference) {
-        EnumSet<Deviation> others = EnumSet.complementOf(EnumSet.of(Deviation.valueOf(difference)));
+        EnumSet<Deviation> others = EnumSet.allOf(Deviation.class);
+        if (!others.removeIf(each -> each.name().equalsIgnoreCase(difference))) {
+            throw new IllegalArgumentException(
+                    "unknown difference '" + difference + "'; etcd-differences.md has their names");
+        }
         return config -> config.deviations(others);
     }
 }

@@ -39,6 +39,9 @@ final class Recording {
     /** How often each member had changed when it was last recorded. */
     private final Map<Long, Long> changes = new HashMap<>();
 
+    /** The last term in which each member was marked as leader. */
+    private final Map<Long, Long> ledTerms = new HashMap<>();
+
     Recording(SimulatedCluster cluster) {
         this.cluster = cluster;
     }
@@ -63,6 +66,13 @@ final class Recording {
 
     void mark(Mark mark, long at, long until, long member, String text) {
         page.mark(mark, at, until, member, text);
+    }
+
+    void leads(long member, long term) {
+        Long before = ledTerms.put(member, term);
+        if (before == null || before != term) {
+            mark(Mark.LEADS, member, Long.toString(term));
+        }
     }
 
     /** Records that a message was sent, and returns its number. */
@@ -98,6 +108,10 @@ final class Recording {
                                 cluster.serviceChecker().hasRegisters(),
                                 cluster.options().names()));
                 page.state(now, member.id(), lookOf(member));
+                member.statusWithoutEffect() // An only voter sends no message that shows its election.
+                        .filter(status -> status.softState().role() == RaftRole.LEADER)
+                        .ifPresent(
+                                status -> leads(member.id(), status.hardState().term()));
             }
         }
         if (changes.size() > cluster.members().size()) {

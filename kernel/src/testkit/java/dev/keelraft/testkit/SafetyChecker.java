@@ -296,10 +296,19 @@ final class SafetyChecker {
             if (decidedIn.get(i) < term && !MemoryLogs.holds(log, decided.get(i))) {
                 throw new Violation(
                         Rule.LEADER_COMPLETENESS,
-                        "node " + member.id() + " leads term " + term + ", but lacks " + decided.get(i)
+                        "node " + member.id() + " leads term " + term + ", but lacks " + named(decided.get(i))
                                 + ", which was committed in term " + decidedIn.get(i));
             }
         }
+    }
+
+    /** Also gives an entry the name that it has in the picture of the logs. */
+    private String named(Entry entry) {
+        String name = MessageText.of(
+                entry,
+                cluster.serviceChecker().hasRegisters(),
+                cluster.options().names());
+        return name.isEmpty() ? entry.toString() : name + " (" + entry + ")";
     }
 
     // ---------------------------------------------------------------- logs

@@ -110,18 +110,8 @@ public final class SimulationMain {
             }
             case "--schedule" -> schedule = value;
             case "--picture" -> picture = value;
-            case "--members" -> options = options.withMembers(Integer.parseInt(value));
-            case "--clients" -> options = options.withClients(Integer.parseInt(value));
-            case "--millis" -> options = options.withMillis(Long.parseLong(value));
-            case "--hosts" ->
-                options = switch (value) {
-                    case "careful" -> options.withHostChoices(HostChoices.CAREFUL);
-                    case "drawn" -> options;
-                    default ->
-                        throw new IllegalArgumentException(
-                                "invalid value of --hosts: " + value + "; expected careful or drawn");
-                };
-            case "--faults" -> options = options.withFaultsPerMinute(Integer.parseInt(value));
+            case "--members", "--clients", "--millis", "--hosts", "--faults" ->
+                options = options.withArgument(name.substring(2), value);
             default -> throw new IllegalArgumentException("unknown option: " + name);
         }
     }

@@ -352,6 +352,25 @@ public final class SimulationOptions implements Cloneable {
         return tickMillis;
     }
 
+    /** Applies an option of {@link SimulationMain}, whose name has no hyphens here. */
+    SimulationOptions withArgument(String name, String value) {
+        return switch (name) {
+            case "members" -> withMembers(Integer.parseInt(value));
+            case "clients" -> withClients(Integer.parseInt(value));
+            case "millis" -> withMillis(Long.parseLong(value));
+            case "faults" -> withFaultsPerMinute(Integer.parseInt(value));
+            case "hosts" ->
+                switch (value) {
+                    case "careful" -> withHostChoices(HostChoices.CAREFUL);
+                    case "drawn" -> this;
+                    default ->
+                        throw new IllegalArgumentException(
+                                "invalid value of --hosts: " + value + "; expected careful or drawn");
+                };
+            default -> throw new IllegalArgumentException("unknown option: " + name);
+        };
+    }
+
     int faultsPerMinute() {
         return faultsPerMinute;
     }

@@ -72,7 +72,9 @@ final class Trace {
 
     void leads(long member, long term) {
         mix(105, member, term, 0);
-        mark(Mark.LEADS, member, Long.toString(term));
+        if (recording != null) {
+            recording.leads(member, term);
+        }
     }
 
     void committed(long member, long index) {

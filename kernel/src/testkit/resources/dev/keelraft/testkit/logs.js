@@ -57,6 +57,6 @@ function entry(member, index) {
     index <= member.applied && 'applied'].filter(Boolean);
   made.className = states.join(' ');
   made.style.setProperty('--hue', hue(term));
-  made.title = `${index}: ${text || 'first entry of a leader'}, term ${term}, ${states.slice(1).join(', ') || 'not durable'}`;
+  made.title = `${index}: ${text || 'no command'}, term ${term}, ${states.slice(1).join(', ') || 'not durable'}`;
   return made;
 }

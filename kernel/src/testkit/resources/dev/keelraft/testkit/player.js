@@ -25,24 +25,42 @@ class Player {
     part('in').onclick = () => this.timeline.zoom(.6, this.time);
     part('out').onclick = () => this.timeline.zoom(1.6, this.time);
     this.parts.speed.oninput = () => this.showPace();
-    document.addEventListener('keydown', event => this.press(event));
+    // A browser may press the focused button when the space key comes up.
+    for (const type of ['keydown', 'keyup']) document.addEventListener(type, event => this.press(event));
     requestAnimationFrame(now => this.frame(now, now));
   }
 
+  /** These keys mean the same wherever the focus is. Enter presses a button, or chooses a member or a link. */
   press(event) {
-    if (event.ctrlKey || event.metaKey || event.altKey || /INPUT|SELECT|TEXTAREA/.test(event.target.tagName)) return;
-    const {speed} = this.parts;
+    if (event.ctrlKey || event.metaKey || event.altKey) return;
+    const onTimeline = event.target.id === 'timeline';
     const action = {
-      ' ': () => event.target.tagName !== 'BUTTON' && event.target.tagName !== 'A' && (this.toggle(), true),
-      ArrowLeft: () => (this.step(-1), true),
-      ArrowRight: () => (this.step(1), true),
-      ArrowUp: () => event.target.id === 'timeline' && (speed.stepUp(), this.showPace(), true),
-      ArrowDown: () => event.target.id === 'timeline' && (speed.stepDown(), this.showPace(), true),
-      '+': () => (speed.stepUp(), this.showPace(), true),
-      '-': () => (speed.stepDown(), this.showPace(), true),
-      Home: () => (this.seek(0), true),
+      ' ': () => this.toggle(),
+      ArrowLeft: () => this.step(-1),
+      ArrowRight: () => this.step(1),
+      ArrowUp: onTimeline && (() => this.changePace(1)),
+      ArrowDown: onTimeline && (() => this.changePace(-1)),
+      '+': () => this.changePace(1),
+      '-': () => this.changePace(-1),
+      Home: () => this.seek(0),
     }[event.key];
-    if (action && action()) event.preventDefault();
+    if (!action) return;
+    event.preventDefault();
+    if (event.type === 'keydown') action();
+  }
+
+  changePace(steps) {
+    this.parts.speed.stepUp(steps);
+    this.showPace();
+  }
+
+  /** Opens a complete recording where it has broken a rule, or else at its first message. */
+  showRecorded() {
+    const violation = this.recording.violation(), [first] = this.recording.messages;
+    this.setPace(violation ? 20 : 250);
+    this.timeline.from = 0;
+    this.timeline.span = violation ? 1500 : 4000;
+    this.seek(violation ? violation.at : first ? first.at : this.recording.end);
   }
 
   /** Returns how many milliseconds of the group pass in a second. */
@@ -68,7 +86,7 @@ class Player {
   }
 
   showPlay() {
-    this.parts.play.textContent = this.isHeld ? 'Go on' : this.playing ? 'Stop' : 'Play';
+    this.parts.play.textContent = this.isHeld ? 'Continue' : this.playing ? 'Pause' : 'Play';
   }
 
   /** Stops or continues; a reader who is done with a text continues at once. */
@@ -132,7 +150,7 @@ class Player {
 
   draw() {
     const {recording, time, parts} = this;
-    this.stage.draw(recording, time, this.chosen);
+    this.stage.draw(recording, time, this.chosen, Boolean(this.source));
     this.logs.draw(recording, time);
     this.timeline.draw(recording, time);
     parts.clock.textContent = `${(time / 1000).toFixed(time < 100000 ? 3 : 1)} s`;
@@ -142,7 +160,7 @@ class Player {
 
   drawEvents() {
     const {recording, time, parts} = this;
-    const found = recentEvents(recording, time);
+    const found = recentEvents(recording, time, SHOWN_EVENTS);
     const key = found.map(event => event.at + event.text).join();
     if (key === this.events) return;
     this.events = key;
@@ -172,10 +190,10 @@ const WORDS = {
 };
 
 /** Returns the last events up to a time in words, the newest first. */
-function recentEvents({marks, messages}, time) {
+function recentEvents({marks, messages}, time, count) {
   const found = [];
   let i = placeAfter(marks, time) - 1, j = placeAfter(messages, time) - 1;
-  while (found.length < SHOWN_EVENTS && (i >= 0 || j >= 0)) {
+  while (found.length < count && (i >= 0 || j >= 0)) {
     if (i >= 0 && (j < 0 || marks[i].at >= messages[j].at)) {
       const mark = marks[i--];
       if (mark.kind !== 'NOTE') {

@@ -2,9 +2,5 @@
 {
   const recording = new Recording();
   recording.add(JSON.parse(document.getElementById('recording').textContent));
-  const player = new Player(recording);
-  const violation = recording.violation();
-  player.setPace(20);
-  player.timeline.span = 1500;
-  player.seek(violation ? violation.at : 0);
+  new Player(recording).showRecorded();
 }

@@ -1,4 +1,4 @@
-const CENTRE = [220, 196], RADIUS = 142, BODY = 31;
+const CENTRE = [220, 196], RADIUS = 142, BODY = 31, HIT_WIDTH = 24;
 const ROLES = {LEADER: 'leader', FOLLOWER: 'follower', CANDIDATE: 'candidate', PRE_CANDIDATE: 'pre-candidate'};
 const TROUBLES = {DOWN: 'down', PAUSED: 'paused', STALLED: 'disk hangs'};
 
@@ -29,22 +29,25 @@ class Stage {
     this.layout = '';
   }
 
-  draw(recording, time, chosen) {
+  /** @param isLive whether a visitor can cut the links */
+  draw(recording, time, chosen, isLive) {
     const members = recording.membersAt(time);
-    const layout = members.map(member => member.id).join();
-    if (layout !== this.layout) this.place(members, layout);
+    const layout = [isLive, ...members.map(member => member.id)].join();
+    if (layout !== this.layout) this.place(members, layout, isLive);
     for (const member of members) this.drawMember(member, member.id === chosen);
     const cut = recording.cutAt(time);
-    for (const {line, from, to} of this.links) {
+    for (const {line, hit, from, to} of this.links) {
       const broken = cut.has(from + '>' + to) + cut.has(to + '>' + from);
       const look = 'link' + ['', ' half', ' cut'][broken];
-      if (line.getAttribute('class') !== look) line.setAttribute('class', look);
+      if (line.getAttribute('class') === look) continue;
+      line.setAttribute('class', look);
+      hit?.setAttribute('aria-pressed', broken > 0);
     }
     this.drawMessages(recording.messagesAt(time), time);
   }
 
-  place(members, layout) {
-    const focused = document.activeElement && document.activeElement.dataset ? document.activeElement.dataset.member : '';
+  place(members, layout, isLive) {
+    const focused = document.activeElement?.dataset?.part;
     this.layout = layout;
     this.picture.replaceChildren();
     this.members.clear();
@@ -54,39 +57,49 @@ class Stage {
       const angle = (i / members.length - .25) * 2 * Math.PI;
       return [id, [CENTRE[0] + RADIUS * Math.cos(angle), CENTRE[1] + RADIUS * Math.sin(angle)]];
     }));
+    if (!members.length) return;
     const heights = [...this.places.values()].map(place => place[1]);
     const top = Math.min(...heights) - BODY - 8, bottom = Math.max(...heights) + BODY + 20;
     this.picture.setAttribute('viewBox', `0 ${top} 440 ${bottom - top}`);
     const lines = svg('g', {'aria-hidden': true}, this.picture);
     this.messages = svg('g', {'aria-hidden': true}, this.picture);
-    for (const {id: from} of members) for (const {id: to} of members) if (from < to) this.addLink(lines, from, to);
-    for (const {id} of members) this.addMember(id, String(id) === focused);
+    for (const {id} of members) this.addMember(id);
+    for (const {id: from} of members) for (const {id: to} of members) if (from < to) this.addLink(lines, from, to, isLive);
+    this.picture.querySelector(`[data-part="${focused}"]`)?.focus();
   }
 
-  addLink(parent, from, to) {
+  addLink(parent, from, to, isLive) {
     const [x1, y1] = this.places.get(from), [x2, y2] = this.places.get(to);
-    this.links.push({line: svg('line', {x1, y1, x2, y2, class: 'link'}, parent), from, to});
-    const hit = svg('line', {x1, y1, x2, y2, class: 'hit'}, parent);
-    hit.addEventListener('click', () => this.onLink(from, to));
+    const line = svg('line', {x1, y1, x2, y2}, parent);
+    this.links.push({line, hit: isLive ? this.addHit(from, to) : null, from, to});
   }
 
-  addMember(id, focused) {
+  /* It comes after the members, for the order of the tab key. So it must not cover them. */
+  addHit(from, to) {
+    const [x1, y1] = this.places.get(from), [x2, y2] = this.places.get(to);
+    const length = Math.hypot(x2 - x1, y2 - y1), degrees = Math.atan2(y2 - y1, x2 - x1) * 180 / Math.PI;
+    return this.addButton('rect', `${from}-${to}`, () => this.onLink(from, to), {
+      class: 'hit', x: BODY + 5, y: -HIT_WIDTH / 2, width: length - 2 * (BODY + 5), height: HIT_WIDTH,
+      transform: `translate(${x1} ${y1}) rotate(${degrees})`, 'aria-label': `Cut the link between ${from} and ${to}`,
+    });
+  }
+
+  addButton(name, part, action, attributes) {
+    const made = svg(name, {...attributes, role: 'button', tabindex: 0, 'data-part': part}, this.picture);
+    made.addEventListener('click', action);
+    made.addEventListener('keydown', event => event.key === 'Enter' && action());
+    return made;
+  }
+
+  addMember(id) {
     const [x, y] = this.places.get(id);
-    const group = svg('g', {role: 'button', tabindex: 0, transform: `translate(${x} ${y})`, 'data-member': id}, this.picture);
+    const group = this.addButton('g', id, () => this.onMember(id), {transform: `translate(${x} ${y})`});
     svg('circle', {r: BODY + 5, class: 'ring'}, group);
     svg('circle', {r: BODY, class: 'body'}, group);
     const text = (look, y) => svg('text', {class: look, y}, group);
     const parts = {group, id: text('id', 3), term: text('term', 18), role: text('role', BODY + 14)};
     parts.id.textContent = id;
-    group.addEventListener('click', () => this.onMember(id));
-    group.addEventListener('keydown', event => {
-      if (event.key !== 'Enter' && event.key !== ' ') return;
-      event.preventDefault();
-      event.stopPropagation();
-      this.onMember(id);
-    });
     this.members.set(id, parts);
-    if (focused) group.focus();
   }
 
   drawMember(member, isChosen) {

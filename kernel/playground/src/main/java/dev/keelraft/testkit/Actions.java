@@ -1,7 +1,7 @@
 package dev.keelraft.testkit;
 
+import dev.keelraft.CampaignResult;
 import dev.keelraft.ProposalResult;
-import dev.keelraft.RawNode;
 import dev.keelraft.TransferResult;
 import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.ConfChange.Change;
@@ -13,8 +13,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * What a visitor can do to a group, and what stories do. An action is a word and its arguments, separated by colons:
@@ -25,6 +27,7 @@ final class Actions {
     private static final int KEY = 'x' - 'a';
 
     private static final long FOREVER = 1L << 40;
+    private static final int LOOK_MILLIS = 50;
 
     private final SimulatedCluster cluster;
     private final Recording recording;
@@ -69,12 +72,13 @@ final class Actions {
         List<Long> ids = new ArrayList<>();
         if (!parts[0].equals("change")) {
             for (int i = 1; i < parts.length; i++) {
-                ids.add(Long.parseLong(parts[i]));
+                ids.add(Address.number("an argument of " + action, parts[i], 0, Address.MAX_MILLIS));
             }
         }
-        if (ids.size() < needed(parts[0])) {
+        if (parts.length <= needed(parts[0])) {
             throw new IllegalArgumentException("missing argument: " + action);
         }
+        describe(parts[0], ids).ifPresent(text -> recording.mark(Mark.ACTION, 0, text));
         switch (parts[0]) {
             case "cut" -> cut(ids.get(0), ids.get(1), true);
             case "join" -> cut(ids.get(0), ids.get(1), false);
@@ -85,10 +89,10 @@ final class Actions {
             case "slow" -> slow.put(link(ids.get(0), ids.get(1)), ids.get(2).intValue());
             case "kill" -> member(ids.get(0)).kill();
             case "power" -> member(ids.get(0)).losePower();
-            case "start" -> member(ids.get(0)).start();
+            case "start" -> start(member(ids.get(0)));
             case "stall" -> member(ids.get(0)).stallDisk(FOREVER);
             case "recover" -> recover(member(ids.get(0)));
-            case "campaign" -> say(ids, "campaigns", RawNode::campaign);
+            case "campaign" -> campaign(member(ids.get(0)));
             case "write" -> write(target(ids));
             case "read" -> read(target(ids));
             case "transfer" -> transfer(ids.get(0));
@@ -102,9 +106,29 @@ final class Actions {
         return switch (action) {
             case "slow" -> 3;
             case "cut", "join" -> 2;
-            case "heal", "write", "read", "change" -> 0;
-            default -> 1;
+            case "isolate", "mute", "reconnect", "kill", "power", "start", "stall", "recover" -> 1;
+            case "campaign", "transfer", "change" -> 1;
+            default -> 0;
         };
+    }
+
+    /* Returns the event of an action that the simulator does not record by itself. */
+    private static Optional<String> describe(String action, List<Long> ids) {
+        String names = ids.stream().map(String::valueOf).collect(Collectors.joining(" and "));
+        return Optional.ofNullable(
+                switch (action) {
+                    case "cut" -> "the link between " + names + " is cut";
+                    case "join" -> "the link between " + names + " is repaired";
+                    case "isolate" -> names + (ids.size() == 1 ? " is" : " are") + " cut off from the others";
+                    case "mute" ->
+                        "the network loses what " + ids.get(0) + " sends"
+                                + (ids.size() == 1 ? "" : " to " + ids.get(1));
+                    case "reconnect" -> "the links of " + names + " are repaired";
+                    case "heal" -> "all links are repaired";
+                    case "stall" -> "the disk of " + names + " hangs";
+                    case "recover" -> "the disk of " + names + " works again";
+                    default -> null;
+                });
     }
 
     /** Returns a member, which may be down. */
@@ -116,9 +140,15 @@ final class Actions {
         return member;
     }
 
-    /* Without a name: the leader of the newest term, or the first member if there is none. */
+    /* Without a name: the leader of the newest term; without one, a member that runs; without one, the first. */
     private SimulatedMember target(List<Long> ids) {
-        return ids.isEmpty() ? cluster.leader().orElse(cluster.memberList().get(0)) : member(ids.get(0));
+        if (!ids.isEmpty()) {
+            return member(ids.get(0));
+        }
+        List<SimulatedMember> all = cluster.memberList();
+        return cluster.leader()
+                .orElseGet(() ->
+                        all.stream().filter(SimulatedMember::isUp).findFirst().orElse(all.get(0)));
     }
 
     private void others(long id, Consumer<Long> action) {
@@ -159,9 +189,21 @@ final class Actions {
         member.slowDisk(diskMillis, FOREVER);
     }
 
-    private void say(List<Long> ids, String text, Consumer<RawNode> call) {
-        recording.mark(Mark.ACTION, ids.get(0), ids.get(0) + " " + text);
-        member(ids.get(0)).call(host -> host.tell(call));
+    private void start(SimulatedMember member) {
+        member.start();
+        if (!member.isUp()) {
+            answer(member.id() + " was removed from the group, and cannot start again");
+        }
+    }
+
+    private void campaign(SimulatedMember member) {
+        recording.mark(Mark.ACTION, member.id(), member.id() + " campaigns");
+        member.call(host -> host.tell(node -> {
+            CampaignResult result = node.campaign();
+            if (result != CampaignResult.STARTED) {
+                answer(member.id() + " cannot campaign: " + words(result));
+            }
+        }));
     }
 
     private void answer(String text) {
@@ -208,7 +250,7 @@ final class Actions {
     }
 
     private void transfer(long to) {
-        cluster.leader().ifPresent(leader -> {
+        leaderFor("hand leadership over").ifPresent(leader -> {
             recording.mark(Mark.ACTION, leader.id(), leader.id() + " is asked to hand leadership over to " + to);
             leader.call(host -> host.tell(node -> {
                 cluster.leaderChecker().transferAsked(leader);
@@ -220,28 +262,62 @@ final class Actions {
         });
     }
 
+    private Optional<SimulatedMember> leaderFor(String purpose) {
+        Optional<SimulatedMember> leader = cluster.leader();
+        if (leader.isEmpty()) {
+            answer("no member leads, and only a leader can " + purpose + ": try again after an election");
+        }
+        return leader;
+    }
+
     /* "+" adds a new member, "-2" removes member 2. Two changes at once go through a joint configuration. */
     private void change(String[] parts) {
-        List<Change> changes = new ArrayList<>();
-        for (int i = 1; i < parts.length; i++) {
-            if (parts[i].equals("+")) {
+        List<String> steps = List.of(parts).subList(1, parts.length);
+        List<Change> removals = steps.stream()
+                .filter(step -> !step.equals("+"))
+                .map(step -> -Address.number("a removal in " + String.join(":", parts), step, -Address.MAX_MILLIS, -1))
+                .map(id -> new Change(ChangeType.REMOVE, id))
+                .toList();
+        leaderFor("change the members").ifPresent(leader -> {
+            List<Change> changes = new ArrayList<>();
+            while (changes.size() < steps.size() - removals.size()) {
                 SimulatedMember added = cluster.newMember();
                 added.slowDisk(diskMillis, FOREVER);
                 added.start();
                 changes.add(new Change(ChangeType.ADD_VOTER, added.id()));
-            } else {
-                changes.add(new Change(ChangeType.REMOVE, -Long.parseLong(parts[i])));
             }
-        }
-        SimulatedMember leader = target(List.of());
+            changes.addAll(removals);
+            propose(leader, changes);
+        });
+    }
+
+    private void propose(SimulatedMember leader, List<Change> changes) {
         recording.mark(Mark.ACTION, leader.id(), leader.id() + " is asked to change the members");
         leader.call(host -> host.tell(node -> {
             ProposalResult result = node.proposeConfChange(ConfChange.of(changes.toArray(new Change[0])));
-            if (!result.isAccepted()) {
+            if (result.isAccepted()) {
+                answer(leader.id() + " has appended the change, and waits for a majority");
+                awaitDecision(result, changes);
+            } else {
                 answer(leader.id() + " does not change the members: " + words(result.outcome()));
                 withdraw(changes);
             }
         }));
+    }
+
+    /* The change is lost if an entry of a later term is committed at its index, or before it. */
+    private void awaitDecision(ProposalResult proposal, List<Change> changes) {
+        SafetyChecker checker = cluster.safetyChecker();
+        long term = checker.decided(Math.min(checker.decidedIndex(), proposal.index()))
+                .term();
+        if (checker.decidedIndex() >= proposal.index() && term == proposal.term()) {
+            answer("the change of the members is committed");
+        } else if (checker.decidedIndex() >= proposal.index() || term > proposal.term()) {
+            answer("the change of the members is lost: another leader has replaced its entry");
+            withdraw(changes);
+        } else {
+            cluster.queue().in(LOOK_MILLIS, () -> awaitDecision(proposal, changes));
+        }
     }
 
     private void withdraw(List<Change> refused) {

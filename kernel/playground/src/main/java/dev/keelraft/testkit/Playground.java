@@ -1,15 +1,14 @@
 package dev.keelraft.testkit;
 
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.stream.Collectors;
 import org.teavm.jso.JSExport;
 
 /** What the page's script calls. There is one visit at a time. */
 public final class Playground {
-    private static final String GROUP = "group-";
-
     private static Visit visit = new Visit(Stories.all().get(0), false);
+
+    /** What {@link #opened} returns. */
+    private static String opened = "{}";
 
     private Playground() {}
 
@@ -25,21 +24,34 @@ public final class Playground {
                 .collect(Collectors.joining(",", "[", "]"));
     }
 
+    /** Opens what an {@link Address} names. Returns what is wrong with it, or an empty text. */
+    @JSExport
+    public static String open(String text) {
+        try {
+            Address address = Address.parse(text);
+            String at = address.at().map(String::valueOf).orElse("null");
+            if (address.isSeed()) {
+                Report report = SeedRun.of(address.options());
+                opened = "{\"at\":" + at + ",\"seed\":\"" + report.seed() + "\",\"hash\":\""
+                        + Long.toHexString(report.traceHash()) + "\",\"records\":[" + report.recording() + "]}";
+            } else {
+                visit = address.visit();
+                opened = "{\"at\":" + at + ",\"name\":\"" + visit.story().name() + "\",\"likeEtcd\":"
+                        + visit.isLikeEtcd() + "}";
+            }
+            return "";
+        } catch (IllegalArgumentException invalid) {
+            return String.valueOf(invalid.getMessage());
+        }
+    }
+
     /**
-     * Begins a story.
-     *
-     * @param name its name, or {@code group-N} for a group of N members that belongs to the visitor
-     * @param likeEtcd whether the members behave like those of etcd's library in the point that the story is about
-     * @param done what was done in it, see {@link #done}
-     * @throws IllegalArgumentException if there is no such story or no such action
+     * Returns what {@link #open} has opened, as a JSON object with the time {@code at}, which may be null. A scenario has a
+     * {@code name} and {@code likeEtcd}. A run of the simulator has its {@code seed}, its {@code hash} and all {@code records}.
      */
     @JSExport
-    public static void open(String name, boolean likeEtcd, String done) {
-        Story story = name.startsWith(GROUP)
-                ? Stories.group(Integer.parseInt(name.substring(GROUP.length())))
-                : Stories.named(name);
-        visit = new Visit(story, likeEtcd);
-        visit.repeat(done);
+    public static String opened() {
+        return opened;
     }
 
     /** Continues up to a time in milliseconds; returns false if the visit has ended at a broken rule. */
@@ -82,22 +94,5 @@ public final class Playground {
     @JSExport
     public static int steps() {
         return (int) visit.session().cluster().queue().done();
-    }
-
-    /**
-     * Runs the simulator, and returns the records as a JSON array.
-     *
-     * @param options names and values as in an address, {@code seed=17&members=3}; see {@link SeedRun}
-     */
-    @JSExport
-    public static String simulate(String options) {
-        Map<String, String> values = new LinkedHashMap<>();
-        for (String option : options.split("&", -1)) {
-            int sign = option.indexOf('=');
-            if (sign > 0) {
-                values.put(option.substring(0, sign), option.substring(sign + 1));
-            }
-        }
-        return "[" + SeedRun.of(values).recording() + "]";
     }
 }

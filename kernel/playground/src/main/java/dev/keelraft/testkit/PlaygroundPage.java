@@ -23,7 +23,7 @@ public final class PlaygroundPage {
                 "",
                 Files.readString(web.resolve("playground.css")),
                 "const kernel = {};\n{ const exports = kernel;\n" + kernel + "\n}\n"
-                        + Files.readString(web.resolve("playground.js")));
+                        + Files.readString(web.resolve("actions.js")) + Files.readString(web.resolve("playground.js")));
         Files.writeString(Path.of(args[2]), page);
     }
 }

@@ -7,10 +7,16 @@ import dev.keelraft.model.RaftRole;
 import dev.keelraft.testkit.Story.Condition;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
 /** The prepared stories. */
 final class Stories {
+    private static final String GROUP = "group-";
+
+    /** The member that asks first, and wins, with the seed of the story of an election. */
+    private static final long WINNER = 5;
+
     private Stories() {}
 
     /** Returns all stories; the first one is what the page opens with. */
@@ -29,12 +35,18 @@ final class Stories {
                 removedLeader());
     }
 
-    /** Returns a story by its name. */
+    /** Returns a story by its name. {@code group-N} is a group of N members that belongs to the visitor. */
     static Story named(String name) {
-        return all().stream()
+        if (name.startsWith(GROUP)) {
+            return group((int) Address.number("the size in " + name, name.substring(GROUP.length()), 1, 9));
+        }
+        List<Story> all = all();
+        return all.stream()
                 .filter(story -> story.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("no story " + name));
+                .orElseThrow(() ->
+                        new IllegalArgumentException("unknown scenario '" + name + "'; expected seed=N, or one of "
+                                + all.stream().map(Story::name).collect(Collectors.joining(", "))));
     }
 
     // ---------------------------------------------------------------- conditions
@@ -46,19 +58,15 @@ final class Stories {
     }
 
     private static Condition leads(long id) {
-        return node(id, status -> status.softState().role() == RaftRole.LEADER);
+        return is(id, RaftRole.LEADER);
     }
 
     private static Condition not(Condition condition) {
         return session -> !condition.holds(session);
     }
 
-    /** Holds when some member has a role. */
-    private static Condition someIs(RaftRole role) {
-        return session -> session.cluster().memberList().stream()
-                .anyMatch(
-                        member -> node(member.id(), status -> status.softState().role() == role)
-                                .holds(session));
+    private static Condition is(long id, RaftRole role) {
+        return node(id, status -> status.softState().role() == role);
     }
 
     private static Condition someLeader() {
@@ -94,10 +102,7 @@ final class Stories {
 
     /** Returns a group that elects a leader and stores a write; then it belongs to the visitor. */
     static Story group(int members) {
-        if (members < 1 || members > 9) {
-            throw new IllegalArgumentException("a group of " + members + " members; expected 1 to 9");
-        }
-        return new Story("group-" + members, "Your own group", members)
+        return new Story(GROUP + members, "Your own group", members)
                 .after(
                         0,
                         "Each circle is a member of a Raft group. Each runs Keel's kernel, the same code as on a server.",
@@ -114,19 +119,18 @@ final class Stories {
 
     private static Story election() {
         return new Story("election", "An election", 5)
-                .withSeed(4)
-                .after(
-                        0,
-                        "Five members start, and nobody leads. Each waits for a leader, and each for a time of its own.")
+                .withSeed(17)
+                .after(0, "Five members start without a leader. Each waits for one, for a random time.")
                 .when(
-                        someIs(RaftRole.PRE_CANDIDATE),
-                        "One member has waited long enough. First it asks whether it would win. That changes no term, so a member "
-                                + "that cannot win disturbs nobody.")
+                        is(WINNER, RaftRole.PRE_CANDIDATE),
+                        "Member " + WINNER
+                                + " has waited long enough. First it asks whether it would win. That changes no term, so a member "
+                                + "that cannot win disturbs no leader.")
                 .when(
-                        someIs(RaftRole.CANDIDATE),
+                        is(WINNER, RaftRole.CANDIDATE),
                         "A majority would vote for it. Now it begins a new term, stores its own vote, and asks for real.")
                 .when(
-                        someLeader(),
+                        leads(WINNER),
                         "Three of five votes are enough. Each member has one vote for each term, so no other member can lead this term.")
                 .after(1200, "Heartbeats keep the others from campaigning. Stop the leader, and see who is next.");
     }
@@ -147,8 +151,7 @@ final class Stories {
                         "Member 3 hears from 1 first, and member 4 from 2. Two votes of four are not a majority.")
                 .after(
                         500,
-                        "Nobody leads this term. The members wait, each for another time, so that soon one is alone with its "
-                                + "campaign.")
+                        "No member leads this term. Each waits for a random time, so that soon one campaigns alone.")
                 .when(someLeader(), "It wins the next term.");
     }
 
@@ -175,7 +178,10 @@ final class Stories {
                         "kill:1",
                         "campaign:5")
                 .when(hasVotes(5, 3, 4), "", "mute:5")
-                .when(leads(5), "It appends x=2 at the same place, and nobody receives that.", "write:5")
+                .when(
+                        leads(5),
+                        "Its first entry as leader has index 7, where members 1 and 2 have x=1. It also appends x=2. No other member receives these entries.",
+                        "write:5")
                 .when(
                         hasStored(5, 8),
                         "(c) Member 5 crashes. Member 1 is back. Members 3 and 4 have voted in this term, so it wins only the next one.",
@@ -186,7 +192,7 @@ final class Stories {
                 .after(60, "", "campaign:1")
                 .after(350, "", "campaign:1")
                 .when(hasVotes(1, 3, 4), "", "mute:1:4")
-                .when(leads(1), "It goes on with x=1.")
+                .when(leads(1), "It leads, and sends x=1 again.")
                 .when(
                         hasStored(3, 7),
                         "x=1 is on 1, 2 and 3: a majority. Yet member 1 does not commit it, because it comes from an earlier term. "
@@ -321,7 +327,7 @@ final class Stories {
         return new Story("stale-read", "A stale read", 3)
                 .about("LEASE_COUNTS_FROM_HEARTBEAT")
                 .whenBroken(
-                        "Member 1 answers x=1, although x=2 is stored. Its lease lasts until it looks for its majority again. "
+                        "Member 1 allows the read, and would answer x=1, although x=2 is stored. Its lease lasts until it looks for its majority again. "
                                 + "This needs ReadOnlyLeaseBased, which is not the default, and which etcd's server does not use.")
                 .withLeases()
                 .withoutPreVote()
@@ -339,7 +345,7 @@ final class Stories {
                 .when(stored(2), "Member 1 still believes that it leads. A client asks it for x.", "read:1")
                 .whenKeel(
                         passed(1500),
-                        "Member 1 does not answer. Its lease counts from the last heartbeat that a majority has answered, and ended "
+                        "Member 1 has refused the read. Its lease counts from the last heartbeat that a majority has answered, and ended "
                                 + "before the others could elect a leader.");
     }
 
@@ -359,7 +365,7 @@ final class Stories {
                         "Member 1 has noticed that no write becomes durable. It has handed leadership over, and the next client is "
                                 + "served.",
                         "write")
-                .whenKeel(stored(2), "A disk that hangs has cost the group a second.")
+                .whenKeel(stored(2), "A disk that hangs has cost the group about two seconds.")
                 .whenEtcd(
                         passed(2500),
                         "The others still follow member 1, because its heartbeats arrive. Another client writes.",
@@ -385,7 +391,7 @@ final class Stories {
                         "mute:1")
                 .whenEtcd(
                         session -> !session.actions().member(1).isUp(),
-                        "Member 1 knows that it was removed, and is switched off. Member 2 does not know: it still needs a vote of "
+                        "Member 1 knows that it was removed, and stops. Member 2 does not know: it still needs a vote of "
                                 + "member 1.",
                         "heal")
                 .whenEtcd(passed(6000), "The only member of the group is running, and can never be elected.")

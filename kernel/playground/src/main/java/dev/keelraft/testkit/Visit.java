@@ -1,7 +1,6 @@
 package dev.keelraft.testkit;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -26,6 +25,14 @@ final class Visit {
         this.story = story;
         this.likeEtcd = likeEtcd;
         this.session = new Session(story, likeEtcd);
+    }
+
+    Story story() {
+        return story;
+    }
+
+    boolean isLikeEtcd() {
+        return likeEtcd;
     }
 
     Session session() {
@@ -61,13 +68,16 @@ final class Visit {
      * @throws IllegalArgumentException if the text is something else
      */
     void repeat(String actions) {
-        Arrays.stream(actions.split(",")).filter(text -> !text.isEmpty()).forEach(text -> {
+        for (String text : actions.split(",", -1)) {
             int dot = text.indexOf('.');
             if (dot < 0) {
-                throw new IllegalArgumentException("invalid action: " + text + "; expected time.action");
+                throw new IllegalArgumentException(
+                        "invalid action '" + text + "'; expected time.action. The link may have been cut off");
             }
-            act(Long.parseLong(text.substring(0, dot)), text.substring(dot + 1));
-        });
+            long earliest = done.isEmpty() ? 0 : done.get(done.size() - 1).at();
+            long at = Address.number("the time in " + text, text.substring(0, dot), earliest, Address.MAX_MILLIS);
+            act(at, text.substring(dot + 1));
+        }
     }
 
     /** Returns what the visitor has done, as text for the page's address. */

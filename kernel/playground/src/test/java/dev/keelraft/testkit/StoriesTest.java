@@ -117,10 +117,19 @@ class StoriesTest {
         assertThat(play("stale-read", true).violation().orElseThrow().rule()).isEqualTo(Rule.LINEARIZABILITY);
     }
 
+    private static long millisUntil(int storedWrites) {
+        Session session = new Session(Stories.named("stalled-disk"), false);
+        while (session.actions().stored() < storedWrites && session.now() < LIMIT_MILLIS) {
+            session.advance(session.now() + 10);
+        }
+        return session.now();
+    }
+
     @Test
     void a_disk_that_hangs_stops_all_writes_only_where_its_leader_leads_on() {
         Session keel = play("stalled-disk", false);
         assertThat(leader(keel)).isNotEqualTo(1);
+        assertThat(millisUntil(2) - millisUntil(1)).as("about two seconds").isBetween(1_700L, 2_300L);
         assertThat(keel.actions().stored()).isEqualTo(2);
 
         Session etcd = play("stalled-disk", true);

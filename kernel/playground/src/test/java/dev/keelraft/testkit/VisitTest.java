@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks what visitors can do. */
@@ -58,6 +59,27 @@ class VisitTest {
         assertThatThrownBy(() -> session.visit("cut:1")).hasMessage("missing argument: cut:1");
         assertThatThrownBy(() -> session.visit("kill:9")).hasMessage("no member 9");
         assertThat(session.violation()).as("the group has done nothing wrong").isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        2000.kill:1,2010.change:+                  | no member leads, and only a leader can change | 1 2 3
+        2000.isolate:1,2010.change:+               | the change of the members is lost             | 1 2 3
+        2000.change:+                              | the change of the members is committed        | 1 2 3 4
+        2000.kill:1,2010.transfer:2                | no member leads, and only a leader can hand   | 1 2 3
+        2000.change:-3,2700.start:3                | 3 was removed from the group                  | 1 2
+        2000.kill:1,2010.write                     | a client sends x=2 to 2                       | 1 2 3
+        2000.stall:2,2010.campaign:1               | 1 cannot campaign: already leads              | 1 2 3
+        """)
+    void each_action_says_what_has_become_of_it_and_leaves_no_stray_member(String actions, String event, String shown) {
+        Visit visit = new Visit(Stories.group(3), false);
+        visit.repeat(actions);
+        visit.session().advance(12_000);
+
+        assertThat(visit.session().records()).contains(event);
+        assertThat(visit.session().cluster().members().keySet())
+                .map(String::valueOf)
+                .containsExactly(shown.split(" ", -1));
     }
 
     /** The simulator's rules must hold for whatever visitors do, or the page would blame the kernel. */
