@@ -13,6 +13,7 @@ import dev.keelraft.model.HardState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -32,7 +33,10 @@ class ScanCostTest {
     private void commit(int frames, int entriesPerFrame, int bytes) {
         for (int i = 0; i < frames; i++) {
             long last = host.now().lastIndex();
-            host.append(new HardState(2, 0, last + entriesPerFrame), host.some(2, last + 1, entriesPerFrame, bytes));
+            List<Entry> commands = LongStream.rangeClosed(last + 1, last + entriesPerFrame)
+                    .mapToObj(index -> new Entry(2, index, EntryType.NORMAL, new byte[bytes]))
+                    .toList();
+            host.append(new HardState(2, 0, last + entriesPerFrame), commands);
         }
     }
 

@@ -166,9 +166,9 @@ class WalStorageTest {
         storage.entries(35, 41, Long.MAX_VALUE);
         assertThat(host.files().reads()).isEqualTo(before);
         storage.entries(1, 5, Long.MAX_VALUE);
-        assertThat(host.files().reads()).isEqualTo(before + 4);
+        assertThat(host.files().reads()).isEqualTo(before + 1);
         storage.entries(1, 5, Long.MAX_VALUE);
-        assertThat(host.files().reads()).isEqualTo(before + 4);
+        assertThat(host.files().reads()).isEqualTo(before + 1);
         assertThat(Footprint.of(host.wal()).entryBytes()).isBetween(10_000L, 20_000L);
     }
 
