@@ -20,7 +20,7 @@ class PagesTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "../../kernel/docs/many-groups.md",
+                "../multiraft/design.md",
                 "../multiraft/README.md",
                 "../multiraft/metrics.md",
                 "../multiraft/operations.md",

@@ -113,9 +113,9 @@ class ComparisonTest {
 
         assertThat(status).as(progress.toString(UTF_8)).isZero();
         assertThat(out.toString(UTF_8))
-                .contains("| 1 | 4 KiB, 94 in flight | ", "| 1 | 4 KiB, half of the line | keel | ");
+                .contains("| 1 | 4 KiB, 94 in flight | ", "| 1 | 4 KiB, half of the link | keel | ");
         // No machine is so fast that the line carries more than its capacity.
-        String twice = out.toString(UTF_8).replaceFirst("(?s).*twice the line \\| keel \\| (\\S+) .*", "$1");
+        String twice = out.toString(UTF_8).replaceFirst("(?s).*twice the link \\| keel \\| (\\S+) .*", "$1");
         assertThat(Double.parseDouble(twice)).isStrictlyBetween(0.0, 100.0);
     }
 
@@ -137,7 +137,7 @@ class ComparisonTest {
 
         assertThat(new Report(options, List.of("a"), results).markdown())
                 .contains("| side | useful bytes | refused | unknown | late | p50 | p99 |")
-                .contains("| 1 | 12500 B, twice the line | a | 80 | 50 | 10 | 5 | 40 | 3,500 |")
+                .contains("| 1 | 12500 B, twice the link | a | 80 | 50 | 10 | 5 | 40 | 3,500 |")
                 .doesNotContain("**");
     }
 

@@ -100,7 +100,7 @@ record Row(int groups, Kind kind, int bytes, int inFlight, boolean isSkewed) {
     String title() {
         String request = bytes == 0 ? "reads" : bytes % 1024 == 0 ? bytes / 1024 + " KiB" : bytes + " B";
         if (isOnLine()) {
-            return request + (kind == Kind.LINE_HALF ? ", half of the line" : ", twice the line");
+            return request + (kind == Kind.LINE_HALF ? ", half of the link" : ", twice the link");
         }
         return request + (isSkewed ? ", skewed" : "") + ", " + Figures.of(inFlight) + " in flight"
                 + (kind == Kind.HALF ? ", half" : "");
