@@ -4,7 +4,9 @@ package dev.keelraft.multiraft.internal.loop;
 enum Excuse {
     LEADER_IS_A_HINT("README.md", "This is a hint, and no lease"),
     RECENT_FAILURE("operations.md", "A failure or a stop that has just begun may take a second to show"),
-    UNKNOWN_COPY("../../kernel/docs/cannot-know.md", "A copy stays unnoticed if no process that answers has heard the original after it");
+    UNKNOWN_COPY(
+            "../../kernel/docs/cannot-know.md",
+            "A copy stays unnoticed if no process that answers has heard the original after it");
 
     final String page;
     final String sentence;
