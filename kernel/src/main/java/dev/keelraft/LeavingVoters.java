@@ -104,7 +104,8 @@ final class LeavingVoters {
     private long indexBeforeHeldBack(long released, Predicate<Entry> isHeldBack) {
         boolean isNext = true;
         for (Entry change : log.unappliedConfChanges()) {
-            if (change.index() > log.committed()) {
+            // A restart can find thousands of released changes, and each Ready asks.
+            if (change.index() > log.committed() || (!isNext && released >= log.committed())) {
                 break;
             }
             if (isNext ? isHeldBack.test(change) : change.index() > released && mayTakeVote(change)) {

@@ -93,7 +93,7 @@ class ScanCostTest {
         RawNode node = RawNode.restart(
                 RaftConfig.builder(1, new Random(1)).build(), storage, new Applied(1, ConfState.of(List.of(1L))));
 
-        assertThat(host.wal().stats().readBytes()).isLessThan(1_300_000);
+        assertThat(host.wal().stats().readBytes()).isLessThan(250_000);
         assertThat(node.campaign()).isEqualTo(CampaignResult.CONF_CHANGE_UNAPPLIED);
     }
 }
