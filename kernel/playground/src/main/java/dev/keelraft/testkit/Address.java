@@ -3,6 +3,7 @@ package dev.keelraft.testkit;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -45,7 +46,7 @@ record Address(Map<String, String> options) {
     Visit visit() {
         Map<String, String> rest = new LinkedHashMap<>(options);
         String name = rest.keySet().iterator().next();
-        String value = rest.remove(name);
+        String value = Objects.requireNonNull(rest.remove(name));
         Story story = Stories.named(value.isEmpty() ? name : name + "=" + value);
         String etcd = rest.remove("etcd");
         if (etcd != null && story.difference().isEmpty()) {

@@ -99,7 +99,7 @@ final class Browser implements AutoCloseable {
 
     private boolean answers() {
         try {
-            return call("GET", "/status", null).isJsonObject();
+            return call("GET", "/status", Map.of()).isJsonObject();
         } catch (UncheckedIOException notYet) {
             return false;
         }
@@ -141,14 +141,14 @@ final class Browser implements AutoCloseable {
 
     private void perform(Map<String, Object> source) {
         call("POST", "/actions", Map.of("actions", List.of(source)));
-        call("DELETE", "/actions", null);
+        call("DELETE", "/actions", Map.of());
         run("");
     }
 
     void screenshot(Path file) throws IOException {
         Files.write(
                 file,
-                Base64.getDecoder().decode(call("GET", "/screenshot", null).getAsString()));
+                Base64.getDecoder().decode(call("GET", "/screenshot", Map.of()).getAsString()));
     }
 
     private JsonElement call(String method, String path, Object body) {
@@ -156,7 +156,7 @@ final class Browser implements AutoCloseable {
                 .timeout(Await.PATIENCE)
                 .method(
                         method,
-                        body == null
+                        !method.equals("POST")
                                 ? HttpRequest.BodyPublishers.noBody()
                                 : HttpRequest.BodyPublishers.ofString(new Gson().toJson(body)))
                 .build();
@@ -176,7 +176,7 @@ final class Browser implements AutoCloseable {
     @Override
     public void close() {
         try (http) {
-            call("DELETE", "", null);
+            call("DELETE", "", Map.of());
         } finally {
             endProcesses();
         }

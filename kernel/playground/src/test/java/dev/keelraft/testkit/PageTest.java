@@ -34,6 +34,7 @@ class PageTest {
     @TempDir
     private Path directory;
 
+    @SuppressWarnings("NullAway.Init") // The test starts it.
     private Browser browser;
 
     @Test
@@ -230,7 +231,7 @@ class PageTest {
 
         List<JsonObject> notes = objects("playground.recording.marks.filter(mark => mark.kind === 'NOTE')");
         List<JsonObject> events = objects("recentEvents(playground.recording, 10000, Infinity)");
-        List<String> claims = Claims.BY_ADDRESS.get(address);
+        List<String> claims = Claims.BY_ADDRESS.getOrDefault(address, List.of());
         assertThat(notes).as(address).hasSameSizeAs(claims).hasSize(count("#notes li"));
         for (int i = 0; i < notes.size(); i++) {
             long from = i == 0 ? 0 : timeOf(notes.get(i - 1));

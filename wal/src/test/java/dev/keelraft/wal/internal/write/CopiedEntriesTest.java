@@ -137,7 +137,9 @@ class CopiedEntriesTest {
         host.hardState(10, 0, 6);
         fillAndRelease(6);
         int before = files.reads();
-        assertThat(host.wal().storage(IDLE).entries(1, 11, Long.MAX_VALUE)).hasSize(10);
+        for (long index = 1; index <= 10; index++) { // One request would read neighbouring frames together.
+            assertThat(host.wal().storage(IDLE).entries(index, index + 1, 0)).hasSize(1);
+        }
         assertThat(files.reads() - before).isEqualTo(2);
         restart();
     }

@@ -226,6 +226,7 @@ public final class CopyStreams {
             }
         }
 
+        @SuppressWarnings("UnsynchronizedOverridesSynchronized")
         private final class Input extends UnlockedInput {
             Input(InputStream file) {
                 super(file);

@@ -2,6 +2,7 @@ package dev.keelraft.multiraft.internal.tcp;
 
 import java.io.IOException;
 import java.util.Deque;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -74,7 +75,7 @@ final class CallConnections {
     /** Closes the connections that no call has needed lately. */
     void closeExpired() {
         for (Deque<Kept> kept : idle.values()) {
-            for (Kept each : kept) {
+            for (Kept each : List.copyOf(kept)) {
                 if (hasExpired(each) && kept.remove(each)) {
                     each.connection().close();
                 }
