@@ -136,11 +136,19 @@ class CopiedEntriesTest {
         createWithTail(10, 10);
         host.hardState(10, 0, 6);
         fillAndRelease(6);
-        int before = files.reads();
-        for (long index = 1; index <= 10; index++) { // One request would read neighbouring frames together.
-            assertThat(host.wal().storage(IDLE).entries(index, index + 1, 0)).hasSize(1);
+        long[] frameBytes = new long[10];
+        for (int i = 0; i < frameBytes.length; i++) {
+            long before = host.wal().stats().readBytes();
+            assertThat(host.wal().storage(IDLE).entries(i + 1, i + 2, 0)).hasSize(1);
+            frameBytes[i] = host.wal().stats().readBytes() - before;
         }
-        assertThat(files.reads() - before).isEqualTo(2);
+        long committed = frameBytes[0];
+        long others = frameBytes[9];
+        assertThat(committed).isGreaterThan(others);
+        assertThat(frameBytes)
+                .containsExactly(
+                        committed, committed, committed, committed, committed, committed, others, others, others,
+                        others);
         restart();
     }
 

@@ -16,6 +16,11 @@ final class CallConnections {
     /** The caller sends this byte before each further call, and the receiver repeats it. So no call begins on a dead connection. */
     private static final int FURTHER_CALL = 'N';
 
+    /** The caller's side of one call. */
+    interface Ask<R> {
+        R run(Connection connection) throws IOException;
+    }
+
     /** The receiver's side of one call. It returns whether a further call may follow. */
     interface Answer {
         boolean run() throws IOException;
@@ -34,12 +39,12 @@ final class CallConnections {
         this.limits = limits;
     }
 
-    <R> R call(long to, Transport.Call<R> call) throws IOException {
+    <R> R call(long to, Ask<R> ask) throws IOException {
         Deque<Kept> kept = idle.computeIfAbsent(to, _ -> new ConcurrentLinkedDeque<>());
         Kept used = takeOrOpen(to, kept);
         Connection connection = used.connection();
         try {
-            R result = call.run(connection.in, connection.out);
+            R result = ask.run(connection);
             kept.push(new Kept(connection, used.openedNanos(), System.nanoTime()));
             return result;
         } catch (Throwable e) {

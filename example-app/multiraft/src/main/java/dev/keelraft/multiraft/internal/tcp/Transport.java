@@ -214,7 +214,7 @@ public final class Transport<P> implements AutoCloseable {
      * @throws IOException if the peer is unknown, unreachable or refuses, or if a read or write stalls for 30 seconds
      */
     public <R> R call(long to, Call<R> call) throws IOException {
-        return calls.call(to, call);
+        return calls.call(to, connection -> call.run(connection.in, connection.out));
     }
 
     private void serve(Connection connection) throws IOException, InterruptedException {

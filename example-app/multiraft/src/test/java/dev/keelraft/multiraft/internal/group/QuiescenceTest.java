@@ -144,8 +144,9 @@ class QuiescenceTest {
     void a_follower_keeps_its_ticks_until_its_read_has_an_outcome() {
         VirtualCluster cluster = new VirtualCluster(1);
         cluster.member(1).loses = packet -> packet.items().stream()
-                .anyMatch(item ->
-                        item instanceof Packet.Raft raft && raft.message().type() == MessageType.READ_INDEX_RESPONSE);
+                .anyMatch(item -> item instanceof Packet.IndexAnswer
+                        || (item instanceof Packet.Raft raft
+                                && raft.message().type() == MessageType.READ_INDEX_RESPONSE));
         List<Outcome> outcomes = new ArrayList<>();
 
         cluster.gateway(2).read(0, new byte[0], outcomes::add);
