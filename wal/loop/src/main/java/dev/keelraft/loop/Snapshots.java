@@ -10,7 +10,7 @@ import dev.keelraft.wal.SnapshotFile;
 import dev.keelraft.wal.SnapshotInUse;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.files.UnlockedInput;
-import dev.keelraft.wal.files.UnlockedOutput;
+import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -32,6 +32,8 @@ final class Snapshots {
 
     /** About what an entry costs in the log and on the network, besides its payload. */
     private static final int ENTRY_OVERHEAD_BYTES = 32;
+
+    private static final int BUFFER_BYTES = 64 << 10;
 
     /** A complete and durable file, which the log does not name yet. */
     record NewFile(SnapshotInUse inUse, PreparedSnapshot prepared) {}
@@ -169,7 +171,7 @@ final class Snapshots {
         try {
             CRC32C crc = new CRC32C();
             try (capture;
-                    OutputStream out = new UnlockedOutput(create(file.path(), crc))) {
+                    OutputStream out = new BufferedOutputStream(create(file.path(), crc), BUFFER_BYTES)) {
                 capture.writeTo(out);
             }
             NewFile written = prepare(file, Files.size(file.path()), (int) crc.getValue());

@@ -5,7 +5,7 @@ import dev.keelraft.multiraft.internal.model.Ids;
 import dev.keelraft.multiraft.internal.wire.Offer;
 import dev.keelraft.wal.SnapshotFile;
 import dev.keelraft.wal.files.UnlockedInput;
-import dev.keelraft.wal.files.UnlockedOutput;
+import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * swallow.
  */
 public final class CopyStreams {
+    private static final int BUFFER_BYTES = 64 << 10;
+
     public interface Decoder<T> {
         T decode(InputStream in) throws IOException;
     }
@@ -185,7 +187,8 @@ public final class CopyStreams {
             private boolean isClosed;
 
             Output(OutputStream file) {
-                this.file = new UnlockedOutput(file);
+                // A capture may write whole records from several threads, so this buffer keeps its lock.
+                this.file = new BufferedOutputStream(file, BUFFER_BYTES);
             }
 
             private void beforeWrite() throws IOException {

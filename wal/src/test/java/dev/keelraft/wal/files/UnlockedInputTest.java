@@ -4,12 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.util.Random;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -17,23 +14,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class UnlockedStreamsTest {
+class UnlockedInputTest {
     @ParameterizedTest
     @ValueSource(ints = {2, 9, 5000, 200_000})
     void bytes_pass_unchanged_in_pieces_of_any_length(int maxPiece) throws IOException {
         Random random = new Random(maxPiece);
         byte[] content = new byte[500_000];
         random.nextBytes(content);
-        ByteArrayOutputStream file = new ByteArrayOutputStream();
-        try (OutputStream out = new UnlockedOutput(file)) {
-            for (int at = 0; at < content.length; ) {
-                out.write(content[at++]);
-                int length = Math.min(random.nextInt(maxPiece), content.length - at);
-                out.write(content, at, length);
-                at += length;
-            }
-        }
-        assertThat(file.toByteArray()).isEqualTo(content);
 
         byte[] read = new byte[content.length];
         InputStream in = new UnlockedInput(new ByteArrayInputStream(content));
@@ -59,19 +46,12 @@ class UnlockedStreamsTest {
     @Test
     void fields_within_the_buffer_take_no_lock() throws Exception {
         InputStream in = new UnlockedInput(new ByteArrayInputStream(new byte[9]));
-        OutputStream out = new UnlockedOutput(OutputStream.nullOutputStream());
         assertThat(in.read()).isZero();
-        FutureTask<Integer> fields = new FutureTask<>(() -> {
-            out.write(1);
-            new DataOutputStream(out).writeInt(2);
-            return in.read() + new DataInputStream(in).readInt();
-        });
+        FutureTask<Integer> fields = new FutureTask<>(() -> in.read() + new DataInputStream(in).readInt());
 
         synchronized (in) {
-            synchronized (out) {
-                Thread.ofPlatform().start(fields);
-                assertThat(fields.get(1, TimeUnit.MINUTES)).isZero();
-            }
+            Thread.ofPlatform().start(fields);
+            assertThat(fields.get(1, TimeUnit.MINUTES)).isZero();
         }
     }
 }
