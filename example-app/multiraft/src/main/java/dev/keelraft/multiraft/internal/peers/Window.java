@@ -6,9 +6,9 @@ import dev.keelraft.multiraft.internal.model.Clock;
  * Measures the line to one process, and decides how many bytes may be in flight: those that the line delivers in one round
  * trip and a short <i>target</i> time. So the line is full, and its own queue, which nothing can pass, stays short.
  *
- * <p>That queue shows in the delay of a packet, above the lowest recent delay. As in LEDBAT (RFC 6817), the delay is that of
- * one direction, so the traffic of the other direction does not count, and the two clocks need not agree. A delay counts as
- * the lowest only if several packets in a row have stayed below it, so that jitter does not look like a queue.
+ * <p>That queue shows in the delay of a packet, above the {@link BaseDelay} of its direction. A queue in the other direction
+ * holds receipts back, and then delivers many at once (ack compression: Zhang, Shenker and Clark, 1991). A sender that waited
+ * for them would idle and burst in turns. So what the line has delivered during that wait does not count as in flight.
  *
  * <p>A queue can also be that of other traffic, to which a smaller window would only yield. So while nothing waits here, and
  * the process has no {@link Overload}, the window follows the load.
@@ -35,7 +35,6 @@ final class Window {
     /** A queue that ends sooner was a passing delay, and does not show the line's rate. */
     private static final int MEASURED_ROUND_TRIPS = 2;
 
-    private static final int DELAYS_IN_ROW = 8;
     private static final long NEVER = Long.MAX_VALUE;
 
     /** The state of the line when a packet left. The bytes in flight include that packet. */
@@ -44,6 +43,8 @@ final class Window {
     private final Clock clock;
     private final Overload overload;
     private final long targetMicros;
+    private final BaseDelay outward = new BaseDelay();
+    private final BaseDelay inward = new BaseDelay();
     private long bytes = FIRST_BYTES;
     private double bytesPerMicro;
 
@@ -59,6 +60,9 @@ final class Window {
     /** The queue that the last acknowledged packet has met. */
     private long queuedMicros;
 
+    /** The queue that the peer's last packet has met, with its receipt. A short one does not count. */
+    private long inwardQueuedMicros;
+
     /** Since when each packet has met a queue. */
     private long fullMicros = NEVER;
 
@@ -66,14 +70,9 @@ final class Window {
     private long lateMicros = NEVER;
     private long lastLateMicros = Long.MIN_VALUE;
 
-    /* The lowest delays of this period and of the last one, the begin of this period, and the most that it had in flight. */
-    private long lowestMicros = NEVER;
-    private long lastLowestMicros = NEVER;
+    /* The begin of this period, and the most that it had in flight. */
     private long periodMicros = Long.MIN_VALUE;
     private long usedBytes;
-
-    private final long[] delays = new long[DELAYS_IN_ROW];
-    private long delayCount;
 
     /** The halved window stays for so many further receipts. */
     private int drainingReceipts;
@@ -87,7 +86,7 @@ final class Window {
     }
 
     long bytes() {
-        return bytes;
+        return Math.min(MAX_BYTES, bytes + Math.min(bytes, (long) (bytesPerMicro * inwardQueuedMicros)));
     }
 
     /** Returns the size of a packet that occupies the line for a small part of the target. */
@@ -112,17 +111,17 @@ final class Window {
 
     /** Notes the delay of any packet. One that has met no queue of this process also shows that the way has become longer. */
     void noteDelay(long delayMicros, boolean metNoQueue) {
-        delays[(int) (delayCount++ % DELAYS_IN_ROW)] = delayMicros;
-        long highest = delayMicros;
-        for (int i = 0; i < Math.min(delayCount, DELAYS_IN_ROW); i++) {
-            highest = Math.max(highest, delays[i]);
-        }
-        lowestMicros = Math.min(lowestMicros, highest);
+        outward.note(delayMicros);
         if (metNoQueue) {
-            lowestMicros = Math.max(lowestMicros, delayMicros);
-            lastLowestMicros = Math.max(lastLowestMicros, delayMicros);
+            outward.raiseTo(delayMicros);
             drainingReceipts = 0; // Nothing is left to drain.
         }
+    }
+
+    /** Notes the delay of a packet from the peer. */
+    void noteInwardDelay(long delayMicros) {
+        inward.note(delayMicros);
+        inwardQueuedMicros = Math.max(0, inward.queuedMicrosOf(delayMicros) - targetMicros / 4);
     }
 
     /** Adapts the window to the receipt for a packet, after {@link #noteDelay}. */
@@ -136,14 +135,15 @@ final class Window {
         if (sent.micros() < periodMicros) {
             return; // It would undo the halving.
         }
-        queuedMicros = Math.max(0, Math.min(roundTripMicros, delayMicros - Math.min(lowestMicros, lastLowestMicros)));
+        queuedMicros = Math.min(roundTripMicros, outward.queuedMicrosOf(delayMicros));
         if (drainingReceipts == 0) {
             fullMicros = queuedMicros < targetMicros / 4 ? NEVER : Math.min(fullMicros, nowMicros);
         }
         boolean isFull = isMeasured || fullMicros <= nowMicros - MEASURED_ROUND_TRIPS * roundTrip;
         drainingReceipts = Math.max(0, drainingReceipts - 1);
+        double emptyTrip = Math.max(0, roundTrip - queuedMicros - Math.min(inwardQueuedMicros, roundTrip / 2));
         // The root gives a smaller window more, so lines that share an uplink approach equal shares.
-        long fitting = (long) (rate * (roundTrip - queuedMicros + targetMicros) + 32 * Math.sqrt((double) bytes));
+        long fitting = (long) (rate * (emptyTrip + targetMicros) + 32 * Math.sqrt((double) bytes));
         long doubled = Math.min(2 * sent.inFlightBytes(), MAX_BYTES);
         backlogMicros = sent.hadBacklog() ? Math.min(backlogMicros, nowMicros) : NEVER;
         overload.note(roundTripMicros, sent.hadBacklog(), nowMicros - Math.min(backlogMicros, nowMicros), nowMicros);
@@ -184,11 +184,11 @@ final class Window {
             bytes = isIdle ? FIRST_BYTES : Math.max(MIN_BYTES, Math.min(drains ? bytes / 2 : bytes, 2 * usedBytes));
             bytesPerMicro = isIdle ? 0 : bytesPerMicro;
             isMeasured &= !isIdle;
-            lastLowestMicros = lowestMicros;
-            lowestMicros = NEVER;
+            outward.beginPeriod();
+            inward.beginPeriod();
             periodMicros = drains ? clock.micros() : periodMicros;
             queuedMicros = isIdle ? 0 : queuedMicros;
-            drainingReceipts = drains ? DELAYS_IN_ROW : 0;
+            drainingReceipts = drains ? BaseDelay.DELAYS_IN_ROW : 0;
             usedBytes = 0;
         }
     }

@@ -255,6 +255,23 @@ class LinesTest {
         assertThat(wide.count(OK) / perSecond(50, 50_000) / 5).isGreaterThan(0.75);
     }
 
+    /** The follower forwards each command, and gets it back as an entry. So each receipt waits in the other direction's queue. */
+    @ParameterizedTest
+    @CsvSource({"15, 60, 131072, 0.88", "18, 130, 131072, 0.8"})
+    void two_full_directions_keep_their_rate(int megabits, int roundTripMillis, int bytes, double minShare) {
+        found(3, 1, group -> List.of(1L, 2L));
+        cluster.lines.shape(megabits, roundTripMillis);
+        cluster.pass(3 * TIMEOUT);
+        long failovers = cluster.failovers();
+        VirtualLoad bulk = writes(2, 1, bytes, 2 * perSecond(megabits, bytes));
+        cluster.pass(3 * TIMEOUT);
+        measure(10, bulk);
+
+        assertThat(bulk.count(OK) / perSecond(megabits, bytes) / 10).isGreaterThan(minShare);
+        assertThat(bulk.count(UNKNOWN)).isZero();
+        assertThat(cluster.failovers()).isEqualTo(failovers);
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {0, 10})
     void the_largest_commands_and_results_pass_a_thin_uplink_without_an_election(int lostPerThousand) {
