@@ -5,11 +5,14 @@ import dev.keelraft.ConfChangeResult;
 import dev.keelraft.RaftConfig;
 import dev.keelraft.RawNode;
 import dev.keelraft.Ready;
+import dev.keelraft.Status;
 import dev.keelraft.loop.internal.Observer;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.ConfChange;
+import dev.keelraft.model.ConfState;
 import dev.keelraft.model.Entry;
 import dev.keelraft.model.Message;
+import dev.keelraft.model.RaftRole;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.wal.Wal;
 import java.io.IOException;
@@ -102,11 +105,25 @@ final class Driver implements Jobs.Turn {
         if (clock.isEmpty() && peers.hasBegun()) {
             node.tick();
         }
+        campaignIfAlone();
         peers.tick();
         sender.tick();
         receiver.tick();
         handOver.tick();
         consumers.tick();
+    }
+
+    /** The only voter has no rival, so it need not wait for an election timeout. */
+    private void campaignIfAlone() {
+        if (node.leader() == 0 && peers.hasBegun()) {
+            Status status = node.status();
+            ConfState members = status.confState();
+            if (status.softState().role() == RaftRole.FOLLOWER
+                    && !members.isJoint()
+                    && members.voters().equals(List.of(peers.self))) {
+                node.campaign();
+            }
+        }
     }
 
     /** After a pause, packets can be in the queue before the timer. Its ticks would then end the promise that these renew. */
@@ -183,6 +200,7 @@ final class Driver implements Jobs.Turn {
     public void afterInputs() {
         if (peers.hasBegun()) {
             beforeInput();
+            requests.askForReads();
             handOver.proceed();
             handleReadys();
             receiver.discardIgnored();

@@ -19,8 +19,12 @@ import dev.keelraft.model.Entry;
 import dev.keelraft.model.RaftRole;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -61,7 +65,9 @@ final class Requests {
     private final Queue<Request<byte[]>> commands = new ArrayDeque<>();
     private final Queue<Request<ConfState>> changes = new ArrayDeque<>();
 
-    private final Map<ByteBuffer, Request<byte[]>> reads = new HashMap<>();
+    /* The reads of this turn, those that wait for their index, and those that wait for the machine. */
+    private final Map<ReadPolicy, List<Request<byte[]>>> unasked = new EnumMap<>(ReadPolicy.class);
+    private final Map<ByteBuffer, List<Request<byte[]>>> reads = new HashMap<>();
     private final Queue<Request<byte[]>> confirmed = new ArrayDeque<>();
     private final RawNode node;
     private final Machine machine;
@@ -154,8 +160,6 @@ final class Requests {
     }
 
     private <T> void track(Request<T> request, ProposalResult result, Queue<Request<T>> proposals) {
-        String reason =
-                result.outcome() + result.refusal().map(why -> ": " + why).orElse("");
         switch (result.outcome()) {
             case ACCEPTED -> {
                 request.term = result.term();
@@ -165,10 +169,15 @@ final class Requests {
             case NOT_LEADER ->
                 request.end(Outcome.failed(
                         NOT_LEADER, result.leader(), "ask member " + Long.toUnsignedString(result.leader())));
-            case EMPTY, TOO_LARGE -> request.fail(INVALID, reason + ": a command has 1 to maxEntryBytes bytes");
-            case CONF_CHANGE_INVALID -> request.fail(INVALID, reason);
-            default -> request.fail(UNAVAILABLE, reason);
+            case EMPTY, TOO_LARGE ->
+                request.fail(INVALID, reasonOf(result) + ": a command has 1 to maxEntryBytes bytes");
+            case CONF_CHANGE_INVALID -> request.fail(INVALID, reasonOf(result));
+            default -> request.fail(UNAVAILABLE, reasonOf(result));
         }
+    }
+
+    private static String reasonOf(ProposalResult result) {
+        return result.outcome() + result.refusal().map(why -> ": " + why).orElse("");
     }
 
     /** The machine may keep the array of a result, and the caller may change its own. */
@@ -198,19 +207,30 @@ final class Requests {
     // Reads
 
     CompletableFuture<Outcome<byte[]>> read(byte[] question, ReadPolicy policy) {
-        return submit(question, request -> {
-            // The directory tells these reads from those that the user requests from the node.
-            byte[] context = ByteBuffer.allocate(16)
-                    .putLong(peers.directory)
-                    .putLong(++lastRead)
-                    .array();
-            ReadResult result = node.readIndex(context, policy);
-            if (result == ReadResult.ACCEPTED || result == ReadResult.FORWARDED) {
-                reads.put(ByteBuffer.wrap(context), request);
-            } else {
-                request.fail(UNAVAILABLE, result.toString());
-            }
-        });
+        return submit(
+                question,
+                request ->
+                        unasked.computeIfAbsent(policy, _ -> new ArrayList<>()).add(request));
+    }
+
+    /** The reads of a turn share one read index, and so a follower's question to its leader. A later read needs a new one. */
+    void askForReads() {
+        unasked.forEach(this::ask);
+        unasked.clear();
+    }
+
+    private void ask(ReadPolicy policy, List<Request<byte[]>> batch) {
+        // The directory tells these reads from those that the user requests from the node.
+        byte[] context = ByteBuffer.allocate(16)
+                .putLong(peers.directory)
+                .putLong(++lastRead)
+                .array();
+        ReadResult result = node.readIndex(context, policy);
+        if (result == ReadResult.ACCEPTED || result == ReadResult.FORWARDED) {
+            reads.put(ByteBuffer.wrap(context), batch);
+        } else {
+            batch.forEach(read -> read.fail(UNAVAILABLE, result.toString()));
+        }
     }
 
     void answer(Ready ready) {
@@ -218,10 +238,10 @@ final class Requests {
             endProposals(ready.softState().lead(), "the leader has stepped down");
         }
         for (FailedRead failed : ready.failedReads()) {
-            takeRead(failed.context()).ifPresent(read -> read.fail(UNAVAILABLE, "no leader has confirmed the read"));
+            takeReads(failed.context()).forEach(read -> read.fail(UNAVAILABLE, "no leader has confirmed the read"));
         }
         for (ReadState answer : ready.readStates()) {
-            takeRead(answer.context()).ifPresent(read -> {
+            takeReads(answer.context()).forEach(read -> {
                 read.index = answer.index();
                 confirmed.add(read);
             });
@@ -229,8 +249,8 @@ final class Requests {
         serveReads();
     }
 
-    private Optional<Request<byte[]>> takeRead(byte[] context) {
-        return Optional.ofNullable(reads.remove(ByteBuffer.wrap(context)));
+    private List<Request<byte[]>> takeReads(byte[] context) {
+        return Objects.requireNonNullElse(reads.remove(ByteBuffer.wrap(context)), List.of());
     }
 
     void serveReads() {
@@ -262,7 +282,8 @@ final class Requests {
 
     void endAll() {
         endProposals(0, "the member has stopped");
-        confirmed.addAll(reads.values());
+        reads.values().forEach(confirmed::addAll);
+        unasked.values().forEach(confirmed::addAll);
         confirmed.forEach(read -> read.fail(UNAVAILABLE, "the member has stopped"));
     }
 }

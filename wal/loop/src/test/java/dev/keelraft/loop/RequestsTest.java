@@ -175,6 +175,76 @@ class RequestsTest {
     }
 
     @Test
+    void the_reads_of_a_turn_cost_a_follower_one_question() {
+        group.start(1L, 2L, 3L).write(2, 1);
+        List<Packet> sent = new ArrayList<>();
+        group.isLost = (to, packet) -> packet.from() == 2 && !sent.add(packet);
+
+        var reads = Stream.generate(() -> group.member(2).loop.read(new byte[1], ReadPolicy.LINEARIZABLE))
+                .limit(500)
+                .toList();
+        group.runJobs();
+
+        assertThat(reads).map(read -> new String(read.join().result(), UTF_8)).containsOnly("2");
+        assertThat(sent)
+                .as("the question, and the answer to the leader's heartbeat")
+                .hasSizeLessThanOrEqualTo(2);
+    }
+
+    @Test
+    void a_read_does_not_share_the_index_of_an_earlier_one() {
+        group.start(1L, 2L, 3L).write(1, 1);
+        AsyncLoop follower = group.member(2).loop;
+        List<Runnable> delayed = new ArrayList<>();
+        boolean[] isForFollower = {false};
+        group.isLost = (to, packet) -> {
+            isForFollower[0] = to == 2;
+            return false;
+        };
+        group.network = delivery -> (isForFollower[0] ? delayed : group.jobs).add(delivery);
+        var early = follower.read(new byte[1], ReadPolicy.LINEARIZABLE);
+        group.runJobs();
+        List<Runnable> answers = List.copyOf(delayed);
+        group.settled(group.propose(1, 1));
+        var late = follower.read(new byte[1], ReadPolicy.LINEARIZABLE);
+        group.runJobs();
+
+        answers.forEach(Runnable::run);
+
+        assertThat(group.settled(early).result()).asString(UTF_8).isEqualTo("1");
+        assertThat(late).isNotDone();
+        group.network = group.jobs::add;
+        delayed.forEach(Runnable::run);
+        assertThat(group.settled(late).result()).asString(UTF_8).isEqualTo("2");
+    }
+
+    @Test
+    void a_stop_refuses_the_reads_of_its_own_turn() {
+        AsyncLoop loop = group.start(1L).member(1).loop;
+        var read = loop.read(new byte[1], ReadPolicy.LINEARIZABLE);
+        var _ = loop.call(_ -> {
+            loop.stop();
+            return true;
+        });
+
+        assertThat(group.settled(read)).hasToString("UNAVAILABLE: the member has stopped");
+    }
+
+    @Test
+    void an_only_voter_serves_after_its_first_tick_and_a_slow_disk_costs_it_one_term() {
+        group.start(1L).write(1, 1);
+        long term = group.call(1, RawNode::term);
+        group.restart(1);
+        group.runJobs();
+        group.member(1).hangDisk();
+        group.tick(5);
+        group.member(1).resumeDisk();
+
+        assertThat(group.read(1)).isEqualTo("1");
+        assertThat(group.call(1, RawNode::term)).isEqualTo(term + 1);
+    }
+
+    @Test
     void a_callback_may_try_again_at_once() {
         group.start(1L, 2L).restart(1);
         int[] attempts = {0};

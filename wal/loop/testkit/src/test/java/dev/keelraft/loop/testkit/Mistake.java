@@ -111,12 +111,11 @@ enum Mistake {
     LEADER_READS_WITHOUT_ASKING(
             "call readIndex for each read",
             "byte[] context = ByteBuffer",
-            "if (node.leader() == peers.self) { request.end(query(question)); return; } byte[] context = ByteBuffer"),
+            "if (node.leader() == peers.self) { batch.forEach(read -> read.end(query(read.bytes))); return; } byte[] context = ByteBuffer"),
     SERVES_A_READ_WITH_AN_EARLIER_ONE(
             "call readIndex for each read",
             "byte[] context = ByteBuffer",
-            "for (Request<byte[]> open : reads.values()) { open.outcome.thenAccept(first ->"
-                    + " request.end(first.kind() == Outcome.Kind.OK ? query(question) : first)); return; } byte[] context = ByteBuffer"),
+            "for (var open : reads.values()) { open.addAll(batch); return; } byte[] context = ByteBuffer"),
     COUNTS_NO_EMPTY_ENTRY(
             "when its index is applied",
             "appliedIndex = applied.index();",
