@@ -1,6 +1,8 @@
 package dev.keelraft.multiraft.internal.disk;
 
 import static dev.keelraft.multiraft.internal.disk.SteadyOutput.PIECE_BYTES;
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.model.Snapshot;
@@ -14,10 +16,15 @@ import dev.keelraft.wal.Wal;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.LongBuffer;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** A large file reaches the disk, and leaves it, in pieces. */
@@ -35,6 +42,43 @@ class LargeCopiesTest {
 
         assertThat(synced).containsExactly(PIECE_BYTES, 2 * PIECE_BYTES);
         assertThat(file.toByteArray()).isEqualTo(content);
+    }
+
+    @Test
+    void a_capture_may_write_whole_records_from_several_threads() throws IOException {
+        int threads = 4;
+        int records = 50_000;
+        Wal wal = new VirtualCluster(1).member(1).wal;
+        SnapshotInUse use = wal.newSnapshotFile();
+
+        filesOf(wal)
+                .streams
+                .write(
+                        0,
+                        out -> {
+                            try (ExecutorService pool = Executors.newFixedThreadPool(threads)) {
+                                for (int thread = 0; thread < threads; thread++) {
+                                    byte[] record = ByteBuffer.allocate(Long.BYTES)
+                                            .putLong(0x0101010101010101L * thread)
+                                            .array();
+                                    var _ = pool.submit(() -> {
+                                        for (int i = 0; i < records; i++) {
+                                            out.write(record);
+                                        }
+                                        return null;
+                                    });
+                                }
+                            }
+                        },
+                        use.path());
+
+        LongBuffer stored = ByteBuffer.wrap(Files.readAllBytes(use.path())).asLongBuffer();
+        assertThat(Stream.generate(stored::get)
+                        .limit(stored.limit())
+                        .collect(groupingBy(each -> each, counting()))
+                        .values())
+                .hasSize(threads)
+                .containsOnly((long) records);
     }
 
     @Test
