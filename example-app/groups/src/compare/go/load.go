@@ -26,23 +26,27 @@ type load struct {
 	next     int64
 }
 
-func plan(m *member, size, allInFlight int, isSkewed bool, seed int) load {
+func plan(m *member, size, allInFlight int, spread string, seed int) load {
 	leads, _ := m.led()
 	groups := float64(len(leads))
 	random := rand.New(rand.NewSource(int64(seed)))
 	draws := make([]int32, 0, allDraws)
+	isAnywhere, shares := spread == "ALL_PROCESSES", allDraws
+	if isAnywhere {
+		shares *= 3
+	}
 	for i := 0; i < allDraws; i++ {
 		x := random.Float64()
-		if isSkewed {
+		if spread == "SKEWED" {
 			x = math.Pow(groups+1, x) - 1
 		} else {
 			x *= groups
 		}
-		if group := min(len(leads)-1, int(x)); leads[group] {
+		if group := min(len(leads)-1, int(x)); isAnywhere || leads[group] {
 			draws = append(draws, int32(group))
 		}
 	}
-	return load{member: m, size: size, inFlight: (allInFlight*len(draws) + allDraws - 1) / allDraws, draws: draws}
+	return load{member: m, size: size, inFlight: (allInFlight*len(draws) + shares - 1) / shares, draws: draws}
 }
 
 // tally is Tally.java: change both.

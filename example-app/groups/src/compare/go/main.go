@@ -44,7 +44,7 @@ func main() {
 			_, count := own.led()
 			fmt.Println("=", count, 0)
 		case "plan":
-			planned = plan(own, number(words[1]), number(words[2]), words[3] == "true", number(words[4]))
+			planned = plan(own, number(words[1]), number(words[2]), words[3], number(words[4]))
 			fmt.Println("=", planned.inFlight)
 		case "load":
 			fmt.Println("=", planned.run(time.Duration(number(words[1]))*time.Millisecond))

@@ -10,6 +10,9 @@ final class Call {
 
     int group;
 
+    /** Whether its sender does not know where the group runs, as a server that takes requests on each process. */
+    boolean isAnywhere;
+
     /** When the request is due. */
     long nanos;
 

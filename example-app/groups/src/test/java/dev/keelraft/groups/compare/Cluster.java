@@ -152,7 +152,7 @@ final class Cluster {
 
     /** Lets the members draw the groups for the next calls of {@link #load} and {@link #pace}. */
     void plan(Row row, int seed) throws IOException {
-        String order = "plan " + row.bytes() + " " + row.inFlight() + " " + row.isSkewed() + " " + seed;
+        String order = "plan " + row.bytes() + " " + row.inFlight() + " " + row.spread() + " " + seed;
         plannedInFlight = sum(ask(order, loaders(row)), 0);
     }
 

@@ -47,7 +47,7 @@ class ComparisonTest {
     void a_tiny_comparison_of_keel_alone_fills_each_table(@TempDir Path directory) {
         int status = run(
                 "--sides=keel",
-                "--rows=6:128x1,6:readx8,6:1024x8s,6:128x8:half,6:128x8:fresh,6:idle,6:memory,6:kill",
+                "--rows=6:128x1,6:readx8,6:readx8a,6:1024x8s,6:128x8:half,6:128x8:fresh,6:idle,6:memory,6:kill",
                 "--turns=1",
                 "--seconds=0.1",
                 "--warm-up=0.1",
@@ -63,6 +63,7 @@ class ComparisonTest {
         for (String what : List.of(
                 "128 B, 1 in flight",
                 "reads, 8 in flight",
+                "reads at all processes, 8 in flight",
                 "1 KiB, skewed, 8 in flight",
                 "reads, 8 in flight \\| allocated",
                 "128 B, 8 in flight, 0 to 0.3 s",

@@ -102,7 +102,7 @@ final class KeelServer implements Server {
 
     @Override
     public void read(Call call) {
-        answer(call, raft.read(call.group, QUESTION));
+        answer(call, call.isAnywhere ? raft.forwardRead(call.group, QUESTION) : raft.read(call.group, QUESTION));
     }
 
     private static void answer(Call call, CompletableFuture<Outcome> request) {

@@ -14,6 +14,7 @@ final class Load {
     final int inFlight;
 
     private final Server server;
+    private final boolean isAnywhere;
     private final int[] draws;
 
     /** Random bytes, so that compression would gain nothing. */
@@ -22,8 +23,10 @@ final class Load {
     private final AtomicInteger sent = new AtomicInteger();
 
     /** Draws groups for the whole cluster, keeps those that this member serves, and takes that share of the requests. */
-    Load(Server server, int bytes, int allInFlight, boolean isSkewed, long seed) throws IOException {
+    Load(Server server, int bytes, int allInFlight, Row.Spread spread, long seed) throws IOException {
         this.server = server;
+        isAnywhere = spread == Row.Spread.ALL_PROCESSES;
+        boolean isSkewed = spread == Row.Spread.SKEWED;
         boolean[] led = server.led();
         boolean forwards = server.forwards();
         SplittableRandom random = new SplittableRandom(seed);
@@ -32,12 +35,12 @@ final class Load {
         for (int i = 0; i < ALL_DRAWS; i++) {
             double x = random.nextDouble();
             int group = Math.min(led.length - 1, (int) (isSkewed ? Math.pow(led.length + 1, x) - 1 : x * led.length));
-            if (led[group] != forwards) {
+            if (isAnywhere || led[group] != forwards) {
                 own[count++] = group;
             }
         }
         draws = Arrays.copyOf(own, count);
-        int sendersPerGroup = forwards ? 2 : 1;
+        int sendersPerGroup = isAnywhere ? 3 : forwards ? 2 : 1;
         inFlight = (int) Math.ceil((double) allInFlight * count / ALL_DRAWS / sendersPerGroup);
         commands = new byte[COMMANDS][bytes];
         Arrays.stream(commands).forEach(random::nextBytes);
@@ -47,6 +50,7 @@ final class Load {
     void send(Call call, long dueNanos) {
         int sequence = sent.getAndIncrement() & Integer.MAX_VALUE;
         call.group = draws[sequence % draws.length];
+        call.isAnywhere = isAnywhere;
         call.nanos = dueNanos;
         call.send(server, commands[sequence % COMMANDS]);
     }

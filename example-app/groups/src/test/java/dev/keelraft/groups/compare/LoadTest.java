@@ -40,13 +40,28 @@ class LoadTest {
             boolean forwards, String groups, int percent) throws IOException {
         Waiting server =
                 new Waiting(new LinkedBlockingQueue<>(), new boolean[] {true, false, false, true, false}, forwards);
-        Load load = new Load(server, 8, 100, false, 1);
+        Load load = new Load(server, 8, 100, Row.Spread.EVEN, 1);
         for (int i = 0; i < 100; i++) {
             load.send(new Call(call -> {}), 0);
         }
 
         assertThat(load.inFlight).isBetween(percent, percent + 1);
         assertThat(server.open).map(call -> Integer.toString(call.group)).containsOnly(groups.split(" ", -1));
+    }
+
+    @Test
+    void each_member_takes_a_third_of_the_reads_at_all_processes() throws IOException {
+        Waiting server = new Waiting(new LinkedBlockingQueue<>(), new boolean[] {true, false, false}, false);
+        Load load = new Load(server, 0, 90, Row.parse("3:readx90a").spread(), 1);
+        for (int i = 0; i < 100; i++) {
+            load.send(new Call(call -> {}), 0);
+        }
+
+        assertThat(load.inFlight).isEqualTo(30);
+        assertThat(server.open)
+                .allMatch(call -> call.isAnywhere)
+                .map(call -> call.group)
+                .containsOnly(0, 1, 2);
     }
 
     @Test
@@ -63,7 +78,7 @@ class LoadTest {
     @Test
     void at_a_fixed_rate_a_late_answer_moves_no_due_time_and_drops_no_request() throws Exception {
         Waiting server = new Waiting(new LinkedBlockingQueue<>(), new boolean[] {true}, false);
-        Load load = new Load(server, 8, 2, false, 1);
+        Load load = new Load(server, 8, 2, Row.Spread.EVEN, 1);
         FutureTask<String> answer = new FutureTask<>(() -> FixedRate.run(load, 4, 1_000_000));
         new Thread(answer).start();
 

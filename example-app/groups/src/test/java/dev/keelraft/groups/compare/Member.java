@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * order                              answer
  * open GROUPS PORT...                0, when the member runs. It dials the first three ports, and binds one of the last three
  * leads                              the groups that it leads; those of them that it wants to transfer
- * plan BYTES IN_FLIGHT SKEWED SEED   its share of the requests in flight
+ * plan BYTES IN_FLIGHT SPREAD SEED   its share of the requests in flight
  * load MILLIS                        requests done; failed; nanoseconds; refused among the failed; pairs of a latency and its count
  * pace MILLIS PERIOD_NANOS           the same, at a fixed rate
  * sweep BYTES                        requests done; failed; the sum of the groups' counts
@@ -95,7 +95,7 @@ public final class Member {
 
     private String plan(String[] words) throws IOException {
         planned = new Load(
-                server(), parseInt(words[1]), parseInt(words[2]), Boolean.parseBoolean(words[3]), parseInt(words[4]));
+                server(), parseInt(words[1]), parseInt(words[2]), Row.Spread.valueOf(words[3]), parseInt(words[4]));
         return Integer.toString(planned.inFlight);
     }
 

@@ -29,6 +29,7 @@ record Options(
             usage: java -cp groups.jar:test-classes dev.keelraft.groups.compare.Comparison [FLAG VALUE]... [--threads]
               --rows ROW,...        default: those of BENCHMARK.md. A row is GROUPS:BYTESxIN_FLIGHT or GROUPS:readxIN_FLIGHT,
                                     with an s at its end for a skewed load, or GROUPS:idle, GROUPS:memory or GROUPS:kill.
+                                    An a at the end of reads spreads them over all processes, as in 100:readx3000a.
                                     LOAD:half runs a load at a fixed rate, half of the side's own, and adds the row LOAD.
                                     LOAD:fresh runs it on new processes without a warm-up, as in 100:128x3000:fresh.
                                     GROUPS:BYTES:line-half and GROUPS:BYTES:line-twice write at half and at twice the
@@ -59,9 +60,9 @@ record Options(
 
     /** Large commands leave work behind, so they follow the other loads. */
     private static final String ROWS = """
-            10000:idle,10000:128x1,10000:readx3000,10000:128x3000,10000:128x3000s,10000:1024x3000,10000:memory,\
+            10000:idle,10000:128x1,10000:readx3000,10000:readx3000a,10000:128x3000,10000:128x3000s,10000:1024x3000,10000:memory,\
             1000:128x1,1000:readx3000,1000:128x3000,1000:128x3000s,1000:1024x3000,\
-            100:128x1,100:readx3000,100:128x3000,100:128x3000s,100:1024x3000,100:16384x300,48:16x9000,3:128x3000,\
+            100:128x1,100:readx3000,100:readx3000a,100:128x3000,100:128x3000s,100:1024x3000,100:16384x300,48:16x9000,3:128x3000,\
             3:4096x94,1:4096x94,1:4096:line-half,1:4096:line-twice,10000:kill""";
 
     /** Reads the arguments, or throws {@link IllegalArgumentException}. */

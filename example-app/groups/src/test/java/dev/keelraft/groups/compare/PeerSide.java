@@ -105,6 +105,8 @@ final class PeerSide implements Side {
     public Optional<String> whyNot(Row row) {
         if (row.groups() > MAX_GROUPS) {
             return Optional.of("its threads and buffers are set for at most " + MAX_GROUPS + " groups");
+        } else if (row.spread() == Row.Spread.ALL_PROCESSES) {
+            return Optional.of("its settings are not chosen for reads at followers");
         }
         return row.kind() == Row.Kind.IDLE || row.kind() == Row.Kind.KILL
                 ? Optional.of("its timeouts are not those of a real cluster")
