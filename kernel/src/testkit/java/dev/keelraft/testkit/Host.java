@@ -12,7 +12,7 @@ import java.util.function.Consumer;
  * is requested from the site, which calls back. A crash is not announced: the simulator drops the object, and its
  * callbacks are never called.
  *
- * <p>{@link SerialHost} and {@link PipelinedHost} are the default hosts. {@code kernel/docs/async.md} has one to copy.
+ * <p>{@link SerialHost} and {@link PipelinedHost} are the default hosts.
  */
 public interface Host {
     /** Handles a tick of this member's clock. */
