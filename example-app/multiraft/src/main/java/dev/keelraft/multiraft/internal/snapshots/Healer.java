@@ -163,7 +163,7 @@ public final class Healer {
         } else if (ticks == clock.timeout) {
             events.warn(
                     problem
-                            + ", and the group has no majority without it. Start the other voters, or remove the group here to give up this copy");
+                            + ", and the group has no majority without it. Start the other voters, or call discard here to give up this copy");
         }
     }
 
