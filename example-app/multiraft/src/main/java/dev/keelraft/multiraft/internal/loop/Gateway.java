@@ -266,9 +266,10 @@ public final class Gateway {
     private void order(Order.Kind kind, long from, long to, Consumer<Response> reply) {
         if (admits(operators, reply)) {
             Consumer<Response> counted = admission.count(operators, 0, reply);
+            long arrivalMicros = clock.micros();
             placement.roster().afterFirstContact(() -> {
                 if (placement.knows(List.of(from, to), counted)) {
-                    placement.order(kind, (int) from, (int) to, groups.all(), counted);
+                    placement.order(kind, (int) from, (int) to, arrivalMicros, groups.all(), counted);
                     loop.planPing();
                 }
             });

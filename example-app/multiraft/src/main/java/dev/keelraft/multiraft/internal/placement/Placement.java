@@ -105,8 +105,10 @@ public final class Placement {
         }
     }
 
-    public void order(Order.Kind kind, int from, int to, Collection<Group> groups, Consumer<Response> reply) {
-        census.add(new Order(stamps.next(), kind, from, to, Order.Stage.OPEN), groups, reply);
+    /** Begins an order. It ranks by its arrival, so one that has waited undoes none that was answered meanwhile. */
+    public void order(
+            Order.Kind kind, int from, int to, long arrivalMicros, Collection<Group> groups, Consumer<Response> reply) {
+        census.add(new Order(stamps.nextAt(arrivalMicros), kind, from, to, Order.Stage.OPEN), groups, reply);
     }
 
     /** Looks at a member that was elected, or whose members have changed. */

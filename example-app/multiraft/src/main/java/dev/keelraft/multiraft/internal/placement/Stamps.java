@@ -19,12 +19,21 @@ public final class Stamps {
 
     /** Returns a stamp above all that this process has seen. No other process returns the same one. */
     long next() {
+        return nextAt(clock.micros());
+    }
+
+    /** Returns the stamp of a request that has arrived at an earlier time of the own clock, with all that is seen by now. */
+    long nextAt(long micros) {
         aheadMicros++;
-        return now();
+        return at(micros);
     }
 
     long now() {
-        return (clock.micros() + aheadMicros) * Ids.MAX_PROCESSES + process;
+        return at(clock.micros());
+    }
+
+    private long at(long micros) {
+        return (micros + aheadMicros) * Ids.MAX_PROCESSES + process;
     }
 
     void see(long stamp) {

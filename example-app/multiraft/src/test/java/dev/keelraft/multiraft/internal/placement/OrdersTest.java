@@ -11,10 +11,13 @@ import static dev.keelraft.multiraft.internal.loop.VirtualCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.model.MessageType;
+import dev.keelraft.multiraft.Outcome;
 import dev.keelraft.multiraft.internal.loop.VirtualCluster;
 import dev.keelraft.multiraft.internal.model.Limits;
 import dev.keelraft.multiraft.internal.wire.Packet;
 import dev.keelraft.testsupport.LongRun;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -85,6 +88,45 @@ class OrdersTest {
 
         assertThat(cluster.member(2).groups.ofUser())
                 .allMatch(group -> group.members().state().learners().isEmpty());
+    }
+
+    /** Process 5 is silent, so the restarted process 4 waits for it before it begins a request. */
+    private static VirtualCluster withWaitingProcess() {
+        VirtualCluster cluster = new VirtualCluster(2);
+        cluster.add();
+        cluster.add();
+        cluster.add();
+        cluster.pass(3 * TIMEOUT);
+        cluster.kill(5);
+        cluster.pass(3 * TIMEOUT);
+        cluster.kill(4);
+        cluster.startAndGreet(4);
+        return cluster;
+    }
+
+    @Test
+    void a_repair_that_has_waited_for_a_start_revives_no_process_that_was_emptied_after_its_arrival() {
+        VirtualCluster cluster = withWaitingProcess();
+        List<Outcome> repaired = new ArrayList<>();
+        cluster.gateway(4).repair(6, repaired::add);
+        cluster.pass(TICK);
+
+        assertThat(cluster.ask(reply -> cluster.gateway(1).empty(6, reply))).is(ok());
+        assertThat(repaired).isEmpty();
+        cluster.pass(5 * TIMEOUT);
+
+        assertThat(repaired).singleElement().is(ofKind(UNKNOWN, "another request has replaced this one"));
+        assertThat(cluster.status(1).retired()).containsExactly(6);
+    }
+
+    @Test
+    void it_does_revive_one_that_was_emptied_before() {
+        VirtualCluster cluster = withWaitingProcess();
+        assertThat(cluster.ask(reply -> cluster.gateway(1).empty(6, reply))).is(ok());
+
+        cluster.ask(reply -> cluster.gateway(4).repair(6, reply));
+
+        assertThat(cluster.status(1).retired()).isEmpty();
     }
 
     @Test
