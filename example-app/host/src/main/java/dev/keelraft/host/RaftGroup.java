@@ -339,7 +339,8 @@ public final class RaftGroup<M extends StateMachine> {
      * {@link RaftHost#join(long, Supplier, java.util.Map)} before or during this call. If the future fails, call this
      * method again to resume the change.
      *
-     * @param member an id that the group has never had
+     * @param member a new id, or the id of a removed member that joins again with an empty directory. A group refuses
+     *     an id that a rescue has counted as lost, and the group of a {@code RaftNode} refuses each removed id
      * @param address the address at which the other members reach the new member, in the format of the transport
      * @return the members after the change
      */
@@ -454,8 +455,8 @@ public final class RaftGroup<M extends StateMachine> {
      * to become the leader of the new group.
      *
      * <p>A session that was opened before the split is valid in both groups. A session that is opened later is valid
-     * only in the group that opened it. Never use it in the other group, where another client may have the same session
-     * id.
+     * only in the group that opened it. In the other group, its commands fail with
+     * {@link RequestFailure#SESSION_EXPIRED}.
      *
      * @param newGroup an id that no group has ever had, and not 0. If this member knows a group with this id, the
      *     future fails with an {@link IllegalArgumentException}. This check cannot detect a concurrent split that was
