@@ -55,7 +55,7 @@ public final class Demo {
                 processes.kill(2);
                 processes.wipe(2);
                 processes.start(2);
-                client.move(2, "replace 2 2");
+                client.move(2, "repair 2");
             });
             System.out.println("Wiped the directory of member 2, and replaced it");
             check(client, 2, 3, 4);

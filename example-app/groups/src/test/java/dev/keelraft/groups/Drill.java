@@ -149,7 +149,7 @@ final class Drill {
             processes.kill(lost);
             processes.wipe(lost);
             processes.start(lost);
-            client.move(lost, "replace " + lost + " " + lost);
+            client.move(lost, "repair " + lost);
             await(leader, "safeToStop=true");
         });
         measure("then `kill -9` and a restart of all", () -> {
