@@ -81,7 +81,9 @@ final class Api implements Endpoint.Service {
         String name = steps.length == 3 ? steps[2] : "";
         String route = method + " /" + steps[1] + (name.isEmpty() ? "" : "/*");
         if (route.matches("(PUT|DELETE) /members/.") && !isOperator) {
-            throw new Refusal(HTTP_FORBIDDEN, "a change of members needs their key: send it in the header Map-Key");
+            throw new Refusal(
+                    HTTP_FORBIDDEN,
+                    "a change of members needs their key: the header Map-Key is missing, or differs from members.key");
         }
         switch (route) {
             case "GET /members", "HEAD /members" -> {

@@ -119,7 +119,7 @@ class MemberTest {
         Path key = Files.writeString(directory.resolve("key"), "k".repeat(32));
         String founders = founders(1, 2);
         Member second = run(flags(2, founders, "--first-start", "--key", key.toString()));
-        Await.that("the cause", () -> log.stream().anyMatch(line -> line.contains("same members.key or --key")));
+        Await.that("the cause", () -> log.stream().anyMatch(line -> line.contains("the members have different keys")));
         stop(2, second);
 
         Files.writeString(
