@@ -9,8 +9,8 @@ import dev.keelraft.wal.PreparedSnapshot;
 import dev.keelraft.wal.SnapshotFile;
 import dev.keelraft.wal.SnapshotInUse;
 import dev.keelraft.wal.Wal;
-import dev.keelraft.wal.files.UnlockedInput;
-import java.io.BufferedOutputStream;
+import dev.keelraft.wal.files.CaptureOutput;
+import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -171,7 +171,7 @@ final class Snapshots {
         try {
             CRC32C crc = new CRC32C();
             try (capture;
-                    OutputStream out = new BufferedOutputStream(create(file.path(), crc), BUFFER_BYTES)) {
+                    OutputStream out = new CaptureOutput(create(file.path(), crc))) {
                 capture.writeTo(out);
             }
             NewFile written = prepare(file, Files.size(file.path()), (int) crc.getValue());
@@ -289,7 +289,7 @@ final class Snapshots {
 
     private void restore(SnapshotFile file) throws IOException {
         machine.clear();
-        try (InputStream in = new UnlockedInput(Files.newInputStream(pathOf(file)))) {
+        try (InputStream in = new BufferedInputStream(Files.newInputStream(pathOf(file)), BUFFER_BYTES)) {
             machine.restore(in);
         }
     }

@@ -4,8 +4,8 @@ import dev.keelraft.multiraft.StateMachine;
 import dev.keelraft.multiraft.internal.model.Ids;
 import dev.keelraft.multiraft.internal.wire.Offer;
 import dev.keelraft.wal.SnapshotFile;
-import dev.keelraft.wal.files.UnlockedInput;
-import java.io.BufferedOutputStream;
+import dev.keelraft.wal.files.CaptureOutput;
+import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -187,8 +187,7 @@ public final class CopyStreams {
             private boolean isClosed;
 
             Output(OutputStream file) {
-                // A capture may write whole records from several threads, so this buffer keeps its lock.
-                this.file = new BufferedOutputStream(file, BUFFER_BYTES);
+                this.file = new CaptureOutput(file);
             }
 
             private void beforeWrite() throws IOException {
@@ -229,10 +228,11 @@ public final class CopyStreams {
             }
         }
 
+        /** The superclass locks, because a state may read whole records from several threads. A second lock would double that cost. */
         @SuppressWarnings("UnsynchronizedOverridesSynchronized")
-        private final class Input extends UnlockedInput {
+        private final class Input extends BufferedInputStream {
             Input(InputStream file) {
-                super(file);
+                super(file, BUFFER_BYTES);
             }
 
             @Override

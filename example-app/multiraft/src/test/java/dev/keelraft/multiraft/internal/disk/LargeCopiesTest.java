@@ -19,11 +19,14 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.LongBuffer;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -79,6 +82,32 @@ class LargeCopiesTest {
                         .values())
                 .hasSize(threads)
                 .containsOnly((long) records);
+    }
+
+    @Test
+    void a_state_may_read_whole_records_from_several_threads() throws IOException {
+        int records = 1_000_000;
+        ByteBuffer content = ByteBuffer.allocate(records * Long.BYTES);
+        LongStream.range(0, records).forEach(content::putLong);
+        Wal wal = new VirtualCluster(1).member(1).wal;
+        Path file = Files.write(wal.newSnapshotFile().path(), content.array());
+        LongAdder sum = new LongAdder();
+
+        filesOf(wal).streams.read("stage", 0, file, in -> {
+            try (ExecutorService pool = Executors.newFixedThreadPool(4)) {
+                for (int thread = 0; thread < 4; thread++) {
+                    var _ = pool.submit(() -> {
+                        for (byte[] record = new byte[Long.BYTES]; in.read(record) > 0; ) {
+                            sum.add(ByteBuffer.wrap(record).getLong());
+                        }
+                        return null;
+                    });
+                }
+            }
+            return true;
+        });
+
+        assertThat(sum.sum()).isEqualTo(LongStream.range(0, records).sum());
     }
 
     @Test
