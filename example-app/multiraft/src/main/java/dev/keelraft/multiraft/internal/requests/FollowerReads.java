@@ -93,6 +93,8 @@ public final class FollowerReads {
 
     private void ask(int process, List<Batch> batches) {
         long first = nextNumber;
+        // With more than three voters, the leader needs a round trip of its own.
+        long endTick = clock.now() + clock.timeout / 2 + 2 * Math.max(0, outbox.roundTripTicks(process));
         long[] numbers = new long[Packet.IndexQuestion.NUMBERS_PER_GROUP * batches.size()];
         int at = 0;
         for (Batch batch : batches) {
@@ -100,7 +102,7 @@ public final class FollowerReads {
             numbers[at++] = batch.group.member;
             numbers[at++] = batch.group.node.term();
             numbers[at++] = batch.group.appliedIndex();
-            batch.endTick = clock.now() + clock.timeout / 2;
+            batch.endTick = endTick;
             asked.put(nextNumber++, batch);
         }
         outbox.add(process, new Packet.IndexQuestion(first, numbers));

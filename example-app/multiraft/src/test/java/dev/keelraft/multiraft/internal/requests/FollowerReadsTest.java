@@ -66,6 +66,15 @@ class FollowerReadsTest {
     }
 
     @Test
+    void two_long_round_trips_wake_no_group_either() {
+        VirtualCluster cluster = withFiveVoters(GROUPS);
+        cluster.lines.shape(0, 3 * TIMEOUT / 10);
+        cluster.pass(10 * TIMEOUT);
+
+        itemsOfReads(cluster);
+    }
+
+    @Test
     void a_read_sees_a_write_whose_commit_no_append_has_announced_and_waits_for_no_tick() {
         VirtualCluster cluster = new VirtualCluster(1);
         List<Outcome> outcomes = new ArrayList<>();
