@@ -337,6 +337,9 @@ final class Channel {
             Batch batch = last.batch();
             count(-batch.bytes);
             boolean isMissing = last.number() <= receipt.missed() && batch.sequence >= sequence.expected();
+            if (isMissing) {
+                window.noteLoss(last.departure());
+            }
             if (isMissing && batch.repetitions++ < MAX_REPETITIONS) {
                 send(batch);
             } else {

@@ -265,7 +265,7 @@ public final class Messenger {
         if (item instanceof Packet.Request request) {
             end(process, request.number(), fullLine(process));
         } else if (item instanceof Packet.Reply reply) {
-            Response lost = Response.unknown("the write was applied, but the line from process " + self() + " to "
+            Response lost = Response.unknown("the request has succeeded, but the line from process " + self() + " to "
                     + process + " is too full for its result");
             outbox.add(process, new Packet.Reply(reply.number(), isRefusable ? fullLine(process) : lost));
         }

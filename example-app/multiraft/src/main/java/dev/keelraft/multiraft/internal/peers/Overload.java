@@ -22,9 +22,14 @@ final class Overload {
     void note(long roundTripMicros, boolean hadBacklog, long backlogMicros, long nowMicros) {
         if (2 * roundTripMicros >= timeoutMicros
                 || (hadBacklog && (lasts(nowMicros) || backlogMicros >= timeoutMicros))) {
-            long micros = lasts(nowMicros) ? timeoutMicros / GAPS_PER_TIMEOUT : timeoutMicros;
-            endMicros = Math.max(endMicros, nowMicros + micros);
+            extend(nowMicros);
         }
+    }
+
+    /** Begins an overload, or lets it last. */
+    void extend(long nowMicros) {
+        long micros = lasts(nowMicros) ? timeoutMicros / GAPS_PER_TIMEOUT : timeoutMicros;
+        endMicros = Math.max(endMicros, nowMicros + micros);
     }
 
     boolean lasts(long nowMicros) {

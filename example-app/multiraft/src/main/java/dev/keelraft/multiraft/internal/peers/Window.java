@@ -60,7 +60,8 @@ final class Window {
     /** The queue that the last acknowledged packet has met. */
     private long queuedMicros;
 
-    /** The queue that the peer's last packet has met, with its receipt. A short one does not count. */
+    /** The queue that the peer's last packet has met, with its receipt. A short one does not count, and a long one
+     * only in part: what leaves meanwhile may fill the own queue. */
     private long inwardQueuedMicros;
 
     /** Since when each packet has met a queue. */
@@ -121,7 +122,15 @@ final class Window {
     /** Notes the delay of a packet from the peer. */
     void noteInwardDelay(long delayMicros) {
         inward.note(delayMicros);
-        inwardQueuedMicros = Math.max(0, inward.queuedMicrosOf(delayMicros) - targetMicros / 4);
+        inwardQueuedMicros = Math.clamp(inward.queuedMicrosOf(delayMicros) - targetMicros / 4, 0, 2 * targetMicros);
+    }
+
+    /** Notes a packet that has not arrived. Beside a long queue, that queue has overflowed, and repetitions would get lost too. */
+    void noteLoss(Departure sent) {
+        if (queuedMicros >= 2 * targetMicros) {
+            overload.extend(clock.micros());
+            bytes = Math.max(MIN_BYTES, Math.min(bytes, sent.inFlightBytes() / 2));
+        }
     }
 
     /** Adapts the window to the receipt for a packet, after {@link #noteDelay}. */

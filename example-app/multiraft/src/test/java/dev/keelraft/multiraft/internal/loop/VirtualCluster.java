@@ -850,6 +850,9 @@ public final class VirtualCluster {
             if (keepsPackets) {
                 sent.add(packet);
             }
+            if (lines.overflows(packet, now)) {
+                return;
+            }
             long payload = packet.items().stream()
                     .mapToLong(item ->
                             item instanceof Packet.Raft raft && raft.message().body() instanceof Body.Append append

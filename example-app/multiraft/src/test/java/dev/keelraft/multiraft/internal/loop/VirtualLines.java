@@ -14,7 +14,7 @@ import java.util.function.BiFunction;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongBiFunction;
 
-/** The rates and delays between the processes of a {@link VirtualCluster}. A bottleneck has a queue without a limit. */
+/** The rates and delays between the processes of a {@link VirtualCluster}. */
 public final class VirtualLines {
     /** The frame or the envelope of a packet, and the token of its sender. */
     private static final int FRAME_BYTES = 28;
@@ -35,6 +35,9 @@ public final class VirtualLines {
 
     public int lostPerThousand;
 
+    /** A bottleneck drops a packet that would wait for longer. */
+    public long queueLimitMillis = Integer.MAX_VALUE;
+
     /** The longest time that a packet has waited in a bottleneck. */
     public long maxQueueMillis;
 
@@ -49,6 +52,13 @@ public final class VirtualLines {
 
     public void shareUplinks() {
         bottleneck = (from, to) -> from;
+    }
+
+    boolean overflows(Packet packet, long now) {
+        return !freeMicros.isEmpty()
+                && freeMicros.getOrDefault(bottleneck.apply((long) Ids.process(packet.from()), packet.to()), 0L) / 1000
+                                - now
+                        > queueLimitMillis;
     }
 
     /** Returns after how many milliseconds a packet arrives that leaves now. */

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -269,6 +270,40 @@ class LinesTest {
 
         assertThat(bulk.count(OK) / perSecond(megabits, bytes) / 10).isGreaterThan(minShare);
         assertThat(bulk.count(UNKNOWN)).isZero();
+        assertThat(cluster.failovers()).isEqualTo(failovers);
+    }
+
+    /** A user's network may drop what its queue cannot take. The lines to a lower id have the second rate. */
+    @ParameterizedTest
+    @CsvSource({"20, 2, 300", "20, 20, 300", "10, 10, 150"})
+    @LongRun
+    void queues_that_overflow_in_both_directions_leave_hardly_a_write_unknown(
+            int megabits, int backMegabits, int queueMillis) {
+        found(
+                3,
+                12,
+                group -> LongStream.range(0, 3)
+                        .mapToObj(i -> 1 + (group + i) % 3)
+                        .toList());
+        cluster.members.forEach(member -> cluster.preferences.put(member.id, (group, _) -> 1 + (int) (group % 3)));
+        cluster.restartAll();
+        cluster.pass(20 * TIMEOUT);
+        cluster.lines.shape(0, 20);
+        cluster.lines.megabits = (from, to) -> from > to ? backMegabits : megabits;
+        cluster.lines.queueLimitMillis = queueMillis;
+        cluster.pass(3 * TIMEOUT);
+        long failovers = cluster.failovers();
+        Dice dice = new Dice(queueMillis);
+        var bulk = new VirtualLoad(cluster, 6 * perSecond(megabits, 16_000), (i, reply) -> {
+            if (i % 3 == 0) {
+                cluster.gateway(dice.between(1, 3)).forwardRead(dice.nextInt(12), Tally.sized(0, 16_000), reply);
+            } else {
+                cluster.gateway(dice.between(1, 3)).forwardWrite(dice.nextInt(12), Tally.sized(16_000, 1), reply);
+            }
+        });
+        cluster.pass(20 * TIMEOUT);
+
+        assertThat(bulk.count(UNKNOWN)).as("%s", bulk).isLessThan(bulk.count(OK) / 200);
         assertThat(cluster.failovers()).isEqualTo(failovers);
     }
 
@@ -605,7 +640,8 @@ class LinesTest {
         assertThat(outcomes)
                 .filteredOn(each -> each.kind() != OK)
                 .are(ofKind(
-                        UNKNOWN, "the write was applied, but the line from process 1 to 2 is too full for its result"));
+                        UNKNOWN,
+                        "the request has succeeded, but the line from process 1 to 2 is too full for its result"));
     }
 
     @Test
