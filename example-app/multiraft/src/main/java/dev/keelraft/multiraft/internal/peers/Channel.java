@@ -305,7 +305,7 @@ final class Channel {
         delayMicros = sequence.isNone() ? Packet.Sequence.NO_DELAY : clock.micros() - sequence.micros();
         if (!sequence.isNone()) {
             pace.note(packet.receipt().tick(), sequence.micros());
-            window.noteInwardDelay(delayMicros);
+            window.noteInwardDelay(delayMicros, sequence.wantsReceipt());
         }
         return true;
     }

@@ -60,9 +60,11 @@ final class Window {
     /** The queue that the last acknowledged packet has met. */
     private long queuedMicros;
 
-    /** The queue that the peer's last packet has met, with its receipt. A short one does not count, and a long one
-     * only in part: what leaves meanwhile may fill the own queue. */
+    /** The queue that the peer's last packet has met, up to the target: what leaves meanwhile may fill the own queue. */
     private long inwardQueuedMicros;
+
+    /** When the peer has last filled its direction. */
+    private long inwardFilledTick = Long.MIN_VALUE;
 
     /** Since when each packet has met a queue. */
     private long fullMicros = NEVER;
@@ -119,15 +121,18 @@ final class Window {
         }
     }
 
-    /** Notes the delay of a packet from the peer. */
-    void noteInwardDelay(long delayMicros) {
+    /** Notes the delay of a packet from the peer. Unless the peer fills its direction, that is no queue, but a longer route. */
+    void noteInwardDelay(long delayMicros, boolean isFilled) {
         inward.note(delayMicros);
-        inwardQueuedMicros = Math.clamp(inward.queuedMicrosOf(delayMicros) - targetMicros / 4, 0, 2 * targetMicros);
+        inwardFilledTick = isFilled ? clock.now() : inwardFilledTick;
+        boolean counts = inwardFilledTick >= clock.now() - clock.timeout;
+        inwardQueuedMicros =
+                counts ? Math.clamp(inward.queuedMicrosOf(delayMicros) - targetMicros / 4, 0, targetMicros) : 0;
     }
 
     /** Notes a packet that has not arrived. Beside a long queue, that queue has overflowed, and repetitions would get lost too. */
     void noteLoss(Departure sent) {
-        if (queuedMicros >= 2 * targetMicros) {
+        if (queuedMicros >= targetMicros) {
             overload.extend(clock.micros());
             bytes = Math.max(MIN_BYTES, Math.min(bytes, sent.inFlightBytes() / 2));
         }
