@@ -155,7 +155,7 @@ final class Window {
         }
         boolean isFull = isMeasured || fullMicros <= nowMicros - MEASURED_ROUND_TRIPS * roundTrip;
         drainingReceipts = Math.max(0, drainingReceipts - 1);
-        double emptyTrip = Math.max(0, roundTrip - queuedMicros - Math.min(inwardQueuedMicros, roundTrip / 2));
+        double emptyTrip = Math.max(0, roundTrip - queuedMicros - Math.min((double) inwardQueuedMicros, roundTrip / 2));
         // The root gives a smaller window more, so lines that share an uplink approach equal shares.
         long fitting = (long) (rate * (emptyTrip + targetMicros) + 32 * Math.sqrt((double) bytes));
         long doubled = Math.min(2 * sent.inFlightBytes(), MAX_BYTES);
