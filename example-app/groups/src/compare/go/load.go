@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/bits"
 	"math/rand"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -74,8 +75,7 @@ func (l *load) request(t *tally, due time.Duration) (now time.Duration, ok bool)
 	return now, ok
 }
 
-func (t *tally) answer() string {
-	length := time.Since(t.begin)
+func (t *tally) answer(length time.Duration) string {
 	var done int64
 	var pairs strings.Builder
 	for i := range t.histogram {
@@ -87,23 +87,27 @@ func (t *tally) answer() string {
 	return fmt.Sprint(done, t.failed.Load(), int64(length), t.refused.Load()) + pairs.String()
 }
 
-// run is ClosedLoop.java: change both.
+// run is ClosedLoop.java: change both. But a follower of dragonboat can lose a read, and the wait for its timeout would
+// divide the rate by ten. So the turn counts only until its last success.
 func (l *load) run(length time.Duration) string {
 	var clients sync.WaitGroup
 	t := &tally{begin: time.Now()}
-	for i := 0; i < l.inFlight; i++ {
-		clients.Add(1)
-		go func() {
-			defer clients.Done()
-			for now, ok := time.Since(t.begin), true; now < length; {
+	ends := make([]time.Duration, l.inFlight)
+	for i := range ends {
+		clients.Go(func() {
+			now, ok := time.Since(t.begin), true
+			for now < length {
 				if now, ok = l.request(t, now); !ok {
 					time.Sleep(time.Millisecond)
 				}
 			}
-		}()
+			if ok {
+				ends[i] = now
+			}
+		})
 	}
 	clients.Wait()
-	return t.answer()
+	return t.answer(slices.Max(append(ends, length)))
 }
 
 // pace is FixedRate.java: change both.
@@ -136,7 +140,7 @@ func (l *load) pace(length, period time.Duration) string {
 	}
 	close(dues)
 	clients.Wait()
-	return t.answer()
+	return t.answer(time.Since(t.begin))
 }
 
 // sweep is Sweep.java: change both.
