@@ -8,6 +8,9 @@ final class Overload {
     /** The backlog of an overload has shorter gaps than this part of an election timeout. That beside other traffic has longer ones. */
     private static final int GAPS_PER_TIMEOUT = 4;
 
+    /** After a lost segment, TCP's round trips are slow for less than this part of an election timeout. */
+    private static final int REPAIRS_PER_TIMEOUT = 3;
+
     private final long timeoutMicros;
     private long endMicros = Long.MIN_VALUE;
 
@@ -16,12 +19,15 @@ final class Overload {
     }
 
     /**
-     * Notes a receipt. An overload begins with a round trip of half an election timeout, or with a backlog of a whole one. It
-     * lasts for at least one, in which the windows shrink, and then ends when the backlogs of all lines have a gap.
+     * Notes a receipt. An overload begins with slow round trips that outlast the repair of a lost segment, or with a backlog of an
+     * election timeout. It lasts for at least one, in which the windows shrink, and then ends when the backlogs of all lines have a gap.
+     *
+     * @param slowMicros since when each round trip of the line has been slow, or a time in the future
+     * @param backlogMicros since when each of its packets has left a backlog, or a time in the future
      */
-    void note(long roundTripMicros, boolean hadBacklog, long backlogMicros, long nowMicros) {
-        if (2 * roundTripMicros >= timeoutMicros
-                || (hadBacklog && (lasts(nowMicros) || backlogMicros >= timeoutMicros))) {
+    void note(long slowMicros, long backlogMicros, long nowMicros) {
+        if (slowMicros <= nowMicros - timeoutMicros / REPAIRS_PER_TIMEOUT
+                || backlogMicros <= nowMicros - (lasts(nowMicros) ? 0 : timeoutMicros)) {
             extend(nowMicros);
         }
     }

@@ -35,6 +35,9 @@ final class Window {
     /** A queue that ends sooner was a passing delay, and does not show the line's rate. */
     private static final int MEASURED_ROUND_TRIPS = 2;
 
+    /** A window that follows the load stops growing at this round trip, in election timeouts. */
+    private static final double BEARABLE_ROUND_TRIP = 0.7;
+
     private static final long NEVER = Long.MAX_VALUE;
 
     /** The state of the line when a packet left. The bytes in flight include that packet. */
@@ -56,6 +59,9 @@ final class Window {
 
     /** Since when each packet has left a backlog. */
     private long backlogMicros = NEVER;
+
+    /** Since when each round trip has taken half an election timeout. */
+    private long slowMicros = NEVER;
 
     /** The queue that the last acknowledged packet has met. */
     private long queuedMicros;
@@ -160,10 +166,12 @@ final class Window {
         long fitting = (long) (rate * (emptyTrip + targetMicros) + 32 * Math.sqrt((double) bytes));
         long doubled = Math.min(2 * sent.inFlightBytes(), MAX_BYTES);
         backlogMicros = sent.hadBacklog() ? Math.min(backlogMicros, nowMicros) : NEVER;
-        overload.note(roundTripMicros, sent.hadBacklog(), nowMicros - Math.min(backlogMicros, nowMicros), nowMicros);
+        slowMicros = 2 * roundTripMicros >= clock.timeoutMicros() ? Math.min(slowMicros, nowMicros) : NEVER;
+        overload.note(slowMicros, backlogMicros, nowMicros);
         if (!sent.hadBacklog() && queuedMicros >= targetMicros / 4 && !overload.lasts(nowMicros)) {
             lateMicros = NEVER;
-            bytes = Math.max(bytes, doubled);
+            long bearable = Math.max(fitting, (long) (rate * BEARABLE_ROUND_TRIP * clock.timeoutMicros()));
+            bytes = Math.max(bearable < sent.inFlightBytes() ? MIN_BYTES : bytes, Math.min(doubled, bearable));
             followedMicros = nowMicros;
             isMeasured = false;
         } else if (queuedMicros < targetMicros) {

@@ -439,6 +439,24 @@ class LinesTest {
         assertThat(load.failures()).as("%s", load).isZero();
     }
 
+    /** TCP holds all bytes back until it has repeated a lost segment, which takes a round trip through the full queue. */
+    @ParameterizedTest
+    @CsvSource({"20, 300", "50, 250"})
+    void lost_segments_beside_a_bulk_flow_cost_no_share(int megabits, int queueMillis) {
+        found(7);
+        cluster.lines.shape(megabits, ROUND_TRIP);
+        cluster.lines.shareUplinks();
+        VirtualLoad load = writes(1, 7, 12_000, perSecond(megabits, 12_000) / 6);
+        cluster.lines.rivals.put(1L, new RivalFlow(cluster.now, megabits, ROUND_TRIP, queueMillis));
+        cluster.lines.roundTripMillis = (from, to) -> from == 1 || to == 1 ? ROUND_TRIP : queueMillis;
+        cluster.pass(3 * TIMEOUT);
+        cluster.lines.extraMillis = () -> (int) Math.max(0, queueMillis + ROUND_TRIP - cluster.now % 4300);
+
+        measure(25, load);
+
+        assertThat(load.failures()).as("%s", load).isZero();
+    }
+
     @ParameterizedTest
     @CsvSource({"40, 160, 2000", "20, 250, 700"})
     void a_round_trip_that_changes_refuses_nothing(int shortMillis, int longMillis, int periodMillis) {
