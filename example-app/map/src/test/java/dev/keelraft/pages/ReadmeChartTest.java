@@ -98,7 +98,7 @@ class ReadmeChartTest {
                 .toList();
     }
 
-    /* With 10,000 groups, dragonboat's idle ticks take half of this small machine. */
+    /* With 10,000 groups, dragonboat's idle ticks take much of this small machine. */
     private static List<Bar> dragonboat() throws IOException {
         return table(GROUPS, "| keel / dragonboat |").stream()
                 .filter(row -> !row.get(0).equals("10,000"))
@@ -117,15 +117,10 @@ class ReadmeChartTest {
 
     /* Only the rows with default settings. */
     private static List<Bar> microRaft() throws IOException {
-        List<Bar> bars = new ArrayList<>();
-        String name = "";
-        for (List<String> row : Checkout.tableOf(KERNEL, "Compared with MicroRaft")) {
-            name = row.get(0).isEmpty() ? name : row.get(0);
-            if (!name.contains("announceCommits(false)")) {
-                bars.add(Bar.of(withoutLetter(name) + ", JDK " + row.get(1), row.get(4)));
-            }
-        }
-        return bars;
+        return Checkout.tableOf(KERNEL, "Compared with MicroRaft").stream()
+                .filter(row -> !row.get(0).contains("announceCommits(false)"))
+                .map(row -> Bar.of(withoutLetter(row.get(0)), row.get(3)))
+                .toList();
     }
 
     private static List<Bar> raftRs() throws IOException {
