@@ -8,9 +8,6 @@ final class Overload {
     /** The backlog of an overload has shorter gaps than this part of an election timeout. That beside other traffic has longer ones. */
     private static final int GAPS_PER_TIMEOUT = 4;
 
-    /** After a lost segment, TCP's round trips are slow for less than this part of an election timeout. */
-    private static final int REPAIRS_PER_TIMEOUT = 3;
-
     private final long timeoutMicros;
     private long endMicros = Long.MIN_VALUE;
 
@@ -19,15 +16,11 @@ final class Overload {
     }
 
     /**
-     * Notes a receipt. An overload begins with slow round trips that outlast the repair of a lost segment, or with a backlog of an
-     * election timeout. It lasts for at least one, in which the windows shrink, and then ends when the backlogs of all lines have a gap.
-     *
-     * @param slowMicros since when each round trip of the line has been slow, or a time in the future
-     * @param backlogMicros since when each of its packets has left a backlog, or a time in the future
+     * Notes a receipt. An overload begins with a slow round trip, or with a backlog of an election timeout. It
+     * lasts for at least one, in which the windows shrink, and then ends when the backlogs of all lines have a gap.
      */
-    void note(long slowMicros, long backlogMicros, long nowMicros) {
-        if (slowMicros <= nowMicros - timeoutMicros / REPAIRS_PER_TIMEOUT
-                || backlogMicros <= nowMicros - (lasts(nowMicros) ? 0 : timeoutMicros)) {
+    void note(boolean isSlow, boolean hadBacklog, long backlogMicros, long nowMicros) {
+        if (isSlow || (hadBacklog && (lasts(nowMicros) || backlogMicros >= timeoutMicros))) {
             extend(nowMicros);
         }
     }

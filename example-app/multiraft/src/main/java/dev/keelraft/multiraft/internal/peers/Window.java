@@ -35,9 +35,6 @@ final class Window {
     /** A queue that ends sooner was a passing delay, and does not show the line's rate. */
     private static final int MEASURED_ROUND_TRIPS = 2;
 
-    /** A window that follows the load stops growing at this round trip, in election timeouts. */
-    private static final double BEARABLE_ROUND_TRIP = 0.7;
-
     private static final long NEVER = Long.MAX_VALUE;
 
     /** The state of the line when a packet left. The bytes in flight include that packet. */
@@ -45,6 +42,7 @@ final class Window {
 
     private final Clock clock;
     private final Overload overload;
+    private final Stalls stalls;
     private final long targetMicros;
     private final BaseDelay outward = new BaseDelay();
     private final BaseDelay inward = new BaseDelay();
@@ -59,9 +57,6 @@ final class Window {
 
     /** Since when each packet has left a backlog. */
     private long backlogMicros = NEVER;
-
-    /** Since when each round trip has taken half an election timeout. */
-    private long slowMicros = NEVER;
 
     /** The queue that the last acknowledged packet has met. */
     private long queuedMicros;
@@ -91,6 +86,7 @@ final class Window {
     Window(Clock clock, Overload overload) {
         this.overload = overload;
         this.clock = clock;
+        stalls = new Stalls(clock.timeoutMicros());
         targetMicros = Math.max(MIN_TARGET_MICROS, clock.timeoutMicros() / TARGETS_PER_TIMEOUT);
     }
 
@@ -166,12 +162,11 @@ final class Window {
         long fitting = (long) (rate * (emptyTrip + targetMicros) + 32 * Math.sqrt((double) bytes));
         long doubled = Math.min(2 * sent.inFlightBytes(), MAX_BYTES);
         backlogMicros = sent.hadBacklog() ? Math.min(backlogMicros, nowMicros) : NEVER;
-        slowMicros = 2 * roundTripMicros >= clock.timeoutMicros() ? Math.min(slowMicros, nowMicros) : NEVER;
-        overload.note(slowMicros, backlogMicros, nowMicros);
+        boolean isSlow = stalls.isSlow(sent.micros(), roundTripMicros, nowMicros);
+        overload.note(isSlow, sent.hadBacklog(), nowMicros - Math.min(backlogMicros, nowMicros), nowMicros);
         if (!sent.hadBacklog() && queuedMicros >= targetMicros / 4 && !overload.lasts(nowMicros)) {
             lateMicros = NEVER;
-            long bearable = Math.max(fitting, (long) (rate * BEARABLE_ROUND_TRIP * clock.timeoutMicros()));
-            bytes = Math.max(bearable < sent.inFlightBytes() ? MIN_BYTES : bytes, Math.min(doubled, bearable));
+            bytes = Math.max(bytes, doubled);
             followedMicros = nowMicros;
             isMeasured = false;
         } else if (queuedMicros < targetMicros) {

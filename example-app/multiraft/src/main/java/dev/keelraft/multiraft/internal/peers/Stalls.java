@@ -1,0 +1,27 @@
+package dev.keelraft.multiraft.internal.peers;
+
+/**
+ * Tells a long queue from a stall. A queue lengthens the round trips step by step. But TCP holds all bytes back until it has
+ * repeated a lost segment, so the round trip jumps, and says nothing about the packets that leave afterwards.
+ */
+final class Stalls {
+    /** A jump has at least this part of an election timeout. */
+    private static final int JUMPS_PER_TIMEOUT = 5;
+
+    private final long timeoutMicros;
+    private long lastRoundTripMicros;
+    private long endMicros = Long.MIN_VALUE;
+
+    Stalls(long timeoutMicros) {
+        this.timeoutMicros = timeoutMicros;
+    }
+
+    /** Notes a receipt. Returns whether its round trip has taken half an election timeout, although no stall has held it. */
+    boolean isSlow(long sentMicros, long roundTripMicros, long nowMicros) {
+        if (roundTripMicros - lastRoundTripMicros >= timeoutMicros / JUMPS_PER_TIMEOUT) {
+            endMicros = nowMicros;
+        }
+        lastRoundTripMicros = roundTripMicros;
+        return sentMicros >= endMicros && 2 * roundTripMicros >= timeoutMicros;
+    }
+}
