@@ -12,16 +12,21 @@ final class Stalls {
     private long lastRoundTripMicros;
     private long endMicros = Long.MIN_VALUE;
 
+    /** The first packet of a stall waits longest. A longer round trip than this shows a queue that grows in large steps. */
+    private long heldMicros;
+
     Stalls(long timeoutMicros) {
         this.timeoutMicros = timeoutMicros;
     }
 
     /** Notes a receipt. Returns whether its round trip has taken half an election timeout, although no stall has held it. */
     boolean isSlow(long sentMicros, long roundTripMicros, long nowMicros) {
-        if (roundTripMicros - lastRoundTripMicros >= timeoutMicros / JUMPS_PER_TIMEOUT) {
+        long jumpMicros = timeoutMicros / JUMPS_PER_TIMEOUT;
+        if (sentMicros >= endMicros && roundTripMicros - lastRoundTripMicros >= jumpMicros) {
             endMicros = nowMicros;
+            heldMicros = roundTripMicros + jumpMicros / 4;
         }
         lastRoundTripMicros = roundTripMicros;
-        return sentMicros >= endMicros && 2 * roundTripMicros >= timeoutMicros;
+        return (sentMicros >= endMicros || roundTripMicros > heldMicros) && 2 * roundTripMicros >= timeoutMicros;
     }
 }
