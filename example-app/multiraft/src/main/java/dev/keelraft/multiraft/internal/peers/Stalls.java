@@ -2,7 +2,7 @@ package dev.keelraft.multiraft.internal.peers;
 
 /**
  * Tells a long queue from a stall. A queue lengthens the round trips step by step. But TCP holds all bytes back until it has
- * repeated a lost segment, so the round trip jumps, and says nothing about the packets that leave afterwards.
+ * retransmitted a lost segment, so the round trip jumps once. That is no sign of an overload.
  */
 final class Stalls {
     /** A jump has at least this part of an election timeout. */
@@ -10,9 +10,11 @@ final class Stalls {
 
     private final long timeoutMicros;
     private long lastRoundTripMicros;
+
+    /** When the last stall has ended. It has delayed the packets that left before. */
     private long endMicros = Long.MIN_VALUE;
 
-    /** The first packet of a stall waits longest. A longer round trip than this shows a queue that grows in large steps. */
+    /** The longest round trip that this stall explains: that of its first packet, with a margin for jitter. */
     private long heldMicros;
 
     Stalls(long timeoutMicros) {
