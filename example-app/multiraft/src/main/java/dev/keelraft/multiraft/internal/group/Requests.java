@@ -42,6 +42,8 @@ public final class Requests {
             Response.unavailable(Reason.BUSY_STATE, "too many commands wait for the state");
     private static final Response NO_MAJORITY =
             Response.unavailable(Reason.NO_MAJORITY, "cannot write now: no majority of the voters answers");
+    private static final Response LEAVES =
+            Response.unavailable(Reason.NO_LEADER, "cannot write now: the leader is leaving the group");
     private static final Response LAGS =
             Response.unavailable(Reason.LAGGING_MEMBER, "this member lags: ask another one");
     private static final Response UNCONFIRMED =
@@ -175,6 +177,10 @@ public final class Requests {
     }
 
     private void propose(byte[] command, long endTick, Consumer<Response> reply) {
+        if (writer.leaves()) {
+            reply.accept(LEAVES); // It would be removed before it learns the outcome.
+            return;
+        }
         ProposalResult result = node.propose(command);
         if (result.isAccepted()) {
             if (!writes.isEmpty() && writes.element().term() != result.term()) {

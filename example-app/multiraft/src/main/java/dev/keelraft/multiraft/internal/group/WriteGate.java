@@ -43,6 +43,9 @@ public final class WriteGate {
         /** Returns whether the node keeps entries of earlier rounds from a voter, so that its line does not show them. */
         abstract boolean holdsBack(long voter);
 
+        /** Returns whether the member leads, although its removal is under way. */
+        abstract boolean leaves();
+
         /** Proposes the oldest write that waits, if it fits now. Returns whether it does. */
         abstract boolean proposeNext();
     }

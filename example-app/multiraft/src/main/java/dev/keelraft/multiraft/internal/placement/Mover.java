@@ -139,7 +139,7 @@ final class Mover {
         if (2 * voters.stream().filter(voter -> isReady(leader, voter, index)).count() <= voters.size()) {
             return false;
         }
-        // A leader that removed itself could not tell its clients what has become of their writes.
+        // A leader that removes itself takes no writes meanwhile, which lasts longer than a transfer.
         return (seat.voter() == leader.member
                         && transfer(leader, voter -> detector.reportOf(voter).stance() == Report.Stance.WILLING))
                 || propose(leader, leader.members().goal(), changes);

@@ -1,5 +1,6 @@
 package dev.keelraft.multiraft.internal.placement;
 
+import static dev.keelraft.multiraft.Outcome.Kind.OK;
 import static dev.keelraft.multiraft.Outcome.Kind.UNAVAILABLE;
 import static dev.keelraft.multiraft.Outcome.Kind.UNKNOWN;
 import static dev.keelraft.multiraft.internal.loop.Outcomes.ofKind;
@@ -12,7 +13,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.model.ConfState;
 import dev.keelraft.model.MessageType;
+import dev.keelraft.multiraft.internal.loop.Tally;
 import dev.keelraft.multiraft.internal.loop.VirtualCluster;
+import dev.keelraft.multiraft.internal.loop.VirtualLoad;
 import dev.keelraft.multiraft.internal.model.Ids;
 import dev.keelraft.multiraft.internal.model.Limits;
 import dev.keelraft.multiraft.internal.wire.Packet;
@@ -50,6 +53,27 @@ class MoverTest {
         assertThat(voters(cluster)).containsExactly(1, 2, 3);
         assertThat(cluster.hasAll(from)).isTrue();
         assertThat(cluster.member(4).groups.ofUser()).isEmpty();
+    }
+
+    /** It has no other voter that could lead meanwhile, or only a slow one. */
+    @ParameterizedTest
+    @CsvSource({"1, 1, 1000", "1, 30, 200", "2, 200, 100"})
+    void a_leader_that_must_remove_itself_fails_no_write(int voters, int diskMillis, int writesPerSecond) {
+        VirtualCluster cluster = new VirtualCluster(0, Limits.DEFAULT, Tally::new, 1);
+        cluster.readsAtOnce = true;
+        cluster.create(0, VirtualCluster.FOUNDERS.subList(0, voters));
+        cluster.member(2).diskMillis = diskMillis;
+        cluster.pass(2 * TIMEOUT);
+        var load = new VirtualLoad(
+                cluster, writesPerSecond, (_, reply) -> cluster.gateway(3).forwardWrite(0, Tally.sized(0, 1), reply));
+        cluster.pass(10 * TIMEOUT);
+
+        assertThat(cluster.setVoters(0, List.of(2L))).is(ok());
+        cluster.pass(6 * TIMEOUT);
+
+        assertThat(load.failures()).as("%s", load).isZero();
+        assertThat(load.millis(OK, 100)).isLessThan(2 * TICK + 10L * diskMillis);
+        assertThat(cluster.holders(0)).containsExactly(2);
     }
 
     @ParameterizedTest
