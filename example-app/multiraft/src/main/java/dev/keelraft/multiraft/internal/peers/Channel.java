@@ -33,7 +33,6 @@ final class Channel {
         final long boot;
         final Clock clock;
         final ObjLongConsumer<Packet> network;
-        final Overload overload;
         long inFlightBytes;
 
         /** What is left of the one budget for the results that wait or are in flight on any line. */
@@ -44,7 +43,6 @@ final class Channel {
             this.boot = boot;
             this.clock = clock;
             this.network = network;
-            overload = new Overload(clock.timeoutMicros());
             freeResultBytes = maxResultBytes;
         }
     }
@@ -90,6 +88,10 @@ final class Channel {
     private Report report = Report.NONE;
     private Packet.@Nullable Item trailer;
     private boolean hasBacklog;
+
+    /** False also while items wait only to be cut into pieces, which all fit the window. */
+    private boolean exceedsWindow;
+
     private long inFlightBytes;
 
     /** The bytes of the small items that have passed a backlog, and are not acknowledged. */
@@ -128,7 +130,7 @@ final class Channel {
         this.lost = lost;
         clock = sender.clock;
         pace = new Pace(clock.timeout, clock.tickMicros);
-        window = new Window(clock, sender.overload);
+        window = new Window(clock);
         number = firstNumber(sender.store, sender.boot);
         acknowledged = number;
         firstSequence = number + 1;
@@ -186,8 +188,9 @@ final class Channel {
         return inFlightBytes + next.bytes < windowBytes();
     }
 
-    void setBacklog(boolean exists) {
-        hasBacklog = exists;
+    void setBacklog(long bytes) {
+        hasBacklog = bytes > 0;
+        exceedsWindow = hasBacklog && inFlightBytes + next.bytes + bytes > windowBytes();
     }
 
     // Sending
@@ -258,7 +261,8 @@ final class Channel {
         if (!batch.items.isEmpty()) {
             count(batch.bytes);
             boolean metNoQueue = sender.inFlightBytes <= Window.FIRST_BYTES / 2;
-            inFlight.add(new Sent(number, batch, new Window.Departure(micros, inFlightBytes, hasBacklog), metNoQueue));
+            inFlight.add(
+                    new Sent(number, batch, new Window.Departure(micros, inFlightBytes, exceedsWindow), metNoQueue));
         }
         List<Packet.Item> items = new ArrayList<>(batch.items.size() + 2);
         items.addAll(batch.items);
@@ -407,7 +411,7 @@ final class Channel {
         next = new Batch(0);
         firstSequence = nextSequence;
         confirmedSequence = nextSequence;
-        window = new Window(clock, sender.overload);
+        window = new Window(clock);
         batches.forEach(batch -> settle(batch, true));
     }
 }

@@ -110,7 +110,7 @@ public final class Line {
 
     /** Fills the window. */
     void resume() {
-        channel.setBacklog(hasBacklog());
+        channel.setBacklog(waitingBytes());
         while (hasBacklog() && channel.hasSpace()) {
             boolean areRivals = !entries.isEmpty() && !calls.isEmpty();
             boolean takesEntries = areRivals ? entriesLead <= 0 : calls.isEmpty();
@@ -118,12 +118,16 @@ public final class Line {
             entriesLead += areRivals ? (takesEntries ? part.bytes() : -part.bytes()) : 0;
             channel.add(part);
         }
-        channel.setBacklog(hasBacklog());
+        channel.setBacklog(waitingBytes());
     }
 
     /** Returns whether any item waits. */
     private boolean hasBacklog() {
         return !entries.isEmpty() || !calls.isEmpty();
+    }
+
+    private long waitingBytes() {
+        return entries.bytes() + calls.bytes();
     }
 
     private boolean isLate(FairQueue queue, long bytesBefore) {
@@ -161,8 +165,7 @@ public final class Line {
     public record Figures(long roundTripMicros, long sentBytes, long waitingBytes, long fullTicks) {}
 
     public Figures figures() {
-        return new Figures(
-                channel.roundTripMicros(), channel.sentBytes(), entries.bytes() + calls.bytes(), fullTicks());
+        return new Figures(channel.roundTripMicros(), channel.sentBytes(), waitingBytes(), fullTicks());
     }
 
     long fullTicks() {

@@ -1,15 +1,21 @@
 package dev.keelraft.multiraft.internal.peers;
 
 /**
- * Decides whether the queue on the lines of a process is of its own making. They may share an uplink, so one answer holds for
- * all. A delay alone does not tell: beside one bulk flow, a line that needs a third of the uplink has the same.
+ * Decides whether the queue of a line is of its own making. A delay alone does not tell: beside one bulk flow, a line that
+ * needs a third of the uplink has the same. Each line decides for itself, because TCP can hold one back while the others
+ * still have room for a majority.
  */
 final class Overload {
     /** The backlog of an overload has shorter gaps than this part of an election timeout. That beside other traffic has longer ones. */
     private static final int GAPS_PER_TIMEOUT = 4;
 
     private final long timeoutMicros;
+
+    /** The packets that leave before this time belong to the overload, however late their receipts arrive. */
     private long endMicros = Long.MIN_VALUE;
+
+    /** Since when each packet has left a backlog. */
+    private long backlogMicros = Long.MAX_VALUE;
 
     Overload(long timeoutMicros) {
         this.timeoutMicros = timeoutMicros;
@@ -17,21 +23,23 @@ final class Overload {
 
     /**
      * Notes a receipt. An overload begins with a slow round trip, or with a backlog of an election timeout. It
-     * lasts for at least one, in which the windows shrink, and then ends when the backlogs of all lines have a gap.
+     * lasts for at least one, in which the window shrinks, and then ends when the backlog has a gap.
      */
-    void note(boolean isSlow, boolean hadBacklog, long backlogMicros, long nowMicros) {
-        if (isSlow || (hadBacklog && (lasts(nowMicros) || backlogMicros >= timeoutMicros))) {
-            extend(nowMicros);
+    void note(Window.Departure sent, boolean isSlow, long nowMicros) {
+        backlogMicros = sent.hadBacklog() ? Math.min(backlogMicros, nowMicros) : Long.MAX_VALUE;
+        if (isSlow || (sent.hadBacklog() && (includes(sent.micros()) || backlogMicros <= nowMicros - timeoutMicros))) {
+            extend(sent, nowMicros);
         }
     }
 
     /** Begins an overload, or lets it last. */
-    void extend(long nowMicros) {
-        long micros = lasts(nowMicros) ? timeoutMicros / GAPS_PER_TIMEOUT : timeoutMicros;
-        endMicros = Math.max(endMicros, nowMicros + micros);
+    void extend(Window.Departure sent, long nowMicros) {
+        endMicros = includes(sent.micros())
+                ? Math.max(endMicros, sent.micros() + timeoutMicros / GAPS_PER_TIMEOUT)
+                : nowMicros + timeoutMicros;
     }
 
-    boolean lasts(long nowMicros) {
-        return nowMicros < endMicros;
+    boolean includes(long departureMicros) {
+        return departureMicros < endMicros;
     }
 }

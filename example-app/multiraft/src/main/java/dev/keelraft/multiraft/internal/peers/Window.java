@@ -11,7 +11,7 @@ import dev.keelraft.multiraft.internal.model.Clock;
  * for them would idle and burst in turns. So what the line has delivered during that wait does not count as in flight.
  *
  * <p>A queue can also be that of other traffic, to which a smaller window would only yield. So while nothing waits here, and
- * the process has no {@link Overload}, the window follows the load.
+ * the line has no {@link Overload}, the window follows the load.
  */
 final class Window {
     /** A line of 20 Mbit/s carries this within the target. */
@@ -37,7 +37,7 @@ final class Window {
 
     private static final long NEVER = Long.MAX_VALUE;
 
-    /** The state of the line when a packet left. The bytes in flight include that packet. */
+    /** The state of the line when a packet left. The bytes in flight include that packet. A backlog is what exceeds the window. */
     record Departure(long micros, long inFlightBytes, boolean hadBacklog) {}
 
     private final Clock clock;
@@ -54,9 +54,6 @@ final class Window {
 
     /** When the window has last followed the load. */
     private long followedMicros = Long.MIN_VALUE;
-
-    /** Since when each packet has left a backlog. */
-    private long backlogMicros = NEVER;
 
     /** The queue that the last acknowledged packet has met. */
     private long queuedMicros;
@@ -83,9 +80,9 @@ final class Window {
 
     private long unhalvedBytes = MAX_BYTES;
 
-    Window(Clock clock, Overload overload) {
-        this.overload = overload;
+    Window(Clock clock) {
         this.clock = clock;
+        overload = new Overload(clock.timeoutMicros());
         stalls = new Stalls(clock.timeoutMicros());
         targetMicros = Math.max(MIN_TARGET_MICROS, clock.timeoutMicros() / TARGETS_PER_TIMEOUT);
     }
@@ -135,7 +132,7 @@ final class Window {
     /** Notes a packet that has not arrived. Beside a long queue, that queue has overflowed, and repetitions would get lost too. */
     void noteLoss(Departure sent) {
         if (queuedMicros >= targetMicros) {
-            overload.extend(clock.micros());
+            overload.extend(sent, clock.micros());
             bytes = Math.max(MIN_BYTES, Math.min(bytes, sent.inFlightBytes() / 2));
         }
     }
@@ -148,6 +145,7 @@ final class Window {
             bytesPerMicro += (rate - bytesPerMicro) / (isMeasured ? 8 : 1);
         }
         usedBytes = Math.max(usedBytes, sent.inFlightBytes());
+        overload.note(sent, stalls.isSlow(sent.micros(), roundTripMicros, nowMicros), nowMicros);
         if (sent.micros() < periodMicros) {
             return; // It would undo the halving.
         }
@@ -158,13 +156,9 @@ final class Window {
         boolean isFull = isMeasured || fullMicros <= nowMicros - MEASURED_ROUND_TRIPS * roundTrip;
         drainingReceipts = Math.max(0, drainingReceipts - 1);
         double emptyTrip = Math.max(0, roundTrip - queuedMicros - Math.min((double) inwardQueuedMicros, roundTrip / 2));
-        // The root gives a smaller window more, so lines that share an uplink approach equal shares.
-        long fitting = (long) (rate * (emptyTrip + targetMicros) + 32 * Math.sqrt((double) bytes));
+        long fitting = (long) (rate * (emptyTrip + targetMicros) + spareBytes(rate, emptyTrip));
         long doubled = Math.min(2 * sent.inFlightBytes(), MAX_BYTES);
-        backlogMicros = sent.hadBacklog() ? Math.min(backlogMicros, nowMicros) : NEVER;
-        boolean isSlow = stalls.isSlow(sent.micros(), roundTripMicros, nowMicros);
-        overload.note(isSlow, sent.hadBacklog(), nowMicros - Math.min(backlogMicros, nowMicros), nowMicros);
-        if (!sent.hadBacklog() && queuedMicros >= targetMicros / 4 && !overload.lasts(nowMicros)) {
+        if (!sent.hadBacklog() && queuedMicros >= targetMicros / 4 && !overload.includes(sent.micros())) {
             lateMicros = NEVER;
             bytes = Math.max(bytes, doubled);
             followedMicros = nowMicros;
@@ -188,6 +182,15 @@ final class Window {
     }
 
     /**
+     * Returns what may be in flight beyond the target. The root gives a smaller window more, so lines that share an uplink
+     * approach equal shares. A long round trip may be the queue of other traffic, which varies by more than the target.
+     */
+    private double spareBytes(double rate, double emptyTripMicros) {
+        double varyingMicros = Math.min((emptyTripMicros - 2 * targetMicros) / 3, clock.timeoutMicros() / 10.0);
+        return Math.max(32 * Math.sqrt((double) bytes), rate * varyingMicros);
+    }
+
+    /**
      * Halves the window at the begin of each period. That drains the queue, which would otherwise become a part of the lowest
      * delay. All lines of a process do so at the same tick, because they may share an uplink. A window that follows the load
      * stays whole: it would only yield to the other traffic, and cause a backlog.
@@ -196,7 +199,7 @@ final class Window {
         if (clock.isEvery((long) PERIOD_TIMEOUTS * clock.timeout)) {
             boolean isIdle = usedBytes < Math.min(bytes, FIRST_BYTES) / 2;
             boolean follows = followedMicros >= clock.micros() - clock.timeoutMicros() / 4;
-            boolean drains = !isIdle && (!follows || overload.lasts(clock.micros()));
+            boolean drains = !isIdle && (!follows || overload.includes(clock.micros()));
             unhalvedBytes = drains ? bytes : MAX_BYTES;
             bytes = isIdle ? FIRST_BYTES : Math.max(MIN_BYTES, Math.min(drains ? bytes / 2 : bytes, 2 * usedBytes));
             bytesPerMicro = isIdle ? 0 : bytesPerMicro;

@@ -391,26 +391,33 @@ class LinesTest {
         assertThat(load.failures()).as("%s", load).isZero();
     }
 
-    @ParameterizedTest
-    @CsvSource({"20, 300, 0", "20, 300, 7", "50, 150, 3", "10, 400, 13"})
-    void writes_that_need_a_third_of_the_line_keep_it_beside_a_bulk_flow(
-            int megabits, int queueMillis, int afterTicks) {
+    /** Starts writes that need so many thirds of the uplink of process 1, and some time later a bulk flow beside them. */
+    private VirtualLoad writesBesideBulkFlow(int megabits, int queueMillis, int thirds, int afterMillis) {
         found(7);
         cluster.lines.shape(megabits, ROUND_TRIP);
         cluster.lines.shareUplinks();
-        VirtualLoad load = writes(1, 7, 12_000, perSecond(megabits, 12_000) / 6);
-        cluster.pass((long) afterTicks * TICK);
-        long failovers = cluster.failovers();
-        RivalFlow rival = new RivalFlow(cluster.now, megabits, ROUND_TRIP, queueMillis);
-        cluster.lines.rivals.put(1L, rival);
+        VirtualLoad load = writes(1, 7, 12_000, thirds * perSecond(megabits, 12_000) / 6);
+        cluster.pass(afterMillis);
+        cluster.lines.rivals.put(1L, new RivalFlow(cluster.now, megabits, ROUND_TRIP, queueMillis));
         // Other leaders would not need the line.
         cluster.lines.roundTripMillis = (from, to) -> from == 1 || to == 1 ? ROUND_TRIP : queueMillis;
+        return load;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"20, 300, 0", "20, 300, 700", "50, 150, 300", "10, 400, 1300"})
+    void writes_that_need_a_third_of_the_line_keep_it_beside_a_bulk_flow(
+            int megabits, int queueMillis, int afterMillis) {
+        VirtualLoad load = writesBesideBulkFlow(megabits, queueMillis, 1, afterMillis);
+        long failovers = cluster.failovers();
 
         measure(20, load);
 
         assertThat(load.failures()).as("%s", load).isZero();
         assertThat(cluster.failovers()).isEqualTo(failovers);
-        assertThat(rival.sentBytes() / 20.0).isGreaterThan(perSecond(megabits, 1) / 2);
+        assertThat(cluster.lines.rivals)
+                .hasEntrySatisfying(
+                        1L, rival -> assertThat(rival.sentBytes() / 20.0).isGreaterThan(perSecond(megabits, 1) / 2));
 
         cluster.lines.rivals.clear();
         writes(1, 7, 12_000, perSecond(megabits, 12_000));
@@ -421,20 +428,36 @@ class LinesTest {
     }
 
     @Test
-    void the_share_beside_a_bulk_flow_returns_after_a_long_delay() {
-        found(7);
-        cluster.lines.shape(20, ROUND_TRIP);
-        cluster.lines.shareUplinks();
-        VirtualLoad load = writes(1, 7, 12_000, perSecond(20, 12_000) / 6);
-        cluster.lines.rivals.put(1L, new RivalFlow(cluster.now, 20, ROUND_TRIP, 300));
-        cluster.lines.roundTripMillis = (from, to) -> from == 1 || to == 1 ? ROUND_TRIP : 300;
+    void writes_that_need_twice_the_line_keep_a_share_beside_a_bulk_flow() {
+        VirtualLoad load = writesBesideBulkFlow(20, 300, 6, 0);
         cluster.pass(5 * TIMEOUT);
+
+        measure(20, load);
+
+        assertThat(2 * load.count(OK) / perSecond(20, 12_000) / 20).isGreaterThan(0.4);
+    }
+
+    @Test
+    void a_slow_line_to_one_follower_costs_the_other_no_share_beside_a_bulk_flow() {
+        VirtualLoad load = writesBesideBulkFlow(20, 300, 1, 0);
+        cluster.lines.roundTripMillis = (from, to) -> from == 3 || to == 3 ? 300 : ROUND_TRIP;
+
+        measure(20, load);
+
+        assertThat(load.failures()).as("%s", load).isZero();
+    }
+
+    /** The window is small afterwards, so each command leaves in pieces. Those are no backlog. */
+    @ParameterizedTest
+    @CsvSource({"0, 5000", "390, 5810", "1690, 8510"})
+    void the_share_beside_a_bulk_flow_returns_after_a_long_delay(int afterMillis, int delayAfterMillis) {
+        VirtualLoad load = writesBesideBulkFlow(20, 300, 1, afterMillis);
+        cluster.pass(delayAfterMillis);
         cluster.lines.extraMillis = () -> 150;
         cluster.pass(TIMEOUT);
         cluster.lines.extraMillis = () -> 0;
-        cluster.pass(8 * TIMEOUT);
 
-        measure(15, load);
+        measure(23, load);
 
         assertThat(load.failures()).as("%s", load).isZero();
     }
@@ -443,18 +466,33 @@ class LinesTest {
     @ParameterizedTest
     @CsvSource({"20, 300", "50, 250"})
     void lost_segments_beside_a_bulk_flow_cost_no_share(int megabits, int queueMillis) {
-        found(7);
-        cluster.lines.shape(megabits, ROUND_TRIP);
-        cluster.lines.shareUplinks();
-        VirtualLoad load = writes(1, 7, 12_000, perSecond(megabits, 12_000) / 6);
-        cluster.lines.rivals.put(1L, new RivalFlow(cluster.now, megabits, ROUND_TRIP, queueMillis));
-        cluster.lines.roundTripMillis = (from, to) -> from == 1 || to == 1 ? ROUND_TRIP : queueMillis;
+        VirtualLoad load = writesBesideBulkFlow(megabits, queueMillis, 1, 0);
         cluster.pass(3 * TIMEOUT);
         cluster.lines.extraMillis = () -> (int) Math.max(0, queueMillis + ROUND_TRIP - cluster.now % 4300);
 
         measure(25, load);
 
         assertThat(load.failures()).as("%s", load).isZero();
+    }
+
+    /** The receipts of packets that have met no backlog still arrive when the window has long shrunk. */
+    @ParameterizedTest
+    @ValueSource(ints = {200, 800})
+    void the_queue_of_a_slight_overload_stays_short_once_it_is_noticed(int afterMillis) {
+        found(3, 1, group -> List.of(1L));
+        cluster.lines.shape(13, 20);
+        cluster.pass(3 * TIMEOUT + afterMillis);
+        byte[] query = Tally.sized(0, 4096);
+        var reads = new VirtualLoad(
+                cluster,
+                1.3 * perSecond(13, 4096),
+                (_, reply) -> cluster.gateway(2).forwardRead(0, query, reply));
+        cluster.pass(3 * TIMEOUT);
+        cluster.lines.maxQueueMillis = 0;
+
+        measure(4, reads);
+
+        assertThat(cluster.lines.maxQueueMillis).isLessThan(300);
     }
 
     @ParameterizedTest
