@@ -65,7 +65,7 @@ final class Channel {
         }
     }
 
-    private record Sent(long number, Batch batch, Window.Departure departure, boolean metNoQueue) {}
+    private record Sent(long number, Batch batch, Departure departure, boolean metNoQueue) {}
 
     /** Of the peer's loop. */
     final Pace pace;
@@ -261,8 +261,7 @@ final class Channel {
         if (!batch.items.isEmpty()) {
             count(batch.bytes);
             boolean metNoQueue = sender.inFlightBytes <= Window.FIRST_BYTES / 2;
-            inFlight.add(
-                    new Sent(number, batch, new Window.Departure(micros, inFlightBytes, exceedsWindow), metNoQueue));
+            inFlight.add(new Sent(number, batch, new Departure(micros, inFlightBytes, exceedsWindow), metNoQueue));
         }
         List<Packet.Item> items = new ArrayList<>(batch.items.size() + 2);
         items.addAll(batch.items);

@@ -25,7 +25,7 @@ final class Overload {
      * Notes a receipt. An overload begins with a slow round trip, or with a backlog of an election timeout. It
      * lasts for at least one, in which the window shrinks, and then ends when the backlog has a gap.
      */
-    void note(Window.Departure sent, boolean isSlow, long nowMicros) {
+    void note(Departure sent, boolean isSlow, long nowMicros) {
         backlogMicros = sent.hadBacklog() ? Math.min(backlogMicros, nowMicros) : Long.MAX_VALUE;
         if (isSlow || (sent.hadBacklog() && (includes(sent.micros()) || backlogMicros <= nowMicros - timeoutMicros))) {
             extend(sent, nowMicros);
@@ -33,7 +33,7 @@ final class Overload {
     }
 
     /** Begins an overload, or lets it last. */
-    void extend(Window.Departure sent, long nowMicros) {
+    void extend(Departure sent, long nowMicros) {
         endMicros = includes(sent.micros())
                 ? Math.max(endMicros, sent.micros() + timeoutMicros / GAPS_PER_TIMEOUT)
                 : nowMicros + timeoutMicros;

@@ -37,9 +37,6 @@ final class Window {
 
     private static final long NEVER = Long.MAX_VALUE;
 
-    /** The state of the line when a packet left. The bytes in flight include that packet. A backlog is what exceeds the window. */
-    record Departure(long micros, long inFlightBytes, boolean hadBacklog) {}
-
     private final Clock clock;
     private final Overload overload;
     private final Stalls stalls;
