@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.testsupport.Checkout;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -117,6 +118,7 @@ class AlertRulesTest {
     /* A rough run loses each fourth scrape, and restarts the process in its third minute. */
     @ParameterizedTest
     @CsvSource({"5, true", "15, false", "15, true", "60, false", "60, true"})
+    @LongRun
     void each_fault_raises_only_its_alert(int seconds, boolean hasGaps) throws IOException {
         interval = seconds;
         isRough = hasGaps;

@@ -259,6 +259,7 @@ class LinesTest {
     /** The follower forwards each command, and gets it back as an entry. So each receipt waits in the other direction's queue. */
     @ParameterizedTest
     @CsvSource({"15, 60, 131072, 0.88", "18, 130, 131072, 0.8"})
+    @LongRun
     void two_full_directions_keep_their_rate(int megabits, int roundTripMillis, int bytes, double minShare) {
         found(3, 1, group -> List.of(1L, 2L));
         cluster.lines.shape(megabits, roundTripMillis);
@@ -406,6 +407,7 @@ class LinesTest {
 
     @ParameterizedTest
     @CsvSource({"20, 300, 0", "20, 300, 700", "50, 150, 300", "10, 400, 1300"})
+    @LongRun
     void writes_that_need_a_third_of_the_line_keep_it_beside_a_bulk_flow(
             int megabits, int queueMillis, int afterMillis) {
         VirtualLoad load = writesBesideBulkFlow(megabits, queueMillis, 1, afterMillis);
@@ -428,6 +430,7 @@ class LinesTest {
     }
 
     @Test
+    @LongRun
     void writes_that_need_twice_the_line_keep_a_share_beside_a_bulk_flow() {
         VirtualLoad load = writesBesideBulkFlow(20, 300, 6, 0);
         cluster.pass(5 * TIMEOUT);
@@ -450,6 +453,7 @@ class LinesTest {
     /** The window is small afterwards, so each command leaves in pieces. Those are no backlog. */
     @ParameterizedTest
     @CsvSource({"0, 5000", "390, 5810", "1690, 8510"})
+    @LongRun
     void the_share_beside_a_bulk_flow_returns_after_a_long_delay(int afterMillis, int delayAfterMillis) {
         VirtualLoad load = writesBesideBulkFlow(20, 300, 1, afterMillis);
         cluster.pass(delayAfterMillis);
@@ -465,6 +469,7 @@ class LinesTest {
     /** TCP holds all bytes back until it has repeated a lost segment, which takes a round trip through the full queue. */
     @ParameterizedTest
     @CsvSource({"20, 300", "50, 250"})
+    @LongRun
     void lost_segments_beside_a_bulk_flow_cost_no_share(int megabits, int queueMillis) {
         VirtualLoad load = writesBesideBulkFlow(megabits, queueMillis, 1, 0);
         cluster.pass(3 * TIMEOUT);
@@ -497,6 +502,7 @@ class LinesTest {
 
     @ParameterizedTest
     @CsvSource({"40, 160, 2000", "20, 250, 700"})
+    @LongRun
     void a_round_trip_that_changes_refuses_nothing(int shortMillis, int longMillis, int periodMillis) {
         found(5);
         cluster.lines.shape(20, shortMillis);

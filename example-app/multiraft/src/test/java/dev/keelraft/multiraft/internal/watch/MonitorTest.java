@@ -494,6 +494,7 @@ class MonitorTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
+    @LongRun
     void a_backlog_is_no_full_line_while_either_process_lacks_processor_time(int busy) {
         found(2, false);
         cluster.member(busy).tickDelayMillis = 30;
