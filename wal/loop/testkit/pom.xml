@@ -16,6 +16,7 @@
 
   <properties>
     <keel.mutants.skip>false</keel.mutants.skip>
+    <keel.tests.slow>sampled</keel.tests.slow>
   </properties>
 
   <dependencies>

@@ -18,6 +18,7 @@ import dev.keelraft.multiraft.internal.loop.VirtualCluster;
 import dev.keelraft.multiraft.internal.model.Limits;
 import dev.keelraft.multiraft.internal.snapshots.SnapshotReceiver;
 import dev.keelraft.multiraft.internal.wire.Offer;
+import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -120,6 +121,7 @@ class CopyTroubleTest {
     }
 
     @Test
+    @LongRun
     void each_state_that_cannot_be_written_is_named_once_and_at_a_bounded_rate() {
         start(20, false);
         inWriteTo = out -> {

@@ -223,6 +223,7 @@ class QuiescenceTest {
     }
 
     @Test
+    @LongRun
     void the_followers_of_a_failed_process_wake_in_turns() {
         VirtualCluster cluster = new VirtualCluster(450);
         cluster.losePower(1);

@@ -102,6 +102,7 @@ class BalancerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @LongRun
     void a_slow_process_leads_nothing_until_it_is_healthy(boolean isNetwork) {
         VirtualCluster cluster = new VirtualCluster(30);
         Member slow = cluster.member(1);
@@ -186,6 +187,7 @@ class BalancerTest {
     @Sampled
     @ParameterizedTest
     @MethodSource("cutLinks")
+    @LongRun
     void with_one_cut_link_each_process_serves_all_writes_after_three_timeouts(
             int processes, long one, long other, boolean isBothWays) {
         VirtualCluster cluster = new VirtualCluster(GROUPS);

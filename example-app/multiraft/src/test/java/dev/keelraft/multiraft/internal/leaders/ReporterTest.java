@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.keelraft.multiraft.Outcome;
 import dev.keelraft.multiraft.StateMachine;
 import dev.keelraft.multiraft.internal.loop.VirtualCluster;
+import dev.keelraft.testsupport.LongRun;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,6 +41,7 @@ class ReporterTest {
 
     @ParameterizedTest
     @CsvSource({"150, 0", "70, 0", "1, 15", "1, 3"})
+    @LongRun
     void one_slow_process_leads_nothing_until_it_has_recovered(int syncMillis, int applyMillis) {
         slowDown(2, syncMillis, applyMillis);
         load(8);

@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Whole clusters on lines that are thin, long or full. Process 1 leads each group in which it has a voter. */
+@LongRun
 class LinesTest {
     private static final int SMALL_GROUP = 100_000;
     private static final int MIB = 1 << 20;
@@ -91,7 +92,6 @@ class LinesTest {
         overload(traffic, 20, 2, 3, 20_000, 0);
     }
 
-    @LongRun
     @ParameterizedTest
     @CsvSource({
         "WRITES,           100, 2,   10,   16384,  0",
@@ -164,7 +164,6 @@ class LinesTest {
 
     @ParameterizedTest
     @EnumSource(names = {"WRITES", "FORWARDED_WRITES", "FORWARDED_READS"})
-    @LongRun
     void the_window_follows_a_rate_that_drops_to_a_tenth_and_returns(Traffic traffic) {
         VirtualLoad bulk = fill(traffic, 20, 2, 5, 16_000);
         double capacity = perSecond(20, 16_000) / (traffic == Traffic.WRITES ? 2 : 1);
@@ -217,7 +216,6 @@ class LinesTest {
     }
 
     @Test
-    @LongRun
     void several_processes_share_the_downlink_of_one() {
         found(5, 4, group -> List.of(1L));
         cluster.lines.shape(20, ROUND_TRIP);
@@ -259,7 +257,6 @@ class LinesTest {
     /** The follower forwards each command, and gets it back as an entry. So each receipt waits in the other direction's queue. */
     @ParameterizedTest
     @CsvSource({"15, 60, 131072, 0.88", "18, 130, 131072, 0.8"})
-    @LongRun
     void two_full_directions_keep_their_rate(int megabits, int roundTripMillis, int bytes, double minShare) {
         found(3, 1, group -> List.of(1L, 2L));
         cluster.lines.shape(megabits, roundTripMillis);
@@ -277,7 +274,6 @@ class LinesTest {
     /** A user's network may drop what its queue cannot take. The lines to a lower id have the second rate. */
     @ParameterizedTest
     @CsvSource({"20, 2, 300", "20, 20, 300", "10, 10, 150"})
-    @LongRun
     void queues_that_overflow_in_both_directions_leave_hardly_a_write_unknown(
             int megabits, int backMegabits, int queueMillis) {
         found(
@@ -337,7 +333,6 @@ class LinesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    @LongRun
     void a_long_line_that_is_not_full_refuses_nothing(boolean growsUnderLoad) {
         found(5);
         cluster.lines.shape(0, growsUnderLoad ? 2 : 150);
@@ -375,7 +370,6 @@ class LinesTest {
 
     @ParameterizedTest
     @CsvSource({"70, false", "120, true"})
-    @LongRun
     void a_delay_that_varies_is_no_queue(int maxMillis, boolean beginsUnderLoad) {
         found(4);
         cluster.lines.shape(50, 20);
@@ -407,7 +401,6 @@ class LinesTest {
 
     @ParameterizedTest
     @CsvSource({"20, 300, 0", "20, 300, 700", "50, 150, 300", "10, 400, 1300"})
-    @LongRun
     void writes_that_need_a_third_of_the_line_keep_it_beside_a_bulk_flow(
             int megabits, int queueMillis, int afterMillis) {
         VirtualLoad load = writesBesideBulkFlow(megabits, queueMillis, 1, afterMillis);
@@ -430,7 +423,6 @@ class LinesTest {
     }
 
     @Test
-    @LongRun
     void writes_that_need_twice_the_line_keep_a_share_beside_a_bulk_flow() {
         VirtualLoad load = writesBesideBulkFlow(20, 300, 6, 0);
         cluster.pass(5 * TIMEOUT);
@@ -453,7 +445,6 @@ class LinesTest {
     /** The window is small afterwards, so each command leaves in pieces. Those are no backlog. */
     @ParameterizedTest
     @CsvSource({"0, 5000", "390, 5810", "1690, 8510"})
-    @LongRun
     void the_share_beside_a_bulk_flow_returns_after_a_long_delay(int afterMillis, int delayAfterMillis) {
         VirtualLoad load = writesBesideBulkFlow(20, 300, 1, afterMillis);
         cluster.pass(delayAfterMillis);
@@ -469,7 +460,6 @@ class LinesTest {
     /** TCP holds all bytes back until it has repeated a lost segment, which takes a round trip through the full queue. */
     @ParameterizedTest
     @CsvSource({"20, 300", "50, 250"})
-    @LongRun
     void lost_segments_beside_a_bulk_flow_cost_no_share(int megabits, int queueMillis) {
         VirtualLoad load = writesBesideBulkFlow(megabits, queueMillis, 1, 0);
         cluster.pass(3 * TIMEOUT);
@@ -502,7 +492,6 @@ class LinesTest {
 
     @ParameterizedTest
     @CsvSource({"40, 160, 2000", "20, 250, 700"})
-    @LongRun
     void a_round_trip_that_changes_refuses_nothing(int shortMillis, int longMillis, int periodMillis) {
         found(5);
         cluster.lines.shape(20, shortMillis);
@@ -587,7 +576,6 @@ class LinesTest {
         assertThat(bulk.count(OK)).as("%s", bulk).isGreaterThan(60);
     }
 
-    @LongRun
     @ParameterizedTest
     @CsvSource({"150, 40000, 20", "100, 1000000, 400"})
     void what_waits_for_a_thin_follower_of_many_groups_is_bounded(int groups, int bytes, int megabits) {
@@ -602,7 +590,6 @@ class LinesTest {
     }
 
     @Test
-    @LongRun
     void a_thin_follower_refuses_nothing_and_small_requests_pass_its_entries() {
         found(3, 11, group -> group < 10 ? VirtualCluster.FOUNDERS : List.of(3L));
         cluster.lines.shape(0, ROUND_TRIP);

@@ -13,6 +13,7 @@ import dev.keelraft.multiraft.Outcome;
 import dev.keelraft.multiraft.internal.loop.NumberSet;
 import dev.keelraft.multiraft.internal.loop.VirtualCluster;
 import dev.keelraft.multiraft.internal.wire.Packet;
+import dev.keelraft.testsupport.LongRun;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -61,11 +62,13 @@ class FollowerReadsTest {
     }
 
     @Test
+    @LongRun
     void with_five_voters_each_leading_process_also_asks_each_peer_once() {
         assertThat(itemsOfReads(withFiveVoters(GROUPS))).hasSize(4 * (2 + 2 * 4));
     }
 
     @Test
+    @LongRun
     void two_long_round_trips_wake_no_group_either() {
         VirtualCluster cluster = withFiveVoters(GROUPS);
         cluster.lines.shape(0, 3 * TIMEOUT / 10);

@@ -91,6 +91,7 @@ class OverloadTest {
     }
 
     @Test
+    @LongRun
     void a_member_moves_under_full_load_although_it_cannot_catch_up() {
         limits = new Limits(Limits.DEFAULT.catchUpBytes(), 100, 500);
         VirtualCluster cluster = cluster(1);
@@ -151,6 +152,7 @@ class OverloadTest {
 
     @ParameterizedTest
     @CsvSource({"1, 100, 100", "60, 400, 1200"})
+    @LongRun
     void below_the_capacity_nothing_is_refused(int groups, int writeRate, int readRate) {
         offer(cluster(groups), SECONDS, writeRate, readRate);
 
@@ -186,6 +188,7 @@ class OverloadTest {
     @Sampled
     @ParameterizedTest
     @MethodSource("loads")
+    @LongRun
     void under_full_load_a_failover_takes_at_most_five_timeouts(int groups, int secondMillis, int thirdMillis) {
         VirtualCluster cluster = cluster(groups);
         commandMillis = process -> List.of(4, secondMillis, thirdMillis).get(process - 1);
@@ -208,6 +211,7 @@ class OverloadTest {
 
     @ParameterizedTest
     @CsvSource({"4, 11, 250", "8, 8, 125"})
+    @LongRun
     void the_leader_takes_what_a_majority_applies(int secondMillis, int thirdMillis, int capacity) {
         VirtualCluster cluster = cluster(1);
         commandMillis = process -> List.of(4, secondMillis, thirdMillis).get(process - 1);
