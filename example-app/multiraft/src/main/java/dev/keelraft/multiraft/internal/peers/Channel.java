@@ -33,6 +33,7 @@ final class Channel {
         final long boot;
         final Clock clock;
         final ObjLongConsumer<Packet> network;
+        final Overload.Uplink uplink = new Overload.Uplink();
         long inFlightBytes;
 
         /** What is left of the one budget for the results that wait or are in flight on any line. */
@@ -130,7 +131,7 @@ final class Channel {
         this.lost = lost;
         clock = sender.clock;
         pace = new Pace(clock.timeout, clock.tickMicros);
-        window = new Window(clock);
+        window = new Window(clock, sender.uplink);
         number = firstNumber(sender.store, sender.boot);
         acknowledged = number;
         firstSequence = number + 1;
@@ -361,6 +362,7 @@ final class Channel {
                 long now = clock.micros();
                 window.adapt(
                         last.departure(),
+                        exceedsWindow,
                         sequence.delayMicros(),
                         now - last.departure().micros(),
                         now);
@@ -410,7 +412,7 @@ final class Channel {
         next = new Batch(0);
         firstSequence = nextSequence;
         confirmedSequence = nextSequence;
-        window = new Window(clock);
+        window = new Window(clock, sender.uplink);
         batches.forEach(batch -> settle(batch, true));
     }
 }

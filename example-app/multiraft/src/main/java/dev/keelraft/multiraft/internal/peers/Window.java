@@ -77,9 +77,9 @@ final class Window {
 
     private long unhalvedBytes = MAX_BYTES;
 
-    Window(Clock clock) {
+    Window(Clock clock, Overload.Uplink uplink) {
         this.clock = clock;
-        overload = new Overload(clock.timeoutMicros());
+        overload = new Overload(uplink, clock.timeoutMicros());
         stalls = new Stalls(clock.timeoutMicros());
         targetMicros = Math.max(MIN_TARGET_MICROS, clock.timeoutMicros() / TARGETS_PER_TIMEOUT);
     }
@@ -135,14 +135,14 @@ final class Window {
     }
 
     /** Adapts the window to the receipt for a packet, after {@link #noteDelay}. */
-    void adapt(Departure sent, long delayMicros, long roundTripMicros, long nowMicros) {
+    void adapt(Departure sent, boolean hasBacklog, long delayMicros, long roundTripMicros, long nowMicros) {
         double roundTrip = Math.max(1, roundTripMicros);
         double rate = sent.inFlightBytes() / roundTrip;
         if (sent.hadBacklog() || rate > bytesPerMicro) {
             bytesPerMicro += (rate - bytesPerMicro) / (isMeasured ? 8 : 1);
         }
         usedBytes = Math.max(usedBytes, sent.inFlightBytes());
-        overload.note(sent, stalls.isSlow(sent.micros(), roundTripMicros, nowMicros), nowMicros);
+        overload.note(sent, stalls.isSlow(sent.micros(), roundTripMicros, nowMicros), hasBacklog, nowMicros);
         if (sent.micros() < periodMicros) {
             return; // It would undo the halving.
         }

@@ -29,6 +29,12 @@ class PlacementPropertyTest {
         new RandomMoves(331094).run();
     }
 
+    /** The forwarder's window shrinks only at the end of its overload's first election timeout. */
+    @Example
+    void an_overload_lasts_while_the_shrunken_window_has_a_backlog() {
+        new RandomMoves(-3779870433426603795L).run();
+    }
+
     @Property(tries = 100)
     void no_write_is_lost_no_read_is_stale_and_each_answer_is_true(@ForAll Random random) {
         long seed = random.nextLong();

@@ -205,6 +205,23 @@ class LinesTest {
         assertThat(cluster.member(2).pausedCopyTicks).isZero();
     }
 
+    /** Each line alone would fit the uplink. */
+    @ParameterizedTest
+    @CsvSource({"16000, 0.8", "131072, 0.6", "131072, 0.8"})
+    void two_lines_that_fill_an_uplink_together_keep_its_queue_short(int bytes, double shareOfEach) {
+        found(3);
+        cluster.lines.shape(15, 60);
+        cluster.lines.shareUplinks();
+        cluster.pass(3 * TIMEOUT);
+        writes(1, 3, bytes, shareOfEach * perSecond(15, bytes));
+        VirtualLoad small = smallWrites();
+        cluster.pass(5 * TIMEOUT);
+
+        measure(25, small);
+
+        assertThat(small.millis(OK, 95)).isLessThan(300);
+    }
+
     @Test
     void the_queue_of_a_line_that_stays_full_does_not_grow() {
         VirtualLoad bulk = fill(Traffic.FORWARDED_READS, 10, 3, 3, 50_000);
