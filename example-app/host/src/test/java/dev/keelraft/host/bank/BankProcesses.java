@@ -34,7 +34,9 @@ public final class BankProcesses implements AutoCloseable {
     static final Duration POLL_PAUSE = Duration.ofMillis(50);
 
     private static final int MOST = 5;
-    private static final Executor AFTER_PAUSE = CompletableFuture.delayedExecutor(300, TimeUnit.MILLISECONDS);
+    /** A restart may wait for the lock, whose owner needs the common pool to learn that a process has ended. */
+    private static final Executor AFTER_PAUSE =
+            CompletableFuture.delayedExecutor(300, TimeUnit.MILLISECONDS, Thread::startVirtualThread);
 
     private final Class<?> main;
     private final List<String> options;
