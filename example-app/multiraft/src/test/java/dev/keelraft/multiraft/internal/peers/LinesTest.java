@@ -410,10 +410,14 @@ class LinesTest {
         cluster.lines.shareUplinks();
         VirtualLoad load = writes(1, 7, 12_000, thirds * perSecond(megabits, 12_000) / 6);
         cluster.pass(afterMillis);
+        startBulkFlow(megabits, queueMillis);
+        return load;
+    }
+
+    private void startBulkFlow(int megabits, int queueMillis) {
         cluster.lines.rivals.put(1L, new RivalFlow(cluster.now, megabits, ROUND_TRIP, queueMillis));
         // Other leaders would not need the line.
         cluster.lines.roundTripMillis = (from, to) -> from == 1 || to == 1 ? ROUND_TRIP : queueMillis;
-        return load;
     }
 
     @ParameterizedTest
@@ -459,9 +463,24 @@ class LinesTest {
         assertThat(load.failures()).as("%s", load).isZero();
     }
 
-    /** The window is small afterwards, so each command leaves in pieces. Those are no backlog. */
+    @Test
+    void commands_that_leave_in_pieces_do_not_shrink_the_window_beside_a_bulk_flow() {
+        int bytes = 60_000;
+        found(7);
+        cluster.lines.shape(10, ROUND_TRIP);
+        cluster.lines.shareUplinks();
+        writes(1, 7, bytes, perSecond(10, bytes) / 6);
+        cluster.pass(3 * TIMEOUT);
+        startBulkFlow(10, 300);
+        Line line = cluster.member(1).outbox.lineTo(2);
+
+        assertThat(cluster.until(12 * TIMEOUT, () -> line.windowBytes() < bytes))
+                .as("whether the window is ever smaller than one command")
+                .isFalse();
+    }
+
     @ParameterizedTest
-    @CsvSource({"0, 5000", "390, 5810", "1690, 8510"})
+    @CsvSource({"0, 5000", "390, 5810", "1020, 6980", "1690, 8510"})
     void the_share_beside_a_bulk_flow_returns_after_a_long_delay(int afterMillis, int delayAfterMillis) {
         VirtualLoad load = writesBesideBulkFlow(20, 300, 1, afterMillis);
         cluster.pass(delayAfterMillis);
