@@ -404,27 +404,23 @@ class LinesTest {
     }
 
     /** Starts writes that need so many thirds of the uplink of process 1, and some time later a bulk flow beside them. */
-    private VirtualLoad writesBesideBulkFlow(int megabits, int queueMillis, int thirds, int afterMillis) {
+    private VirtualLoad writesBesideBulkFlow(int megabits, int queueMillis, int bytes, int thirds, int afterMillis) {
         found(7);
         cluster.lines.shape(megabits, ROUND_TRIP);
         cluster.lines.shareUplinks();
-        VirtualLoad load = writes(1, 7, 12_000, thirds * perSecond(megabits, 12_000) / 6);
+        VirtualLoad load = writes(1, 7, bytes, thirds * perSecond(megabits, bytes) / 6);
         cluster.pass(afterMillis);
-        startBulkFlow(megabits, queueMillis);
-        return load;
-    }
-
-    private void startBulkFlow(int megabits, int queueMillis) {
         cluster.lines.rivals.put(1L, new RivalFlow(cluster.now, megabits, ROUND_TRIP, queueMillis));
         // Other leaders would not need the line.
         cluster.lines.roundTripMillis = (from, to) -> from == 1 || to == 1 ? ROUND_TRIP : queueMillis;
+        return load;
     }
 
     @ParameterizedTest
     @CsvSource({"20, 300, 0", "20, 300, 700", "50, 150, 300", "10, 400, 1300"})
     void writes_that_need_a_third_of_the_line_keep_it_beside_a_bulk_flow(
             int megabits, int queueMillis, int afterMillis) {
-        VirtualLoad load = writesBesideBulkFlow(megabits, queueMillis, 1, afterMillis);
+        VirtualLoad load = writesBesideBulkFlow(megabits, queueMillis, 12_000, 1, afterMillis);
         long failovers = cluster.failovers();
 
         measure(20, load);
@@ -445,7 +441,7 @@ class LinesTest {
 
     @Test
     void writes_that_need_twice_the_line_keep_a_share_beside_a_bulk_flow() {
-        VirtualLoad load = writesBesideBulkFlow(20, 300, 6, 0);
+        VirtualLoad load = writesBesideBulkFlow(20, 300, 12_000, 6, 0);
         cluster.pass(5 * TIMEOUT);
 
         measure(20, load);
@@ -455,7 +451,7 @@ class LinesTest {
 
     @Test
     void a_slow_line_to_one_follower_costs_the_other_no_share_beside_a_bulk_flow() {
-        VirtualLoad load = writesBesideBulkFlow(20, 300, 1, 0);
+        VirtualLoad load = writesBesideBulkFlow(20, 300, 12_000, 1, 0);
         cluster.lines.roundTripMillis = (from, to) -> from == 3 || to == 3 ? 300 : ROUND_TRIP;
 
         measure(20, load);
@@ -466,12 +462,7 @@ class LinesTest {
     @Test
     void commands_that_leave_in_pieces_do_not_shrink_the_window_beside_a_bulk_flow() {
         int bytes = 60_000;
-        found(7);
-        cluster.lines.shape(10, ROUND_TRIP);
-        cluster.lines.shareUplinks();
-        writes(1, 7, bytes, perSecond(10, bytes) / 6);
-        cluster.pass(3 * TIMEOUT);
-        startBulkFlow(10, 300);
+        writesBesideBulkFlow(10, 300, bytes, 1, 3 * TIMEOUT);
         Line line = cluster.member(1).outbox.lineTo(2);
 
         assertThat(cluster.until(12 * TIMEOUT, () -> line.windowBytes() < bytes))
@@ -482,7 +473,7 @@ class LinesTest {
     @ParameterizedTest
     @CsvSource({"0, 5000", "390, 5810", "1020, 6980", "1690, 8510"})
     void the_share_beside_a_bulk_flow_returns_after_a_long_delay(int afterMillis, int delayAfterMillis) {
-        VirtualLoad load = writesBesideBulkFlow(20, 300, 1, afterMillis);
+        VirtualLoad load = writesBesideBulkFlow(20, 300, 12_000, 1, afterMillis);
         cluster.pass(delayAfterMillis);
         cluster.lines.extraMillis = () -> 150;
         cluster.pass(TIMEOUT);
@@ -497,7 +488,7 @@ class LinesTest {
     @ParameterizedTest
     @CsvSource({"20, 300", "50, 250"})
     void lost_segments_beside_a_bulk_flow_cost_no_share(int megabits, int queueMillis) {
-        VirtualLoad load = writesBesideBulkFlow(megabits, queueMillis, 1, 0);
+        VirtualLoad load = writesBesideBulkFlow(megabits, queueMillis, 12_000, 1, 0);
         cluster.pass(3 * TIMEOUT);
         cluster.lines.extraMillis = () -> (int) Math.max(0, queueMillis + ROUND_TRIP - cluster.now % 4300);
 
