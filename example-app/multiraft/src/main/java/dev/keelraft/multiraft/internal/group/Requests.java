@@ -178,7 +178,7 @@ public final class Requests {
 
     private void propose(byte[] command, long endTick, Consumer<Response> reply) {
         if (writer.leaves()) {
-            reply.accept(LEAVES); // It would be removed before it learns the outcome.
+            reply.accept(LEAVES); // This member would be deleted before it learns whether the write commits.
             return;
         }
         ProposalResult result = node.propose(command);

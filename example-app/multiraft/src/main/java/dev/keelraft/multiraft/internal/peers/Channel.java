@@ -90,7 +90,7 @@ final class Channel {
     private Packet.@Nullable Item trailer;
     private boolean hasBacklog;
 
-    /** False also while items wait only to be cut into pieces, which all fit the window. */
+    /** Whether the waiting items do not fit the window. A large item also waits while it is split into pieces that fit. */
     private boolean exceedsWindow;
 
     private long inFlightBytes;

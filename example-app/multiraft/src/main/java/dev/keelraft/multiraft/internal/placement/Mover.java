@@ -139,7 +139,7 @@ final class Mover {
         if (2 * voters.stream().filter(voter -> isReady(leader, voter, index)).count() <= voters.size()) {
             return false;
         }
-        // A leader that removes itself takes no writes meanwhile, which lasts longer than a transfer.
+        // Prefer a leadership transfer: a leader that removes itself refuses writes for longer.
         return (seat.voter() == leader.member
                         && transfer(leader, voter -> detector.reportOf(voter).stance() == Report.Stance.WILLING))
                 || propose(leader, leader.members().goal(), changes);
