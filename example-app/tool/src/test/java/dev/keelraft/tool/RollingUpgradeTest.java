@@ -22,8 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Real processes with a {@link RaftNode} on keel-sqlite go from the last release to this build, under load. Each answer
- * shows {@link Customers} whether a transfer was lost or doubled. The tool of this build works at the ports of the
- * last release; {@code HostChaosTest} checks that for the clients.
+ * shows {@link Customers} whether a transfer was lost or doubled. The tool of each release works at the ports of the
+ * other one; {@code HostChaosTest} checks that for the clients.
  */
 @LongRun
 class RollingUpgradeTest {
@@ -84,7 +84,7 @@ class RollingUpgradeTest {
             Path backup = directory.resolve("backup");
             oldTool.run("backup", backup, set.at()).succeeded();
             customers.continueWith(StatefulSet.CLUSTER);
-            operate("of-old-members");
+            operate(Call::of, "of-old-members");
             Call.of("raise-version", "2", "--yes", set.at()).failed(1, set.address(0));
             customers.await(200);
 
@@ -108,7 +108,7 @@ class RollingUpgradeTest {
             checkRules(Rules.NEW, customers);
             SqlClient.selectEverywhere(set, "SELECT rowid, name FROM sqlite_schema");
 
-            operateNewMembers();
+            operate(oldTool, "of-new-members");
             assertThat(Call.of("raise-version", "3", "--yes", "--json", set.at())
                             .succeeded()
                             .column("version"))
@@ -146,7 +146,7 @@ class RollingUpgradeTest {
             Path backup = directory.resolve("backup");
             oldTool.run("backup", backup, set.at()).succeeded();
             customers.continueWith(StatefulSet.CLUSTER);
-            operate("of-old-members");
+            operate(Call::of, "of-old-members");
 
             // An old leader admits a new process, and then that process admits an old one.
             replace(1, NEW, customers);
@@ -154,7 +154,7 @@ class RollingUpgradeTest {
             removeAndRejoin(1, 2, customers);
             set.end(0, true);
             startMissingPods(NEW, 3);
-            operateNewMembers();
+            operate(oldTool, "of-new-members");
             Call.untilSuccess(() -> Call.of("raise-version", "3", "--yes", set.at()));
             checkRules(Rules.NEW, customers);
 
@@ -325,14 +325,6 @@ class RollingUpgradeTest {
         return set.awaitReady();
     }
 
-    /** The tool of the last release cannot read the token, so it only examines the group. */
-    private void operateNewMembers() {
-        examine(oldTool);
-        oldTool.run("backup", directory.resolve("refused"), "--at", set.forOperators(1))
-                .failed(1, "keel-tool 0.13.0 or later");
-        operate("of-new-members");
-    }
-
     private void examine(Tool tool) {
         List<String> ids = set.awaitReady();
         for (String command : List.of("status", "health")) {
@@ -344,11 +336,11 @@ class RollingUpgradeTest {
     }
 
     /** Examines the group, makes pod 0 the leader, and takes a backup that this build must restore. */
-    private void operate(String name) {
-        examine(Call::of);
-        Call.untilSuccess(() -> Call.of("transfer", set.address(0), set.at()));
+    private void operate(Tool tool, String name) {
+        examine(tool);
+        Call.untilSuccess(() -> tool.run("transfer", set.address(0), set.at()));
         Path backup = directory.resolve("backup-" + name);
-        Call.of("backup", backup, set.at()).succeeded();
+        tool.run("backup", backup, set.at()).succeeded();
         Call.of(
                         "restore",
                         directory.resolve("restore-" + name),
