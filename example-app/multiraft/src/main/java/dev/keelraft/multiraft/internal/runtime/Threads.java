@@ -97,7 +97,6 @@ final class Threads {
     }
 
     private Worker worker(String name, Settings settings) {
-        // A single thread executor has a finalizer, which would keep a closed process for another collection.
         Executor thread = settings.blocking.orElseGet(
                 () -> own.pool(name(name), factory -> Executors.newFixedThreadPool(1, factory)));
         return new Worker(job -> submit(thread, job), this::isStopped);
