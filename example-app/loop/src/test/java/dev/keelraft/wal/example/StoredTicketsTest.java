@@ -11,7 +11,6 @@ import dev.keelraft.testkit.Dice;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalOptions;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -19,8 +18,6 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.zip.ZipEntry;
-import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tickets.Tickets;
@@ -35,7 +32,7 @@ class StoredTicketsTest {
 
     @Test
     void each_member_has_all_tickets_and_continues() throws IOException {
-        unpack();
+        Archives.unpack("0.12.0", directory);
         for (int id = 1; id <= 3; id++) {
             start(id);
         }
@@ -81,18 +78,6 @@ class StoredTicketsTest {
     private void runJobs() {
         while (!jobs.isEmpty()) {
             jobs.remove().run();
-        }
-    }
-
-    private void unpack() throws IOException {
-        try (ZipInputStream zip = new ZipInputStream(getClass().getResourceAsStream("/tickets-0.12.0.zip"))) {
-            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
-                if (entry.isDirectory()) {
-                    Files.createDirectories(directory.resolve(entry.getName()));
-                } else {
-                    Files.copy(zip, directory.resolve(entry.getName()));
-                }
-            }
         }
     }
 }
