@@ -20,6 +20,8 @@ import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the deviations that concern reads; see {@link DeviationTest}. */
 class ReadDeviationTest {
@@ -166,6 +168,18 @@ class ReadDeviationTest {
             assertThat(answerToQuestion(leader(5, true)))
                     .extracting(Message::type)
                     .containsOnly(MessageType.HEARTBEAT);
+        }
+
+        @ParameterizedTest
+        @ValueSource(booleans = {false, true})
+        void the_only_voter_of_a_joint_configuration_needs_no_answer_of_a_learner(boolean on) {
+            ConfState joint = new ConfState(List.of(1L), List.of(1L), List.of(2L), List.of(), false);
+            TestNode leader = TestNode.in(joint, 1, with(Deviation.QUESTION_CONFIRMS_LEADER, on))
+                    .win();
+
+            leader.raw.readIndex(token);
+
+            assertThat(leader.run().reads).hasSize(on ? 1 : 0);
         }
 
         /** Mutant 124. */
