@@ -76,7 +76,8 @@ public interface Host {
 
     /**
      * Checks what must hold in the end, and reports it with {@link Site#violated}. Each member gets this call once: when the
-     * faults are over, the clients have stopped, and all members have applied all entries. Other calls may follow.
+     * faults are over, the clients have stopped, and all members have applied all entries. If hosts propose by a timer, the entries of
+     * the last election timeout may still be on their way. Other calls may follow.
      */
     default void checkAtEnd() {}
 

@@ -1,5 +1,7 @@
 package dev.keelraft.testkit;
 
+import dev.keelraft.model.ConfChange;
+import dev.keelraft.model.ConfState;
 import dev.keelraft.testkit.Violation.Rule;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
@@ -15,8 +17,18 @@ record Instance(
         Function<RandomGenerator, byte[]> commands,
         Function<RandomGenerator, byte[]> questions,
         Names names) {
+    /** A committed change, and the members after it. */
+    record Change(ConfChange change, ConfState members) {}
+
     byte[] apply(long index, byte[] command) {
         return call(() -> "apply of " + names.request(command), () -> orEmpty(machine.apply(index, command)));
+    }
+
+    void applyChange(long index, Change change) {
+        call(() -> "applyChange of " + change.change(), () -> {
+            machine.applyChange(index, change.change(), change.members());
+            return true;
+        });
     }
 
     byte[] query(byte[] question) {
@@ -57,9 +69,15 @@ record Instance(
     }
 
     void checkInvariant(Supplier<String> where) {
-        if (!call(() -> "the invariant, " + where.get() + ",", invariant::getAsBoolean)) {
-            throw new Violation(Rule.STATE_MACHINE_SAFETY, "the invariant is broken " + where.get());
+        try {
+            if (invariant.getAsBoolean()) {
+                return;
+            }
+        } catch (RuntimeException | AssertionError thrown) {
+            throw new Violation(
+                    Rule.STATE_MACHINE_SAFETY, "the invariant is broken " + where.get() + ": " + thrown, thrown);
         }
+        throw new Violation(Rule.STATE_MACHINE_SAFETY, "the invariant is broken " + where.get());
     }
 
     /** Checks the invariant of a copy. The original has kept it, so a failure names the duty. */

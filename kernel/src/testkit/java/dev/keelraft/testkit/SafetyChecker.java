@@ -69,6 +69,7 @@ final class SafetyChecker {
         private long committed;
         private long applied;
         private long restored;
+        private long knownSnapshot;
         private ConfState members = ConfState.EMPTY;
 
         /** The previous configuration: an entry that was committed under it may be observed only now. */
@@ -470,6 +471,11 @@ final class SafetyChecker {
 
     /** Records a sync in the trace; there is nothing to check. */
     void synced(SimulatedMember member) {
+        // A host may restore its state beside the further writes. Its node then already acts on the snapshot's members.
+        Snapshot snapshot = member.expectedLog().written().snapshot();
+        if (!member.hasPlainLoop() && snapshot.index() > progress(member).applied) {
+            knownFrom(progress(member), snapshot);
+        }
         cluster.trace().synced(member.id(), member.expectedLog().durable().lastIndex());
     }
 
@@ -521,8 +527,15 @@ final class SafetyChecker {
         Progress of = progress(member);
         of.applied = snapshot.index();
         of.restored = snapshot.index();
-        known(of, snapshot.confState());
+        knownFrom(of, snapshot);
         configurations.check(member, snapshot);
+    }
+
+    private static void knownFrom(Progress of, Snapshot snapshot) {
+        if (of.knownSnapshot != snapshot.index()) {
+            of.knownSnapshot = snapshot.index();
+            known(of, snapshot.confState());
+        }
     }
 
     /** Resets what was observed of a member that starts. */
@@ -532,6 +545,7 @@ final class SafetyChecker {
                 cluster.unloggedFounders().appliedAtStart(member.expectedLog().written());
         of.applied = start.index();
         of.compared = 0;
+        of.knownSnapshot = 0;
         of.committed = 0;
         of.members = start.confState();
         of.before = of.members;

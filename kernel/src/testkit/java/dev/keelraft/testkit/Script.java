@@ -1,6 +1,7 @@
 package dev.keelraft.testkit;
 
 import static dev.keelraft.testkit.internal.UserBytes.textOf;
+import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.testkit.Violation.Rule;
 import java.nio.ByteBuffer;
@@ -23,6 +24,7 @@ final class Script {
 
     enum Kind {
         APPLY,
+        CHANGE,
         QUERY,
         QUERY_OF_B,
         SNAPSHOT_OF_B,
@@ -37,7 +39,11 @@ final class Script {
      *
      * @param number the index of a command; or, without bytes, the seed from which a generator makes them
      */
-    record Call(Kind kind, long number, byte @Nullable [] bytes) {}
+    record Call(Kind kind, long number, byte @Nullable [] bytes, Instance.@Nullable Change change) {
+        Call(Kind kind, long number, byte @Nullable [] bytes) {
+            this(kind, number, bytes, null);
+        }
+    }
 
     /**
      * A failed script.
@@ -59,6 +65,9 @@ final class Script {
                         names.request(Instance.orEmpty(call.bytes()), bytes -> textOf(bytes, MAX_SHOWN_OF_CALL));
                 lines.add(switch (call.kind()) {
                             case APPLY -> both + "apply(" + call.number() + ", " + argument + ")";
+                            case CHANGE ->
+                                both + "applyChange("
+                                        + requireNonNull(call.change()).change() + ")";
                             case QUERY -> both + "query(" + argument + ")";
                             case QUERY_OF_B -> "B:    query(" + argument + ")";
                             case SNAPSHOT_OF_B -> "B:    snapshot()";
@@ -115,7 +124,8 @@ final class Script {
                         : thrown.getClass().getName();
                 boolean showsB = script.needsB
                         || script.made.stream()
-                                .anyMatch(each -> each.kind() != Kind.APPLY && each.kind() != Kind.QUERY);
+                                .anyMatch(each -> !List.of(Kind.APPLY, Kind.CHANGE, Kind.QUERY)
+                                        .contains(each.kind()));
                 return Optional.of(new Failure(symptom, violation, script.made, script.answers, showsB));
             }
         }
@@ -148,6 +158,13 @@ final class Script {
         needsB = true;
         switch (call.kind()) {
             case APPLY -> compare(instance -> instance.apply(call.number(), bytes.clone()));
+            case CHANGE -> {
+                compare(instance -> {
+                    instance.applyChange(call.number(), requireNonNull(call.change()));
+                    return new byte[0];
+                });
+                answers.set(answers.size() - 1, Optional.empty());
+            }
             case QUERY -> compare(instance -> instance.query(bytes));
             case QUERY_OF_B -> {
                 if (!isBehind) {

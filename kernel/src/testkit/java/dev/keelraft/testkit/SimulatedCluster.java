@@ -10,6 +10,7 @@ import dev.keelraft.testkit.Violation.Rule;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -21,6 +22,9 @@ final class SimulatedCluster {
 
     /** The {@link Deadline} for all members to catch up and all open work to finish, in election timeouts. */
     private static final int SETTLING_TIMEOUTS = 60;
+
+    /** A group that commits entries in so many election timeouts in a row, without a client, has a timer that proposes. */
+    private static final int BUSY_ROUNDS = 5;
 
     private final SimulationOptions options;
     private final Host.Factory hosts;
@@ -351,11 +355,17 @@ final class SimulatedCluster {
     private void settle(long timeout) {
         String left = "";
         Deadline deadline = new Deadline(this, SETTLING_TIMEOUTS * timeout);
+        int busyRounds = 0;
         while (!deadline.isOver()) {
+            long term = safetyChecker.newestTerm();
+            long decided = safetyChecker.decidedIndex();
             queue.runUntil(queue.now() + timeout);
             deadline.observe();
             operator.finish();
-            left = unsettled();
+            boolean isBusy =
+                    clients.areIdle() && safetyChecker.newestTerm() == term && safetyChecker.decidedIndex() > decided;
+            busyRounds = isBusy ? busyRounds + 1 : 0;
+            left = unsettled(options.hasOwnHosts() && busyRounds >= BUSY_ROUNDS ? decided : 0);
             if (left.isEmpty()) {
                 break;
             }
@@ -365,8 +375,8 @@ final class SimulatedCluster {
         }
     }
 
-    /* Returns what still has to finish, or an empty text. */
-    private String unsettled() {
+    /* Returns what still has to finish, or an empty text. A group that never is idle need only reach an index other than 0. */
+    private String unsettled(long enoughIndex) {
         if (queue.now() < options.millis() + Network.LONGEST_MILLIS) {
             return "old messages may still be on their way";
         }
@@ -400,19 +410,24 @@ final class SimulatedCluster {
             Status status = Optional.ofNullable(members.get(id))
                     .flatMap(SimulatedMember::status)
                     .orElse(null);
+            if (enoughIndex > 0 && status != null && status.applied() >= enoughIndex) {
+                continue;
+            }
             if (status == null
                     || status.applied() != leader.lastIndex()
+                    || isRestoring(id)
                     || status.hardState().commit() != leader.lastIndex()) {
                 return "node " + id + " has not caught up";
             }
-            if (status.pendingReads() > 0) {
+            // A user's host may read by a timer. The clients notice if one of their reads gets no answer.
+            if (status.pendingReads() > 0 && !(options.hasOwnHosts() && packets.areUsed())) {
                 return "node " + id + " has unanswered reads";
             }
             if (status.softState().lead() != leader.id()) {
                 return "node " + id + " does not follow the leader";
             }
         }
-        for (Status.Peer peer : leader.peers()) {
+        for (Status.Peer peer : enoughIndex > 0 ? List.<Status.Peer>of() : leader.peers()) {
             if (peer.state() != ProgressState.REPLICATE || peer.match() != leader.lastIndex()) {
                 return "the leader has node " + peer.id() + " in state " + peer.state() + " with match index "
                         + peer.match();
@@ -442,7 +457,7 @@ final class SimulatedCluster {
         } while (lastIndex() > lastIndex && attempts < 5);
         for (SimulatedMember member : memberList()) {
             long most = member.takeMostSentInATick();
-            if (most > 4L * members.size()) {
+            if (most > 4L * members.size() && (lastIndex() == lastIndex || !options.hasOwnHosts())) {
                 throw new Violation(
                         Rule.BOUNDED_FLOW,
                         "node " + member.id() + " sends " + most + " messages in one tick although the group is idle");
@@ -453,6 +468,12 @@ final class SimulatedCluster {
         } else if (safetyChecker.newestTerm() != term) {
             throw new Violation(Rule.LIVENESS, "an idle group without faults has changed its leader: " + states());
         }
+    }
+
+    private boolean isRestoring(long id) {
+        SimulatedMember member = Objects.requireNonNull(members.get(id));
+        return safetyChecker.progress(member).applied()
+                < member.expectedLog().written().snapshot().index();
     }
 
     private long lastIndex() {

@@ -1,5 +1,8 @@
 package dev.keelraft.testkit;
 
+import dev.keelraft.model.ConfChange;
+import dev.keelraft.model.ConfState;
+
 /** The replicated state machine. The default is {@link Registers}; {@link SimulationOptions#withService} takes your own. */
 public interface StateMachine {
     /**
@@ -18,4 +21,7 @@ public interface StateMachine {
 
     /** Replaces the state by that of a snapshot. */
     void restore(byte[] snapshot);
+
+    /** Handles a committed change of the members. Only a host that passes changes to its state calls this, as keel-loop does. */
+    default void applyChange(long index, ConfChange change, ConfState members) {}
 }

@@ -1,5 +1,7 @@
 package dev.keelraft.testkit;
 
+import dev.keelraft.model.ConfChange;
+import dev.keelraft.model.ConfState;
 import dev.keelraft.testkit.Violation.Rule;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -40,6 +42,17 @@ final class WatchedMachine implements StateMachine {
             byte[] answer = instance.apply(index, command);
             Replay.check(instance, step, answer, name, wasRestored ? Duty.WHOLE_SNAPSHOT : Duty.DETERMINISM);
             return answer;
+        });
+    }
+
+    @Override
+    public void applyChange(long index, ConfChange change, ConfState members) {
+        checker.reported(() -> {
+            if (isRunning.getAsBoolean()) {
+                checker.execute(index, new Instance.Change(change, members));
+            }
+            instance.applyChange(index, new Instance.Change(change, members));
+            return true;
         });
     }
 
