@@ -22,13 +22,15 @@ import java.util.function.LongSupplier;
  * #tick} every 100 ms, and pass each packet that arrives to {@link #receive}.
  *
  * <p>Any thread may call each method, and none blocks. The futures complete on the loop's thread, so their callbacks must not
- * block. A request can wait for as long as a majority or a disk does not answer: give its future a timeout.
+ * block: there, a wait for another future of this loop throws. A request can wait for as long as a majority or a disk does not answer: give its future a timeout.
  */
 public final class AsyncLoop {
     private final Driver driver;
+    private final CompletableFuture<Boolean> stopped;
 
     private AsyncLoop(Driver driver) {
         this.driver = driver;
+        stopped = new LoopFuture.Shared<>(driver.jobs, driver.jobs.stopped.thenApply(_ -> driver.isRemoved()));
     }
 
     /**
@@ -51,7 +53,7 @@ public final class AsyncLoop {
 
     /**
      * Takes a packet of another member, and keeps no reference to the array. The loop refuses a packet that is damaged, is of
-     * another group, or is from a member that has lost its directory, and {@linkplain Builder#warnings says why}.
+     * another group, or is from a member with a wrong directory, and {@linkplain Builder#warnings says why}.
      */
     public void receive(byte[] packet) {
         driver.receive(requireNonNull(packet, "packet"));
@@ -59,23 +61,27 @@ public final class AsyncLoop {
 
     /** Replicates a copy of a command of 1 to {@code RaftConfig.maxEntryBytes} bytes. Only the leader takes it. */
     public CompletableFuture<Outcome<byte[]>> propose(byte[] command) {
-        return driver.requests.propose(requireNonNull(command, "command").clone());
+        return driver.propose(requireNonNull(command, "command").clone());
     }
 
     /** Asks the machine a question. Each member takes it, and the answer reflects each write that was acknowledged before. */
     public CompletableFuture<Outcome<byte[]>> read(byte[] question, ReadPolicy policy) {
-        return driver.requests.read(requireNonNull(question, "question").clone(), requireNonNull(policy, "policy"));
+        return driver.read(requireNonNull(question, "question").clone(), requireNonNull(policy, "policy"));
     }
 
     /**
      * Changes the members. Only the leader takes it. Add a new member as a learner, with an id that the group has never had:
-     * it can become a voter when it has answered.
+     * it can become a voter when it has answered. To make a voter a learner, give {@code REMOVE} and then {@code ADD_LEARNER}
+     * in one change.
+     *
+     * <p>The outcome is {@code UNAVAILABLE} unless, within an election timeout, a majority of the next voters answers and has
+     * caught up.
      *
      * @return the members after the change, which are a joint configuration if the change has entered one
      */
     public CompletableFuture<Outcome<ConfState>> changeMembers(ConfChange change) {
         byte[] context = requireNonNull(change, "change").context().clone();
-        return driver.requests.changeMembers(
+        return driver.changeMembers(
                 new ConfChange(change.form(), change.id(), change.transition(), change.changes(), context));
     }
 
@@ -104,7 +110,7 @@ public final class AsyncLoop {
         return driver.handOver();
     }
 
-    /** Stops the member, and ends the open requests. Keep both executors running until {@link #stopped} completes. */
+    /** Stops the member, and ends the open requests. It still applies those that wait only for the machine. Keep both executors running until {@link #stopped} completes. */
     public void stop() {
         driver.jobs.stop();
     }
@@ -112,9 +118,12 @@ public final class AsyncLoop {
     /**
      * Returns a future that completes when the log is closed: after {@link #stop}, after the member's removal, or exceptionally
      * after a failure. Its result says whether the group has removed this member, which then need not start again.
+     *
+     * <p>All callers share the future, so a probe may call this often. It ignores {@code cancel} and {@code complete}, and
+     * {@code orTimeout} returns a copy.
      */
     public CompletableFuture<Boolean> stopped() {
-        return driver.jobs.stopped.thenApply(closed -> driver.isRemoved());
+        return stopped;
     }
 
     /** The settings of a member. */
@@ -185,6 +194,9 @@ public final class AsyncLoop {
             require(
                     !config.forwardProposals(),
                     "turn forwardProposals off: the loop cannot answer a forwarded command");
+            require(
+                    transport.maxPacketBytes() >= Links.MIN_PACKET_BYTES,
+                    "Transport.maxPacketBytes is " + transport.maxPacketBytes() + ": give 512 bytes or more");
             require(!config.leaseReads() || clock.isPresent(), "leaseReads needs a clock: call Builder.clock");
         }
 

@@ -23,8 +23,8 @@ final class Consumers {
 
     /** Any thread may call this. */
     CompletableFuture<Long> whenCommitted(long index) {
-        CompletableFuture<Long> future = new CompletableFuture<>();
-        jobs.onLoop(() -> add(new Waiting(index, future)), () -> end(future));
+        CompletableFuture<Long> future = new LoopFuture<>(jobs);
+        jobs.request(() -> add(new Waiting(index, future)), () -> end(future));
         return future;
     }
 
@@ -56,6 +56,6 @@ final class Consumers {
     }
 
     private static void end(CompletableFuture<Long> future) {
-        future.completeExceptionally(new IllegalStateException("the member has stopped"));
+        future.completeExceptionally(new IllegalStateException(Requests.STOPPED));
     }
 }

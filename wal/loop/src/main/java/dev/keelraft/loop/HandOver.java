@@ -41,21 +41,23 @@ final class HandOver {
         }
     }
 
-    /** Without a leader it waits, because the successor may need this member's vote. */
-    void proceed() {
+    /** Without a leader it waits, because the successor may need this member's vote. So it does for the outcomes of its proposals. */
+    void proceed(boolean hasProposals) {
         if (results.isEmpty() || node.leader() == 0) {
             return;
         }
         Status status = node.status();
         if (node.leader() != peers.self) {
-            end(true);
+            if (!hasProposals) {
+                end(true);
+            }
         } else if (status.transferTarget() == 0) {
             status.peers().stream()
                     .filter(peer -> peer.id() != peers.self
                             && status.confState().voters().contains(peer.id()))
-                    .filter(peer -> peers.silentTicks(peer.id()) < electionTicks && !tried.contains(peer.id()))
-                    .max(Comparator.comparingLong(Status.Peer::match)
-                            .thenComparingLong(peer -> -peers.silentTicks(peer.id())))
+                    .filter(peer -> peers.links.silentTicks(peer.id()) < electionTicks && !tried.contains(peer.id()))
+                    .max(Comparator.comparingLong(peers.links::reached)
+                            .thenComparingLong(peer -> -peers.links.silentTicks(peer.id())))
                     .ifPresentOrElse(
                             best -> {
                                 tried.add(best.id());

@@ -15,6 +15,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Runs the jobs of a member on the user's executors, and closes its log after the last one. An exception stops the member. Thread-safe. */
 final class Jobs {
@@ -31,7 +32,11 @@ final class Jobs {
     interface Turn {
         void beforeInput();
 
-        void afterInputs();
+        /** Returns whether work is left for another turn. */
+        boolean afterInputs();
+
+        /** Does a part of what a planned stop still owes, and returns whether more is left. */
+        boolean beforeStop();
 
         /** Is called once, after the last input. */
         void afterStop();
@@ -42,6 +47,9 @@ final class Jobs {
     final CompletableFuture<Void> stopped = new CompletableFuture<>();
     private final CompletableFuture<Void> stopping = new CompletableFuture<>();
     private final Queue<Input> inputs = new ConcurrentLinkedQueue<>();
+
+    /** The user's calls have their own queue, so that ticks and packets do not wait behind an import. */
+    private final Queue<Input> requests = new ConcurrentLinkedQueue<>();
 
     /** Whether a turn runs or is about to, so that no other one may. It is set until the start. */
     private final AtomicBoolean isBusy = new AtomicBoolean(true);
@@ -59,6 +67,9 @@ final class Jobs {
     private final Turn turn;
     private final Consumer<String> warnings;
     private final Observer observer;
+    private volatile boolean hasFailed;
+    private @Nullable Thread turnThread;
+    private boolean hasMore;
 
     Jobs(Wal wal, Executor loop, Executor disk, Turn turn, Consumer<String> warnings, Observer observer) {
         this.wal = wal;
@@ -74,15 +85,20 @@ final class Jobs {
         wake();
     }
 
+    /** Runs a job on the loop's thread, unless the member stops before. */
     void onLoop(Job job) {
-        onLoop(job, () -> {});
+        add(inputs, new Input(job, () -> {}));
     }
 
-    /** Runs a job on the loop's thread. After the stop, runs the other one instead, on any thread. */
-    void onLoop(Job job, Runnable ifStopped) {
-        inputs.add(new Input(job, ifStopped));
+    /** Runs a call of the user on the loop's thread. After the stop, runs the other job instead, on any thread. */
+    void request(Job job, Runnable ifStopped) {
+        add(requests, new Input(job, ifStopped));
+    }
+
+    private void add(Queue<Input> queue, Input input) {
+        queue.add(input);
         if (isStopping()) {
-            refuseInputs();
+            refuse(queue);
         } else {
             wake();
         }
@@ -90,35 +106,75 @@ final class Jobs {
 
     private void wake() {
         if (!isBusy.get() && isBusy.compareAndSet(false, true)) {
-            execute(loop, this::runTurn);
+            execute(loop, new Turns());
         }
     }
 
-    private void runTurn() {
+    /** Runs a turn, and gives the executor the next one. If the executor runs that at once, the stack does not grow. */
+    private final class Turns implements Runnable {
+        private @Nullable Thread submitter;
+        private boolean hasRunAtOnce;
+
+        @Override
+        public void run() {
+            hasRunAtOnce = Thread.currentThread().equals(submitter);
+            while (!hasRunAtOnce && runTurn()) {
+                Turns next = new Turns();
+                next.submitter = Thread.currentThread();
+                execute(loop, next);
+                next.submitter = null;
+                if (!next.hasRunAtOnce) {
+                    return;
+                }
+            }
+        }
+    }
+
+    /** Returns whether the caller must begin another turn. */
+    private boolean runTurn() {
+        turnThread = Thread.currentThread();
+        run(inputs);
+        run(requests);
+        boolean isLast = isStopping();
+        if (isLast) {
+            refuse(inputs);
+            refuse(requests);
+        }
+        hasMore = false;
+        if (!hasFailed) {
+            guard(() -> hasMore = isLast ? turn.beforeStop() : turn.afterInputs());
+        }
+        if (isLast && !hasMore) {
+            guard(turn::afterStop);
+            turnThread = null;
+            releaseLog();
+            return false;
+        }
+        turnThread = null;
+        if (hasMore) {
+            return true;
+        }
+        isBusy.set(false);
+        return (!inputs.isEmpty() || !requests.isEmpty() || isStopping()) && isBusy.compareAndSet(false, true);
+    }
+
+    private void run(Queue<Input> queue) {
         Input input;
-        for (int i = 0; i < MAX_INPUTS_PER_TURN && !isStopping() && (input = inputs.poll()) != null; i++) {
+        for (int i = 0; i < MAX_INPUTS_PER_TURN && !isStopping() && (input = queue.poll()) != null; i++) {
             guard(turn::beforeInput);
             guard(input.job());
         }
-        if (!isStopping()) {
-            guard(turn::afterInputs);
-        }
-        if (isStopping()) {
-            refuseInputs();
-            guard(turn::afterStop);
-            releaseLog();
-            return;
-        }
-        isBusy.set(false);
-        if (!inputs.isEmpty() || isStopping()) {
-            wake();
+    }
+
+    private static void refuse(Queue<Input> queue) {
+        for (Input input = queue.poll(); input != null; input = queue.poll()) {
+            input.ifStopped().run();
         }
     }
 
-    private void refuseInputs() {
-        for (Input input = inputs.poll(); input != null; input = inputs.poll()) {
-            input.ifStopped().run();
-        }
+    /** Returns whether the caller runs inside a turn, as a callback does. */
+    boolean isInTurn() {
+        return Thread.currentThread().equals(turnThread);
     }
 
     /** Runs a job that blocks. Call this on the loop's thread, so that the log is still open. */
@@ -190,6 +246,7 @@ final class Jobs {
     }
 
     private void fail(Throwable cause) {
+        hasFailed = true;
         if (stopping.completeExceptionally(cause)) {
             observer.failed(cause);
             wake();

@@ -9,6 +9,9 @@ import java.io.OutputStream;
 /**
  * The replicated state of one member, on the heap or on disk. The loop makes one call at a time, and copies each array that
  * passes through a call. Each start replaces the whole state, so it need not be durable.
+ *
+ * <p>{@link #clear} and {@link #restore} run on the thread that starts the loop, and later on the executor that may block. The
+ * other methods run on the loop's thread.
  */
 public interface Machine {
     /**
@@ -32,7 +35,10 @@ public interface Machine {
     /** Fills the empty state with what a {@link Capture} has written. This may block. */
     void restore(InputStream snapshot) throws IOException;
 
-    /** Handles a change of the members, for instance to keep the address in its context. The rules of {@link #apply} hold. */
+    /**
+     * Handles a change of the members, for instance to keep the address in its context. The rules of {@link #apply} hold. The
+     * first changes add the founders, and have no context. A change without any member leaves a joint configuration.
+     */
     default void applyChange(ConfChange change, ConfState members) {}
 
     /** A state that no later call of its machine changes. */

@@ -36,8 +36,6 @@ final class Retained {
     /** Bounds the disk space for states. Their gaps are then at most about an eighth of the retained entries. */
     static final int MAX_SNAPSHOTS = 16;
 
-    private static final byte VERSION = 1;
-
     /** A snapshot, and how many bytes of entries were applied up to there, from an arbitrary origin. */
     record Kept(Snapshot snapshot, long entryBytes, SnapshotInUse use) {
         long index() {
@@ -54,20 +52,20 @@ final class Retained {
 
     Retained(Wal wal) {
         this.wal = wal;
-        file = new StoredFile(StoredFile.beside(wal, "RETAINED"), VERSION);
+        file = StoredFile.of(wal, "RETAINED");
     }
 
     /** Takes the listed snapshots that fit the log, and the newest one. Call this before unused files are deleted. */
     void load(Snapshot newest, SnapshotFile newestFile, Jobs jobs) {
         long entryBytes = 0;
         try {
-            ByteBuffer in = file.load("a new member may lack retained entries").orElse(ByteBuffer.allocate(0));
+            ByteBuffer in = read();
             for (isStored = in.hasRemaining(); in.hasRemaining(); ) {
                 entryBytes = in.getLong();
                 long bytes = in.getLong();
                 int crc32c = in.getInt();
                 SnapshotFile its = new SnapshotFile(new String(readBytes(in), UTF_8), bytes, crc32c);
-                Snapshot snapshot = ((Body.InstallSnapshot) MessageCodec.decode(readBytes(in), Packet.LIMITS)
+                Snapshot snapshot = ((Body.InstallSnapshot) MessageCodec.decode(readBytes(in), PacketCodec.LIMITS)
                                 .body())
                         .snapshot();
                 boolean fits = snapshot.index() >= wal.storage().firstIndex() - 1 && snapshot.index() < newest.index();
@@ -82,10 +80,22 @@ final class Retained {
         var _ = add(newest, newestFile, entryBytes);
     }
 
+    /** A list in the file's first place is the newer one, also after a rollback. */
+    private ByteBuffer read() throws IOException {
+        String consequence = "a new member may lack retained entries";
+        try {
+            Optional<ByteBuffer> outside = file.outside().load(consequence);
+            if (outside.isPresent()) {
+                file.save(PacketCodec.readBytes(outside.get(), Integer.MAX_VALUE));
+            }
+        } finally {
+            file.outside().delete();
+        }
+        return file.load(consequence).orElse(ByteBuffer.allocate(0));
+    }
+
     private static byte[] readBytes(ByteBuffer in) {
-        byte[] bytes = new byte[in.getInt()];
-        in.get(bytes);
-        return bytes;
+        return PacketCodec.readBytes(in, in.getInt());
     }
 
     /** Returns false if the file is gone. */

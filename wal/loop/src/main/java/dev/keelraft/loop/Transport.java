@@ -5,9 +5,17 @@ package dev.keelraft.loop;
 public interface Transport {
     /**
      * Sends a packet, or drops it. This must not block. Packets may be lost, repeated, reordered, damaged or delivered to the
-     * wrong member. A packet is at most a few kilobytes larger than 64 KiB, one command, or {@code RaftConfig.maxMessageBytes}.
+     * wrong member. A packet has at most {@link #maxPacketBytes} bytes.
      *
      * @param packet belongs to the transport
      */
     void send(long member, byte[] packet);
+
+    /**
+     * Returns the size of the largest packet that this transport carries: 512 bytes or more. The loop asks once, and never
+     * exceeds the default of 1 MiB. A larger command travels in pieces.
+     */
+    default int maxPacketBytes() {
+        return Links.MAX_PACKET_BYTES;
+    }
 }

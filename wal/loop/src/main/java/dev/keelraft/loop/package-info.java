@@ -2,8 +2,11 @@
  * One member of one group, on your threads and your transport. Begin with {@link dev.keelraft.loop.AsyncLoop}.
  *
  * <p>Inside, {@code Driver} handles the Readys, and {@code Writes} stores them. {@code Jobs} runs all work on the two executors.
- * {@code Requests} answers the callers, and {@code Snapshots} captures, compacts and restores. {@code Peers} checks each
- * {@code Packet}, and {@code SnapshotSender} and {@code SnapshotReceiver} move a snapshot in chunks.
+ * {@code Requests} takes the calls, and {@code Proposals}, {@code Changes} and {@code Reads} follow them to their outcomes.
+ * {@code Applier} calls the machine. {@code Snapshots} captures and restores it, and {@code Releases} compacts the log.
+ *
+ * <p>{@code Peers} checks the directories in each {@code Packet}, with {@code Founding} and {@code Marks}. {@code Links} sends the
+ * packets, and large ones in {@code Pieces}. {@code SnapshotSender} and {@code SnapshotReceiver} move a snapshot in chunks.
  */
 @NullMarked
 package dev.keelraft.loop;

@@ -13,9 +13,11 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -185,5 +187,39 @@ class CallbacksTest {
                 }
             };
         }
+    }
+
+    @Test
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void a_callback_that_waits_for_its_own_loop_fails_alone() {
+        AsyncLoop loop = group.start(1L, 2L, 3L).member(1).loop;
+
+        var joined = loop.propose(new byte[1])
+                .thenApply(_ -> loop.read(new byte[1], ReadPolicy.LINEARIZABLE)
+                        .thenApply(Outcome::kind)
+                        .join());
+        var called = loop.call(_ -> loop.stopped().join());
+
+        assertThatThrownBy(() -> group.settled(joined)).hasMessageContaining("use thenCompose");
+        assertThatThrownBy(() -> group.settled(called)).hasMessageContaining("use thenCompose");
+        group.write(1, 1);
+    }
+
+    @Test
+    void a_probe_of_the_stop_leaves_nothing_on_the_heap_and_ends_no_other_wait() {
+        AsyncLoop loop = group.start(1L).member(1).loop;
+        CompletableFuture<Boolean> waiting = loop.stopped();
+
+        assertThat(loop.stopped()).isSameAs(waiting);
+        loop.stopped().cancel(true);
+        loop.stopped().complete(true);
+        loop.stopped().completeExceptionally(new TimeoutException());
+        assertThat(loop.stopped().orTimeout(1, TimeUnit.DAYS).cancel(true)).isTrue();
+        assertThat(loop.stopped().completeOnTimeout(true, 1, TimeUnit.DAYS).cancel(true))
+                .isTrue();
+
+        assertThat(waiting).isNotDone();
+        group.stop(1);
+        assertThat(waiting).isCompletedWithValue(false);
     }
 }

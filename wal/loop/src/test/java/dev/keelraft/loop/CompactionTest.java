@@ -151,12 +151,10 @@ class CompactionTest {
     @Test
     void a_member_that_answers_but_never_catches_up_cannot_fill_the_disk() {
         int bytes = 1 << 19;
-        int bound = (int) (Snapshots.KEPT_BYTES / bytes);
+        int bound = (int) (Releases.KEPT_BYTES / bytes);
         group.start(1L).add(2);
         group.change(1, ChangeType.ADD_LEARNER, 2);
-        group.isLost = (to, packet) -> to == 2
-                && !(packet.content() instanceof Packet.Raft raft
-                        && raft.message().type() == MessageType.HEARTBEAT);
+        group.isLost = (to, packet) -> to == 2 && !(Group.has(packet, MessageType.HEARTBEAT));
 
         group.write(2 * bound, bytes);
 
@@ -182,7 +180,7 @@ class CompactionTest {
     @Test
     void frequent_restarts_do_not_let_the_log_grow() {
         int bytes = 1 << 20;
-        int bound = (int) (Snapshots.KEPT_BYTES / bytes);
+        int bound = (int) (Releases.KEPT_BYTES / bytes);
         group.start(1L);
         for (int i = 0; i < 3; i++) {
             group.restart(1);
@@ -237,5 +235,14 @@ class CompactionTest {
         try (var files = Files.list(group.member(1).wal.snapshotDirectory().resolveSibling("wal"))) {
             return files.count();
         }
+    }
+
+    @Test
+    void by_default_large_commands_cause_a_snapshot_after_64_mib() {
+        Compaction rule = new Compaction() {};
+
+        assertThat(rule.isDue(16, (64 << 20) - 1, 100)).isFalse();
+        assertThat(rule.isDue(16, 64 << 20, 100)).isTrue();
+        assertThat(rule.isDue(16, 64 << 20, 65 << 20)).isFalse();
     }
 }

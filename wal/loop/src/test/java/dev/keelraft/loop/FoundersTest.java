@@ -94,11 +94,7 @@ class FoundersTest {
     void a_log_without_a_stored_list_takes_the_list_of_each_start() throws IOException {
         group.start(1L, 2L).write(1, 1);
         for (long id : group.founders) {
-            Files.delete(group.member(id)
-                    .wal
-                    .snapshotDirectory()
-                    .resolve("../../DIRECTORIES")
-                    .normalize());
+            Files.delete(group.member(id).wal.snapshotDirectory().resolveSibling("DIRECTORIES"));
         }
         group.founders = List.of(2L);
         group.restart(1);
@@ -118,11 +114,7 @@ class FoundersTest {
     @Test
     void a_member_that_names_no_founders_confirms_none() throws IOException {
         group.start(1L).write(1, 1);
-        Files.deleteIfExists(group.member(1)
-                .wal
-                .snapshotDirectory()
-                .resolve("../../DIRECTORIES")
-                .normalize());
+        Files.deleteIfExists(group.member(1).wal.snapshotDirectory().resolveSibling("DIRECTORIES"));
         group.founders = List.of();
         group.restart(1);
         group.founders = List.of(1L, 2L, 3L);
@@ -148,6 +140,7 @@ class FoundersTest {
 
         assertThat(outcome.kind()).isEqualTo(Kind.INVALID);
         assertThat(outcome).asString().contains("member 3 was removed", "new id");
-        assertThat(group.change(leader, type, 3 - leader).kind()).isEqualTo(Kind.OK);
+        assertThat(group.change(leader, ChangeType.ADD_VOTER, 3 - leader).kind())
+                .isEqualTo(Kind.OK);
     }
 }

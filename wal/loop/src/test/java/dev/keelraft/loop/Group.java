@@ -6,9 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.keelraft.RaftConfig;
 import dev.keelraft.RawNode;
 import dev.keelraft.ReadPolicy;
+import dev.keelraft.loop.internal.Observer;
 import dev.keelraft.model.ConfChange;
 import dev.keelraft.model.ConfChange.ChangeType;
 import dev.keelraft.model.ConfState;
+import dev.keelraft.model.Message;
+import dev.keelraft.model.MessageType;
 import dev.keelraft.testkit.Dice;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalIdentity;
@@ -21,6 +24,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -33,6 +38,7 @@ import java.util.function.LongUnaryOperator;
 /** Runs several loops on one queue of jobs. Member 1 leads, and time passes only when a test ticks. */
 final class Group {
     static final int ENTRIES_PER_SNAPSHOT = 4;
+    static final int LISTEN_TICKS = 20;
 
     final Queue<Runnable> jobs = new ArrayDeque<>();
     final List<String> warnings = new ArrayList<>();
@@ -54,6 +60,9 @@ final class Group {
     /** A snapshot has this many further bytes. */
     int paddingBytes;
 
+    OptionalInt maxPacketBytes = OptionalInt.empty();
+    int largestPacketBytes;
+    long sentBytes;
     int chunksSent;
     int transfersBegun;
 
@@ -73,7 +82,7 @@ final class Group {
         };
     }
 
-    final class Member {
+    final class Member implements Transport, Observer {
         final WalDisk disk;
         final Wal wal;
         final Tally machine;
@@ -81,6 +90,9 @@ final class Group {
 
         /** Gets the jobs that block. */
         Queue<Runnable> diskJobs = jobs;
+
+        private Optional<Consumer<Runnable>> takesRestore = Optional.empty();
+        private Optional<Consumer<Runnable>> takesNextJob = Optional.empty();
 
         private Member(long id, WalDisk disk, Tally machine) {
             this.disk = disk;
@@ -108,22 +120,45 @@ final class Group {
                 }
             };
             try {
-                loop = AsyncLoop.builder(config.build(), founders, machine, Group.this::send)
+                loop = AsyncLoop.builder(config.build(), founders, machine, this)
                         .compaction(current)
                         .clock(() -> clock.getAsLong())
                         .warnings(warnings::add)
-                        .start(wal, jobs::add, job -> diskJobs.add(job));
+                        .start(wal, jobs::add, this::runOnDisk);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
+        }
+
+        @Override
+        public void send(long member, byte[] packet) {
+            Group.this.send(member, packet);
+        }
+
+        @Override
+        public int maxPacketBytes() {
+            return maxPacketBytes.orElse(Transport.super.maxPacketBytes());
+        }
+
+        @Override
+        public void restores() {
+            takesNextJob = takesRestore;
+        }
+
+        private void runOnDisk(Runnable job) {
+            takesNextJob.orElse(diskJobs::add).accept(job);
+            takesNextJob = Optional.empty();
         }
 
         void hangDisk() {
             diskJobs = new ArrayDeque<>();
         }
 
+        @SuppressWarnings("ReferenceEquality")
         void resumeDisk() {
-            jobs.addAll(diskJobs);
+            if (diskJobs != jobs) {
+                jobs.addAll(diskJobs);
+            }
             diskJobs = jobs;
             runJobs();
         }
@@ -135,7 +170,9 @@ final class Group {
 
     private void send(long to, byte[] bytes) {
         Packet packet = decode(to, bytes);
-        if (packet.content() instanceof Packet.Chunk chunk) {
+        largestPacketBytes = Math.max(largestPacketBytes, bytes.length);
+        sentBytes += bytes.length;
+        if (!packet.items().isEmpty() && packet.items().getFirst() instanceof Packet.Chunk chunk) {
             chunksSent++;
             transfersBegun += chunk.offset() == 0 ? 1 : 0;
         }
@@ -146,16 +183,25 @@ final class Group {
 
     private static Packet decode(long to, byte[] bytes) {
         try {
-            return Packet.decode(bytes, new WalIdentity(1, to));
+            return PacketCodec.decode(bytes, new WalIdentity(1, to));
         } catch (IOException e) {
             throw new AssertionError(e);
         }
     }
 
+    static boolean has(Packet packet, MessageType type) {
+        return packet.items().stream()
+                .anyMatch(item -> item instanceof Packet.Raft(Message message) && message.type() == type);
+    }
+
+    static byte[] encode(Packet packet, long cluster, long to) {
+        return PacketCodec.encode(packet, PacketCodec.encodedBytes(packet), cluster, to);
+    }
+
     Group start(Long... ids) {
         founders = List.of(ids);
         founders.forEach(this::add);
-        tick(1);
+        tick(LISTEN_TICKS);
         call(1, RawNode::campaign);
         tick(1);
         assertThat(call(1, RawNode::leader)).isOne();
@@ -185,8 +231,28 @@ final class Group {
         start(id, member(id).disk, new Tally());
     }
 
+    /** Stops a member, and returns a copy of its disk. */
+    WalDisk backUp(long id) {
+        stop(id);
+        return (WalDisk) member(id).disk.copy();
+    }
+
     Member member(long id) {
         return Objects.requireNonNull(members.get(id));
+    }
+
+    /** Returns the queue that gets the member's next restore. With one thread, that also holds back all later jobs of its disk. */
+    Queue<Runnable> holdRestore(long id, boolean hasOneDiskThread) {
+        Queue<Runnable> held = new ArrayDeque<>();
+        Member member = member(id);
+        member.takesRestore = Optional.of(job -> {
+            held.add(job);
+            member.takesRestore = Optional.empty();
+            if (hasOneDiskThread) {
+                member.hangDisk();
+            }
+        });
+        return held;
     }
 
     void isolate(long id) {
@@ -223,7 +289,17 @@ final class Group {
     }
 
     Outcome<ConfState> change(long id, ChangeType type, long other) {
-        return settled(member(id).loop.changeMembers(ConfChange.of(new ConfChange.Change(type, other))));
+        return change(id, new ConfChange.Change(type, other));
+    }
+
+    /** Ticks only if the change waits. */
+    Outcome<ConfState> change(long id, ConfChange.Change... changes) {
+        CompletableFuture<Outcome<ConfState>> outcome = member(id).loop.changeMembers(ConfChange.of(changes));
+        runJobs();
+        for (int tick = 0; tick < 10 && !outcome.isDone(); tick++) {
+            tick(1);
+        }
+        return settled(outcome);
     }
 
     <T> T settled(CompletableFuture<T> future) {

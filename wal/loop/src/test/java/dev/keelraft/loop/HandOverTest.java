@@ -19,9 +19,7 @@ class HandOverTest {
         group.start(1L, 2L, 3L, 4L, 5L);
         group.add(6);
         group.change(1, ChangeType.ADD_LEARNER, 6);
-        group.isLost = (to, packet) -> (to == 2 || to == 5)
-                && packet.content() instanceof Packet.Raft raft
-                && raft.message().type() == MessageType.APPEND;
+        group.isLost = (to, packet) -> (to == 2 || to == 5) && Group.has(packet, MessageType.APPEND);
         group.write(3, 1);
         group.heal();
 
@@ -67,10 +65,10 @@ class HandOverTest {
     @Test
     void it_ends_although_no_successor_is_elected() {
         group.start(1L, 2L, 3L);
-        group.isLost = (to, packet) ->
-                packet.content() instanceof Packet.Raft raft && raft.message().type() == MessageType.VOTE_RESPONSE;
+        group.isLost = (to, packet) -> Group.has(packet, MessageType.VOTE_RESPONSE);
 
         CompletableFuture<Boolean> result = group.member(1).loop.handOver();
+        group.runJobs();
         group.tick(5);
         assertThat(result).isNotDone();
         group.tick(25);

@@ -12,6 +12,7 @@ import dev.keelraft.model.Entry;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
 import dev.keelraft.testkit.Dice;
+import dev.keelraft.wal.WalIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,6 +20,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,8 +32,12 @@ class PeersTest {
 
     private static byte[] append(long cluster, long to, Directories directories) {
         Body body = new Body.Append(3, 1, 3, List.of(Entry.normal(9, 4, "pay 100".getBytes(UTF_8))));
-        return new Packet(7, true, directories, new Packet.Raft(new Message(MessageType.APPEND, 7, to, 9, body)))
-                .encode(cluster, to);
+        return Group.encode(
+                packet(7, directories, new Packet.Raft(new Message(MessageType.APPEND, 7, to, 9, body))), cluster, to);
+    }
+
+    private static Packet packet(long from, Directories directories, Packet.Item item) {
+        return new Packet(Packet.Form.FIRST, from, true, directories, 0, List.of(), List.of(item));
     }
 
     @Test
@@ -64,7 +70,7 @@ class PeersTest {
         assertThat(group.warnings).hasSize(3);
         assertThat(group.warnings.get(0)).contains("member 7 of cluster 5", "check the addresses");
         assertThat(group.warnings.get(1)).contains("for member 3");
-        assertThat(group.warnings.get(2)).contains("member 7 says that member 2 has run with another directory");
+        assertThat(group.warnings.get(2)).contains("member 7 is of another group with this cluster id");
         group.write(1, 1);
     }
 
@@ -82,14 +88,34 @@ class PeersTest {
     @Test
     void the_bytes_of_a_packet_and_of_the_file_stay(@TempDir Path folder) throws IOException {
         Directories directories = new Directories(List.of(9L), Map.of(7L, 8L));
-        directories.save(folder.resolve("file"));
+        directories.save(new StoredFile(folder.resolve("file")));
 
         assertThat(HexFormat.of().formatHex(Files.readAllBytes(folder.resolve("file"))))
                 .isEqualTo("41b867fc" + "01" + "00000001" + "0000000000000009" + "00000001" + "0000000000000007"
                         + "0000000000000008");
-        assertThat(HexFormat.of().formatHex(new Packet(7, true, directories, new Packet.Receipt(5, 6)).encode(1, 2)))
+        assertThat(HexFormat.of().formatHex(Group.encode(packet(7, directories, new Packet.Receipt(5, 6, true)), 1, 2)))
                 .isEqualTo("05ad282d" + "010301" + "%016x%016x%016x".formatted(1, 7, 2) + "00000001"
                         + "0000000000000009" + "00000001" + "%016x%016x%016x%016x".formatted(7, 8, 5, 6));
+    }
+
+    @Test
+    void the_bytes_of_the_second_form_stay_and_an_unknown_item_is_skipped() throws IOException {
+        Mark mark = new Mark(7, 10, new Mark.Point(11, 12), new Mark.Point(13, 14));
+        List<Packet.Item> items = List.of(new Packet.Ping(), new Packet.Receipt(5, 6, true));
+        Packet packet = new Packet(Packet.Form.SECOND, 7, true, Directories.NONE, 9, List.of(mark), items);
+
+        byte[] bytes = Group.encode(packet, 1, 2);
+
+        assertThat(HexFormat.of().formatHex(bytes, 4, bytes.length))
+                .isEqualTo("010401" + "%016x%016x%016x".formatted(1, 7, 2) + "0000000000000000"
+                        + "%016x00000001".formatted(9)
+                        + "%016x%016x%016x%016x%016x%016x".formatted(7, 10, 11, 12, 13, 14)
+                        + "0700000000" + "0300000011" + "%016x%016x01".formatted(5, 6));
+        assertThat(PacketCodec.decode(bytes, new WalIdentity(1, 2))).isEqualTo(packet);
+        bytes[bytes.length - 22] = 99;
+        assertThat(PacketCodec.decode(PacketCodec.seal(bytes), new WalIdentity(1, 2))
+                        .items())
+                .containsExactly(new Packet.Ping());
     }
 
     @Test
@@ -116,8 +142,7 @@ class PeersTest {
         group.founders.forEach(group::add);
         group.runJobs();
         group.stop(3);
-
-        group.tick(30);
+        group.tick(50);
 
         assertThat(group.read(2)).isEqualTo("0");
     }
@@ -165,7 +190,7 @@ class PeersTest {
 
         group.tick(100);
 
-        assertThat(group.propose(1, 1).join()).asString().contains("waits for the founders [3]");
+        assertThat(group.propose(1, 1).join()).asString().contains("waits for the founders", "3]");
         group.start(3, group.member(3).disk, new Tally());
         group.tick(2);
         assertThatThrownBy(() -> group.settled(group.member(1).loop.stopped()))
@@ -212,7 +237,12 @@ class PeersTest {
         assertThat(group.member(3).loop.stopped()).isCompletedExceptionally();
     }
 
-    /** It has joined a member that did not know it, so it does not stop by itself. */
+    private long directoryOf(long id) {
+        UUID number = group.member(id).wal.incarnation();
+        return number.getMostSignificantBits() ^ number.getLeastSignificantBits();
+    }
+
+    /** It has joined a member that did not know it. */
     @Test
     void the_packets_of_a_wiped_member_that_runs_are_refused() {
         group.start(1L, 2L, 3L);
@@ -221,7 +251,8 @@ class PeersTest {
 
         group.member(2)
                 .loop
-                .receive(new Packet(3, true, new Directories(List.of(), Map.of(3L, 8L)), message).encode(1, 2));
+                .receive(Group.encode(
+                        packet(3, new Directories(List.of(), Map.of(3L, 8L, 1L, directoryOf(1))), message), 1, 2));
 
         assertThat(group.call(2, RawNode::term)).isLessThan(9);
         assertThat(group.warnings).singleElement().asString().contains("member 3 has run with another directory");
@@ -238,7 +269,7 @@ class PeersTest {
         group.tick(3);
         assertThat(group.member(2).loop.stopped()).isCompletedExceptionally();
 
-        Path file = third.wal.snapshotDirectory().resolve("../../DIRECTORIES").normalize();
+        Path file = third.wal.snapshotDirectory().resolveSibling("DIRECTORIES");
         byte[] bytes = Files.readAllBytes(file);
         bytes[20] ^= 1;
         Files.write(file, bytes);

@@ -95,6 +95,18 @@ class RequestsTest {
         assertThat(seen).containsExactly("[]", "host:7[2]");
     }
 
+    @Test
+    void a_founder_and_a_joiner_give_their_machines_the_same_first_members() {
+        group.compaction = new Compaction() {};
+        group.start(1L, 2L, 3L).add(4);
+        group.change(1, ChangeType.ADD_LEARNER, 4);
+        group.tick(2);
+
+        assertThat(group.member(1).machine.voters)
+                .isEqualTo(group.member(4).machine.voters)
+                .startsWith(List.of(1L), List.of(1L, 2L), List.of(1L, 2L, 3L));
+    }
+
     /** Keeps the array of each command as its state, doubles it with the command "x", and returns it. */
     private static final class Sharing extends Tally {
         private byte[] value = {};
@@ -117,14 +129,15 @@ class RequestsTest {
 
     @Test
     void no_array_that_a_caller_or_a_machine_changes_lets_members_differ() {
-        group.start(1L, 2L, 3L);
-        for (long id = 1; id <= 3; id++) {
+        group.start(1L, 2L, 3L, 4L, 5L);
+        for (long id = 1; id <= 5; id++) {
             group.stop(id);
             group.start(id, group.member(id).disk, new Sharing());
         }
         group.compaction = new Compaction() {};
         group.call(1, RawNode::campaign);
         group.isolate(3);
+        group.member(1).hangDisk(); // Member 3 then gets the very array that the leader has applied.
         AsyncLoop leader = group.member(1).loop;
         byte[] command = {21};
 
@@ -231,11 +244,12 @@ class RequestsTest {
     }
 
     @Test
-    void an_only_voter_serves_after_its_first_tick_and_a_slow_disk_costs_it_one_term() {
+    void an_only_voter_serves_after_one_election_timeout_and_a_slow_disk_costs_it_one_term() {
         group.start(1L).write(1, 1);
         long term = group.call(1, RawNode::term);
         group.restart(1);
-        group.runJobs();
+        group.tick(9);
+        assertThat(group.call(1, RawNode::leader)).isZero();
         group.member(1).hangDisk();
         group.tick(5);
         group.member(1).resumeDisk();

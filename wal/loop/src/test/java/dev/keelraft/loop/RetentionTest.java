@@ -47,7 +47,7 @@ class RetentionTest {
     }
 
     private Path list() {
-        return StoredFile.beside(group.member(1).wal, "RETAINED");
+        return StoredFile.of(group.member(1).wal, "RETAINED").path();
     }
 
     private List<Path> snapshotFiles() throws IOException {
@@ -244,5 +244,20 @@ class RetentionTest {
                         + "0000001408071002180120014a0a12080a02080110041802"
                         + "000000000000013e" + "0000000000000004" + "6ec6ac2f" + "00000008312d322e736e6170"
                         + "0000001408071002180120014a0a12080a02080110081802");
+    }
+
+    @Test
+    void entries_and_snapshots_go_when_their_retention_expires_without_a_write() throws IOException {
+        group.retention = _ -> 1;
+        group.start(1L, 2L, 3L).write(40, 10);
+        int captures = group.member(1).machine.captures;
+
+        group.retention = _ -> 1000;
+        group.tick(10);
+
+        assertThat(group.member(1).machine.captures).isEqualTo(captures);
+        assertThat(group.member(1).keptEntries()).isLessThan(ENTRIES_PER_SNAPSHOT);
+        assertThat(group.member(3).keptEntries()).isLessThan(ENTRIES_PER_SNAPSHOT);
+        assertThat(snapshotFiles()).hasSizeLessThanOrEqualTo(2);
     }
 }

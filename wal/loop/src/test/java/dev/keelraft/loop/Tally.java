@@ -3,11 +3,15 @@ package dev.keelraft.loop;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.model.ConfChange;
+import dev.keelraft.model.ConfState;
 import dev.keelraft.testkit.Dice;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Counts its commands. Its snapshots end with random bytes, which a restore checks. */
 @SuppressWarnings("NonAtomicVolatileUpdate") // The loop makes one call at a time.
@@ -16,11 +20,17 @@ class Tally implements Machine {
     int paddingBytes;
     int captures;
     int restores;
+    final List<List<Long>> voters = new ArrayList<>();
 
     @Override
     public byte[] apply(long index, byte[] command) {
         commands++;
         return query(command);
+    }
+
+    @Override
+    public void applyChange(ConfChange change, ConfState members) {
+        voters.add(members.voters());
     }
 
     @Override

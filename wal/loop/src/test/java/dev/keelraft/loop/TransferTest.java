@@ -2,13 +2,14 @@ package dev.keelraft.loop;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.keelraft.RawNode;
 import dev.keelraft.ReadPolicy;
 import dev.keelraft.model.ConfChange.ChangeType;
 import dev.keelraft.model.MessageType;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -25,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A snapshot travels in chunks, over a transport that promises nothing. */
 class TransferTest {
-    private static final int CHUNK_BYTES = SnapshotSender.CHUNK_BYTES;
+    private static final int CHUNK_BYTES = Links.PART_BYTES;
 
     private final Group group = new Group();
 
@@ -59,7 +60,7 @@ class TransferTest {
 
         awaitCatchUp(3);
 
-        assertThat(group.chunksSent).isEqualTo(bytes / CHUNK_BYTES + 1);
+        assertThat(group.chunksSent).isBetween(Math.ceilDiv(bytes, CHUNK_BYTES), bytes / CHUNK_BYTES + 1);
         assertThat(group.member(2).machine.restores).isOne();
         group.restart(2);
         group.tick(2);
@@ -98,7 +99,7 @@ class TransferTest {
                 disk.remove().run();
             }
             group.tick(1);
-            assertThat(group.chunksSent - before).isLessThanOrEqualTo(SnapshotSender.MAX_WINDOW_CHUNKS);
+            assertThat(group.chunksSent - before).isLessThanOrEqualTo(Window.MAX_PARTS);
         }
 
         assertThat(group.chunksSent).isLessThan(500 * 5 / 4);
@@ -138,11 +139,112 @@ class TransferTest {
         addLearner(20 * CHUNK_BYTES);
         group.isLost = (to, packet) -> group.chunksSent > 10;
         group.tick(2);
+        group.tick(590);
         assertThat(snapshotFiles(2)).isOne();
-
-        group.tick(25);
-
+        group.tick(20);
         assertThat(snapshotFiles(2)).isZero();
+        assertThat(group.warnings).anyMatch(line -> line.startsWith("member 1 gives up its snapshot for member 2"));
+    }
+
+    @Test
+    void a_transfer_continues_after_each_break() {
+        addLearner(300 * CHUNK_BYTES);
+        for (int breaks = 1; breaks <= 3; breaks++) {
+            int limit = 80 * breaks;
+            group.isLost = (to, packet) -> group.chunksSent > limit;
+            group.tick(300);
+        }
+        group.heal();
+
+        awaitCatchUp(30);
+        assertThat(group.transfersBegun).isOne();
+        assertThat(group.chunksSent).isLessThan(300 + 4 * Window.MAX_PARTS);
+    }
+
+    @Test
+    void a_silent_transfer_gives_way_to_that_of_the_next_leader() {
+        group.paddingBytes = 20 * CHUNK_BYTES;
+        group.compaction = Group.keeping(true);
+        group.start(1L, 2L, 3L).write(10, 1);
+        group.change(1, ChangeType.ADD_LEARNER, 4);
+        group.add(4);
+        group.isLost = (to, packet) -> to == 4 && group.chunksSent > 10;
+        group.tick(2);
+        group.stop(1);
+        group.heal();
+
+        group.tick(70);
+
+        assertThat(group.read(4)).isEqualTo("10");
+    }
+
+    @Test
+    void a_lost_chunk_is_repeated_as_soon_as_a_later_one_arrives() {
+        addLearner(100 * CHUNK_BYTES);
+        group.isLost = (to, packet) -> to == 2 && group.chunksSent % 7 == 3 && group.chunksSent < 80;
+
+        awaitCatchUp(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_member_whose_restore_is_slow_needs_one_snapshot(boolean hasOneDiskThread) {
+        group.settings = config -> config.maxInflightBytes(1 << 20);
+        addLearner(100);
+        Queue<Runnable> restore = group.holdRestore(2, hasOneDiskThread);
+        group.tick(3);
+        group.compaction = Group.keeping(false);
+
+        group.write(3 * (int) (Releases.KEPT_BYTES >> 19), 1 << 19);
+        group.member(2).resumeDisk();
+        restore.forEach(Runnable::run);
+
+        awaitCatchUp(100);
+        assertThat(group.member(2).machine.restores).isOne();
+        group.tick(10);
+        assertThat(group.member(1).keptEntries()).isLessThan((int) (Releases.KEPT_BYTES >> 19) + 10);
+    }
+
+    @Test
+    void a_voter_that_restores_counts_for_the_majority_and_does_not_keep_a_leadership() {
+        group.compaction = Group.keeping(true);
+        group.start(1L, 2L, 3L).isolate(3);
+        group.write(30, 1);
+        Queue<Runnable> restore = group.holdRestore(3, false);
+        group.isolate(2);
+        group.tick(3);
+
+        group.write(5, 1);
+        group.call(1, node -> node.transferLeadership(3));
+        assertThat(group.call(1, RawNode::leader)).isEqualTo(3);
+        group.tick(1);
+
+        group.write(1, 1);
+        restore.remove().run();
+        assertThat(group.read(3)).isEqualTo("36");
+    }
+
+    @Test
+    void a_stop_ends_a_restore_and_the_next_start_repeats_it() {
+        addLearner(10 * CHUNK_BYTES);
+        group.stop(2);
+        long[] readBytes = {0};
+        group.start(2, group.member(2).disk, new Tally() {
+            @Override
+            public void restore(InputStream snapshot) throws IOException {
+                group.member(2).loop.stop();
+                readBytes[0] = snapshot.transferTo(OutputStream.nullOutputStream());
+            }
+        });
+
+        group.tick(3);
+
+        assertThat(group.member(2).loop.stopped()).isCompletedWithValue(false);
+        assertThat(readBytes).containsExactly(0);
+        group.restart(2);
+        group.tick(3);
+        assertThat(group.read(2)).isEqualTo("10");
+        assertThat(group.transfersBegun).isOne();
     }
 
     @Test
@@ -165,8 +267,7 @@ class TransferTest {
         group.tick(2);
         group.network = delivery -> {};
         group.isLost = (to, packet) -> {
-            boolean isAnswer = packet.content() instanceof Packet.Raft raft
-                    && raft.message().type() == MessageType.READ_INDEX_RESPONSE;
+            boolean isAnswer = Group.has(packet, MessageType.READ_INDEX_RESPONSE);
             group.network = isAnswer ? late::add : group.jobs::add;
             return false;
         };
@@ -225,21 +326,37 @@ class TransferTest {
     }
 
     @Test
-    void a_damaged_file_stops_its_owner_and_not_the_receiver() throws IOException {
+    void a_leader_replaces_its_damaged_file_by_a_new_snapshot() throws IOException {
         addLearner(3 * CHUNK_BYTES);
+        damageFiles(CHUNK_BYTES);
+
+        awaitCatchUp(20);
+
+        assertThat(group.warnings).singleElement().asString().contains("member 1 cannot read", "damaged");
+        group.restart(1);
+        group.tick(15);
+        assertThat(group.read(1)).isEqualTo("10");
+    }
+
+    @Test
+    void a_file_that_is_damaged_during_its_transfer_stops_no_member() throws IOException {
+        addLearner(20 * CHUNK_BYTES);
+        group.isLost = (to, packet) -> group.chunksSent > 2;
+        group.tick(2);
+        damageFiles(15 * CHUNK_BYTES);
+        group.heal();
+
+        awaitCatchUp(60);
+        assertThat(group.warnings).first().asString().contains("member 2 cannot store its leader's snapshot");
+    }
+
+    private void damageFiles(int position) throws IOException {
         try (Stream<Path> files = Files.list(group.member(1).wal.snapshotDirectory())) {
             for (Path file : files.toList()) {
                 byte[] bytes = Files.readAllBytes(file);
-                bytes[CHUNK_BYTES] ^= 1;
+                bytes[position] ^= 1;
                 Files.write(file, bytes);
             }
         }
-
-        group.tick(3);
-
-        assertThatThrownBy(() -> group.settled(group.member(1).loop.stopped()))
-                .hasMessageContaining(".snap is damaged");
-        assertThat(group.member(2).loop.stopped()).isNotDone();
-        assertThatThrownBy(() -> group.restart(1)).hasMessageContaining(".snap");
     }
 }

@@ -16,13 +16,19 @@ public interface Observer {
 
     default void appends(Ready ready) {}
 
+    /** The snapshot may be in the log already. */
     default void saves(Snapshot snapshot, long releaseIndex) {}
+
+    default void savesCapture(long index) {}
 
     default void synced() {}
 
     default void applied(Entry entry) {}
 
     default void configured(long index, ConfState members) {}
+
+    /** The next job for the disk restores the machine. */
+    default void restores() {}
 
     default void restored(Snapshot snapshot) {}
 

@@ -27,7 +27,8 @@ import java.util.function.Consumer;
 /** Connects one loop to the simulator. */
 final class LoopHost implements Host, Transport, Observer, Compaction {
     private static final int MAX_PADDING_BYTES = 300 << 10;
-    private static final int MAX_CAPTURE_MILLIS = 2_000;
+    private static final int MAX_SLOW_MILLIS = 2_000;
+    private static final List<Integer> PACKET_LIMITS = List.of(512, 1400, 64 << 10, 1 << 20, 1 << 20);
 
     private final Site site;
     private final Program program;
@@ -38,6 +39,8 @@ final class LoopHost implements Host, Transport, Observer, Compaction {
     private Optional<RawNode> node = Optional.empty();
     private Optional<WipedFounder> wiped = Optional.empty();
     private List<Message> inNextPacket = List.of();
+    private final int maxPacketBytes;
+    private boolean isAboutToRestore;
     private long clockTicks;
 
     LoopHost(Site site) {
@@ -49,7 +52,9 @@ final class LoopHost implements Host, Transport, Observer, Compaction {
         this.program = program;
         wal = WalDisk.walOf(site.log());
         dice = new Dice(wal.incarnation().hashCode() + wal.recovered().bootCount());
-        machine = new SiteMachine(site.machine(), dice.chance(200) ? dice.nextInt(MAX_PADDING_BYTES) : 0);
+        maxPacketBytes = PACKET_LIMITS.get(dice.nextInt(PACKET_LIMITS.size()));
+        int paddingBytes = dice.chance(200) ? dice.nextInt(Math.min(MAX_PADDING_BYTES, 3 * maxPacketBytes)) : 0;
+        machine = new SiteMachine(site.machine(), paddingBytes);
         try {
             loop = AsyncLoop.builder(site.config(), site.founders(), machine, this)
                     .compaction(this)
@@ -62,11 +67,12 @@ final class LoopHost implements Host, Transport, Observer, Compaction {
         program.start(loop, wal);
     }
 
-    /** Some captures take so long to write that a leader's snapshot overtakes them. */
+    /** Some captures take so long to write that a leader's snapshot overtakes them. Some restores take as long. */
     private void runOnDisk(Runnable job) {
         Runnable run = () -> machine.runOnDisk(job);
-        boolean isSlow = machine.takeHasCaptured() && dice.chance(300);
-        site.disk(isSlow ? () -> site.later(dice.nextInt(MAX_CAPTURE_MILLIS), run) : run);
+        boolean isSlow = (machine.takeHasCaptured() || isAboutToRestore) && dice.chance(300);
+        isAboutToRestore = false;
+        site.disk(isSlow ? () -> site.later(dice.nextInt(MAX_SLOW_MILLIS), run) : run);
     }
 
     // Calls of the simulator
@@ -163,7 +169,16 @@ final class LoopHost implements Host, Transport, Observer, Compaction {
     }
 
     @Override
+    public int maxPacketBytes() {
+        return maxPacketBytes;
+    }
+
+    @Override
     public void send(long member, byte[] packet) {
+        if (packet.length > maxPacketBytes) {
+            site.violated(
+                    "PACKET_LIMIT", "a packet has " + packet.length + " bytes, and the limit is " + maxPacketBytes);
+        }
         List<Message> messages = inNextPacket;
         inNextPacket = List.of();
         try {
@@ -180,8 +195,12 @@ final class LoopHost implements Host, Transport, Observer, Compaction {
 
     @Override
     public void saves(Snapshot snapshot, long releaseIndex) {
-        machine.checkCapturedAt(snapshot.index());
         site.saves(snapshot, releaseIndex);
+    }
+
+    @Override
+    public void savesCapture(long index) {
+        machine.checkCapturedAt(index);
     }
 
     @Override
@@ -198,6 +217,11 @@ final class LoopHost implements Host, Transport, Observer, Compaction {
     @Override
     public void configured(long index, ConfState members) {
         site.configured(index, members);
+    }
+
+    @Override
+    public void restores() {
+        isAboutToRestore = true;
     }
 
     @Override

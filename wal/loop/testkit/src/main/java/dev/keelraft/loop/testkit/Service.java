@@ -1,6 +1,8 @@
 package dev.keelraft.loop.testkit;
 
 import dev.keelraft.loop.Machine;
+import dev.keelraft.model.ConfChange;
+import dev.keelraft.model.ConfState;
 import dev.keelraft.testkit.Dice;
 import dev.keelraft.testkit.StateMachine;
 import java.io.ByteArrayInputStream;
@@ -19,6 +21,7 @@ record Service<M extends Machine>(
         BiFunction<? super M, RandomGenerator, byte[]> commands,
         BiFunction<? super M, RandomGenerator, byte[]> queries) {
     private static final int COMPARED_COMMANDS = 20;
+    private static final int REPETITIONS = 10;
 
     Instance<M> newInstance() {
         return new Instance<>(this);
@@ -47,6 +50,15 @@ record Service<M extends Machine>(
             return result == null ? new byte[0] : result.clone();
         }
 
+        @Override
+        public void applyChange(long index, ConfChange change, ConfState members) {
+            byte[] context = change.context().clone();
+            machine.applyChange(
+                    new ConfChange(change.form(), change.id(), change.transition(), change.changes(), context),
+                    members);
+            checkLateCapture();
+        }
+
         /** Two encodings of one state may differ, so different bytes are only a reason to compare the states. */
         private void checkLateCapture() {
             if (late != null) {
@@ -54,7 +66,7 @@ record Service<M extends Machine>(
                 late = null;
                 if (!Arrays.equals(bytes, early)) {
                     service.requireAlike(
-                            service.restored(bytes),
+                            () -> service.restored(bytes),
                             () -> service.restored(early),
                             lastIndex,
                             "a later call has changed a capture: copy or pin the state in capture()");
@@ -78,9 +90,12 @@ record Service<M extends Machine>(
 
         @Override
         public void restore(byte[] snapshot) {
-            M used = service.restored(snapshot);
-            clear(used);
-            service.requireAlike(used, service::empty, 0, "clear() has left a part of the state");
+            Supplier<M> cleared = () -> {
+                M used = service.restored(snapshot);
+                clear(used);
+                return used;
+            };
+            service.requireAlike(cleared, service::empty, 0, "clear() has left a part of the state");
             fill(machine, snapshot);
             checkLateCapture();
         }
@@ -96,11 +111,18 @@ record Service<M extends Machine>(
         return machine;
     }
 
-    /** A machine that is not deterministic also differs from its like. The simulator names that fault. */
-    private void requireAlike(M machine, Supplier<M> models, long lastIndex, String problem) {
-        if (!answerAlike(machine, models.get(), lastIndex) && answerAlike(models.get(), models.get(), lastIndex)) {
-            throw new AssertionError(problem);
+    /**
+     * A machine that is not deterministic also differs from its like. One that reads a clock differs only now and then. The
+     * simulator names those faults.
+     */
+    private void requireAlike(Supplier<M> suspects, Supplier<M> models, long lastIndex, String problem) {
+        for (int i = 0; i < REPETITIONS; i++) {
+            if (answerAlike(suspects.get(), models.get(), lastIndex)
+                    || !answerAlike(models.get(), models.get(), lastIndex)) {
+                return;
+            }
         }
+        throw new AssertionError(problem);
     }
 
     private boolean answerAlike(M machine, M model, long lastIndex) {

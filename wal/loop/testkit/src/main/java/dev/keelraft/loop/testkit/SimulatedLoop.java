@@ -14,7 +14,8 @@ import java.util.random.RandomGenerator;
 
 /**
  * The options of a simulation in which each member is an {@link dev.keelraft.loop.AsyncLoop} on the real log. Besides the
- * simulator's faults, some snapshots take several chunks, and some founders also start with an empty directory.
+ * simulator's faults, some transports take only small packets, some snapshots take several chunks, some captures and
+ * restores are slow, and some founders also start with an empty directory.
  */
 public final class SimulatedLoop {
     /** Runs the simulator's own state machine. */

@@ -1,6 +1,8 @@
 package dev.keelraft.loop.testkit;
 
 import dev.keelraft.loop.Machine;
+import dev.keelraft.model.ConfChange;
+import dev.keelraft.model.ConfState;
 import dev.keelraft.testkit.StateMachine;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -56,6 +58,11 @@ final class SiteMachine implements Machine {
     @Override
     public byte[] apply(long index, byte[] command) {
         return machine.apply(index, command);
+    }
+
+    @Override
+    public void applyChange(ConfChange change, ConfState members) {
+        machine.applyChange(stateIndex, change, members);
     }
 
     @Override

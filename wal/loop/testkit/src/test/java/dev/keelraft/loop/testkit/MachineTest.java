@@ -2,16 +2,23 @@ package dev.keelraft.loop.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.keelraft.ReadPolicy;
+import dev.keelraft.loop.AsyncLoop;
 import dev.keelraft.loop.Machine;
+import dev.keelraft.model.ConfChange;
+import dev.keelraft.model.ConfState;
 import dev.keelraft.testkit.Report;
 import dev.keelraft.testkit.Simulation;
 import dev.keelraft.testkit.SimulationOptions;
+import dev.keelraft.wal.Wal;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@link SimulatedLoop#withService} judges a user's {@link Machine}. */
 class MachineTest {
@@ -114,5 +121,93 @@ class MachineTest {
         public void restore(InputStream snapshot) throws IOException {
             snapshot.readNBytes(counts, 0, counts.length);
         }
+    }
+
+    @Test
+    void a_change_without_members_reaches_the_machine_and_its_replay() {
+        assertThat(failure(() -> new Counters() {
+                    @Override
+                    public void applyChange(ConfChange change, ConfState members) {
+                        counts[0] = (byte) change.changes().getFirst().nodeId();
+                    }
+                }))
+                .contains("applyChange of", "NoSuchElementException");
+    }
+
+    @Test
+    void a_state_that_depends_on_each_change_passes_unless_its_snapshot_lacks_that() {
+        class Digesting extends Counters {
+            @Override
+            public void applyChange(ConfChange change, ConfState members) {
+                counts[1] += (byte) (members.voters().size() + change.changes().size());
+            }
+        }
+        class Forgetting extends Counters {
+            private byte voters;
+
+            @Override
+            public void applyChange(ConfChange change, ConfState members) {
+                voters = (byte) members.voters().size();
+            }
+
+            @Override
+            public byte[] query(byte[] question) {
+                return new byte[] {voters};
+            }
+
+            @Override
+            public void clear() {
+                super.clear();
+                voters = 0;
+            }
+        }
+
+        assertThat(failure(Digesting::new)).isEqualTo("no run fails");
+        assertThat(failure(Forgetting::new)).contains("restored from a snapshot");
+    }
+
+    @Test
+    void a_clock_that_seldom_advances_is_not_blamed_on_clear() {
+        int[] readings = {0};
+
+        assertThat(failure(() -> new Counters() {
+                    @Override
+                    public byte[] apply(long index, byte[] command) {
+                        return new byte[] {(byte) (readings[0]++ / 130)};
+                    }
+                }))
+                .contains("STATE_MACHINE_SAFETY")
+                .doesNotContain("clear() has left");
+    }
+
+    @Test
+    void an_invariant_that_asserts_is_reported_by_that_name() {
+        SimulationOptions options =
+                SimulatedLoop.withService(Counters::new, _ -> new byte[1], _ -> new byte[1], counters -> {
+                    assertThat(counters.counts[0]).isLessThan((byte) 3);
+                    return true;
+                });
+
+        assertThat(Simulation.run(options, 1).toString())
+                .contains("STATE_MACHINE_SAFETY: the invariant is broken after", "less than");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"30, true", "500, true", "100, false"})
+    void a_program_may_propose_or_read_by_a_timer(int millis, boolean proposes) {
+        SimulationOptions options = SimulatedLoop.withService(
+                        Counters::new, _ -> new byte[1], _ -> new byte[1], _ -> true)
+                .withMillis(3_000)
+                .withHostsOfRun(() -> SimulatedLoop.hosts(site -> new Program() {
+                    @Override
+                    public void start(AsyncLoop loop, Wal wal) {
+                        var _ = proposes
+                                ? loop.propose(new byte[] {1})
+                                : loop.read(new byte[1], ReadPolicy.LINEARIZABLE);
+                        site.later(millis, () -> start(loop, wal));
+                    }
+                }));
+
+        Simulation.check(options, millis);
     }
 }

@@ -32,15 +32,13 @@ enum Mistake {
     APPLIES_NO_CHANGE_OF_MEMBERS(
             "call applyConfChange",
             "if (entry.type().isConfChange())",
-            "if (entry.type().isConfChange()) {} else if (false)"),
+            "if (entry.type().isConfChange()) { return; } else if (false)"),
     SNAPSHOT_WITH_NEWER_MEMBERS(
             "give a snapshot the members at its index",
             "save(node, snapshot,",
             "save(node, new Snapshot(snapshot.index(), snapshot.term(), node.status().confState(), snapshot.data()),"),
     SERVES_A_READ_BEFORE_ITS_INDEX(
-            "serve a read only when its index is applied",
-            "confirmed.element().index <= snapshots.appliedIndex()",
-            "true"),
+            "serve a read only when its index is applied", "confirmed.element().index <= progress.index", "true"),
     /** The log truncates by itself, unless the host takes the entries for ones that it has stored before. */
     TRUNCATES_NO_SUFFIX(
             "Call wal.append for each Ready",
@@ -49,8 +47,8 @@ enum Mistake {
                     + " if (!ready.entries().isEmpty() && ready.entries().get(0).index() <= wal.storage().lastIndex()) return;"),
     COMPACTS_BEYOND_THE_SNAPSHOT(
             "never compact the log beyond the newest snapshot",
-            "long releaseIndex = releasedIndex;",
-            "long releaseIndex = Math.max(releasedIndex, node.safeCompactIndex());"),
+            "long releaseIndex = releases.index();",
+            "long releaseIndex = Math.max(releases.index(), progress.index);"),
     RESTARTS_WITH_A_WRONG_INDEX(
             "give restart the index that the state machine has applied",
             "Applied.of(snapshot)",
@@ -65,61 +63,67 @@ enum Mistake {
             "sync the log", "batch.stream().anyMatch(Write::mustSync)", "batch.get(batch.size() - 1).mustSync()"),
     WRITES_OUT_OF_ORDER("in order", "if (isWriting || waiting.isEmpty())", "if (waiting.isEmpty())"),
     STORES_NO_SNAPSHOT("with its snapshot", "observer.appends(ready); wal.append(ready, file.prepared());", ""),
-    INSTALLS_NO_SNAPSHOT("install the snapshot", "restore(stored);", "", "restored(ready.snapshot(), stored);", ""),
-    INSTALLS_IN_THE_BACKGROUND(
+    INSTALLS_NO_SNAPSHOT(
             "install the snapshot",
             "restore(stored);",
-            "pending = stored;",
-            "void maybeCapture(RawNode node) {",
-            "SnapshotFile pending; void maybeCapture(RawNode node) { SnapshotFile late = pending;"
-                    + " if (late != null && appliedIndex > snapshotIndex) { pending = null; jobs.onDisk(() -> restore(late)); }"),
+            "",
+            "restored(ready.snapshot(), stored);",
+            "progress.isRestoring = false;"),
+    INSTALLS_IN_THE_BACKGROUND(
+            "install the snapshot", "!waiting.isEmpty() && !progress.isRestoring", "!waiting.isEmpty()"),
     RESTORES_NO_STATE("install the snapshot", "machine.restore(in);", "in.available();"),
     APPLIES_TWICE(
             "apply each entry once",
-            "requests.applied(",
-            "if (isCommand) machine.apply(entry.index(), entry.data()); requests.applied("),
+            "byte[] result = isCommand",
+            "if (isCommand) machine.apply(entry.index(), entry.data()); byte[] result = isCommand"),
     APPLIES_TWICE_FROM_A_LONGER_ENTRY(
             "apply each entry once",
             "loop.propose(command)",
             "loop.propose(java.util.Arrays.copyOf(command, command.length + 1))",
-            "requests.applied(",
+            "byte[] result = isCommand",
             "byte[] bare = java.util.Arrays.copyOf(entry.data(), Math.max(0, entry.data().length - 1));"
-                    + " if (isCommand) machine.apply(entry.index(), bare); requests.applied(",
+                    + " if (isCommand) machine.apply(entry.index(), bare); byte[] result = isCommand",
             "entry.data().clone()",
             "bare"),
     SKIPS_A_COMMAND(
             "apply each entry once", "isCommand ?", "isCommand && entry.index() % 50 == 0 ? new byte[8] : isCommand ?"),
     APPLIES_BEFORE_THE_COMMIT(
             "apply only committedEntries()",
-            "ready.committedEntries().forEach(this::apply);",
-            "ready.entries().forEach(this::apply);"),
+            "if (!ready.committedEntries().isEmpty()) { waiting.add(ready); }",
+            "ready.entries().forEach(this::apply); node.applied(ready);"),
     APPLIES_EMPTY_ENTRIES("that have a payload", "entry.payloadBytes() > 0", "true"),
     REJECTS_A_CHANGE_ALONE(
             "alike on all members",
             "if (entry.type().isConfChange())",
             "if (entry.type().isConfChange() && entry.term() > 1 && node.status().id() == 2) { node.rejectConfChange(entry); observer.configured(entry.index(), node.status().confState()); } else if (entry.type().isConfChange())"),
     ANSWERS_BEFORE_THE_COMMIT(
-            "answer a write only when", "proposals.add(request);", "request.end((Outcome) Outcome.ok(new byte[8]));"),
+            "answer a write only when",
+            "request.index = result.index(); open.add(request);",
+            "request.end((Outcome) Outcome.ok(new byte[8]));"),
     ANSWERS_FOR_ANOTHER_TERM(
             "the same index and term",
-            "ready.softState().role() != RaftRole.LEADER",
+            "ticksAsFollower >= electionTicks",
             "false",
-            "Request<T> first = proposals.peek();",
-            "proposals.removeIf(lost -> lost.index < entry.index()); Request<T> first = proposals.peek();",
+            "open.element().term < entry.term()",
+            "open.element().index < entry.index()",
             "first.term == entry.term()",
             "entry.payloadBytes() > 0"),
     LEADER_READS_WITHOUT_ASKING(
             "call readIndex for each read",
             "byte[] context = ByteBuffer",
-            "if (node.leader() == peers.self) { batch.forEach(read -> read.end(query(read.bytes))); return; } byte[] context = ByteBuffer"),
+            "if (node.leader() == node.status().id()) { batch.forEach(read -> read.end(query(read.bytes))); return; } byte[] context = ByteBuffer"),
     SERVES_A_READ_WITH_AN_EARLIER_ONE(
             "call readIndex for each read",
             "byte[] context = ByteBuffer",
-            "for (var open : reads.values()) { open.addAll(batch); return; } byte[] context = ByteBuffer"),
+            "for (var open : asked.values()) { open.addAll(batch); return; } byte[] context = ByteBuffer"),
     COUNTS_NO_EMPTY_ENTRY(
             "when its index is applied",
-            "appliedIndex = applied.index();",
-            "if (applied.payloadBytes() > 0) appliedIndex = applied.index();"),
+            "boolean isRestoring;",
+            "boolean isRestoring; long commandIndex;",
+            "progress.index = entry.index();",
+            "progress.index = entry.index(); if (entry.payloadBytes() > 0) progress.commandIndex = entry.index();",
+            "confirmed.element().index <= progress.index",
+            "confirmed.element().index <= progress.commandIndex"),
     REPORTS_NO_ENTRY("Site.applied", "site.applied(entry);", ""),
     REPORTS_NO_MEMBERS("Site.configured", "site.configured(index, members);", ""),
     IGNORES_READ_STATES("readStates()", "ready.readStates()", "new ReadState[0]"),
@@ -127,7 +131,7 @@ enum Mistake {
     NEVER_CALLS_PERSISTED("persisted", "node.persisted(ready);", ""),
     CALLS_PERSISTED_ONLY_AFTER_A_SYNC(
             "each Ready once, in order", "node.persisted(ready);", "if (ready.mustSync()) node.persisted(ready);"),
-    NEVER_CALLS_APPLIED("call advance", "node.applied(ready);", ""),
+    NEVER_CALLS_APPLIED("call advance", "node.applied(waiting.remove());", "waiting.remove();"),
     NEVER_TICKS("call tick", "node.tick();", "", "clockTicks++;", ""),
     TICKS_ONLY_BY_ITS_TIMER("overdue ticks before any other call", "any -> config.leaseReads()", "any -> false"),
     NEVER_CALLS_ENTRIES_FETCHED("call entriesFetched", "jobs.onLoop(node::entriesFetched)", "{}"),
@@ -154,7 +158,7 @@ enum Mistake {
             "capture the state at the index",
             "Machine.Capture capture = machine.capture();",
             "Machine.Capture capture = java.util.concurrent.CompletableFuture.supplyAsync(machine::capture).exceptionally(e -> out -> {}).join();"),
-    SAVES_AN_OVERTAKEN_SNAPSHOT("Drop this snapshot", "snapshot.index() <= snapshotIndex", "false"),
+    SAVES_AN_OVERTAKEN_SNAPSHOT("Drop this snapshot", "if (snapshot.index() < newest.index())", "if (false)"),
     BOOTSTRAPS_A_LATER_MEMBER(
             "join on later ones",
             "RawNode.join(config, wal.storage())",
@@ -173,14 +177,14 @@ enum Mistake {
                 public long firstIndex() { return wal.storage().firstIndex(); }
                 public long lastIndex() { return wal.storage().lastIndex(); }
                 public long term(long index) { return wal.storage().term(index); }
-                public List<Entry> entries(long a, long b, long max) { return wal.storage().entries(a, b, max); }
+                public List<dev.keelraft.model.Entry> entries(long a, long b, long max) { return wal.storage().entries(a, b, max); }
                 public Snapshot snapshot() { return wal.storage().snapshot(); }
             }, snapshot.isNone() || founders.isEmpty() ? Applied.of(snapshot) : new Applied(snapshot.index(), dev.keelraft.model.ConfState.of(founders))
             """),
     STOPS_BEFORE_ITS_REMOVAL(
             "until its isRemoved() is true",
-            "ready.committedEntries().forEach(this::apply);",
-            "ready.committedEntries().forEach(this::apply); for (Entry each : ready.entries()) if (each.type().isConfChange() && ConfChange.decode(each).get().changes().contains(new ConfChange.Change(ConfChange.ChangeType.REMOVE, node.status().id()))) jobs.stop();"),
+            "applier.add(ready);",
+            "applier.add(ready); for (var each : ready.entries()) if (each.type().isConfChange() && ConfChange.decode(each).get().changes().contains(new ConfChange.Change(ConfChange.ChangeType.REMOVE, node.status().id()))) jobs.stop();"),
     CONTINUES_AFTER_A_FAILED_WRITE(
             "stop the member after a failed write",
             "catch (Throwable e) { // Kotlin",

@@ -1,0 +1,245 @@
+package dev.keelraft.loop;
+
+import dev.keelraft.Status;
+import dev.keelraft.loop.Packet.Form;
+import dev.keelraft.loop.internal.Observer;
+import dev.keelraft.model.Body;
+import dev.keelraft.model.Entry;
+import dev.keelraft.model.Message;
+import dev.keelraft.wal.WalIdentity;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/** Gives the transport packets of a size that it takes, and of a form that each peer knows. It knows when each peer has answered. */
+final class Links {
+    static final int MAX_PACKET_BYTES = 1 << 20;
+    static final int MIN_PACKET_BYTES = 512;
+
+    /** The size of a chunk or a piece, if the transport allows it. The first form needs chunks of this size. */
+    static final int PART_BYTES = 64 << 10;
+
+    /** After a silence of so many election timeouts, a member gives up what it sends to a peer, and what it has got of it. */
+    static final int MAX_SILENT_TIMEOUTS = 60;
+
+    /** After so many election timeouts, a leader warns of a member that answers, but stores nothing. */
+    private static final int MAX_STUCK_TIMEOUTS = 10;
+
+    /** Puts the sender's knowledge around some items. */
+    interface Envelope {
+        Packet around(List<Packet.Item> items, Form form, long to);
+    }
+
+    private final class Link {
+        final Pieces pieces = new Pieces(++lastStream, Math.min(PART_BYTES, maxPacketBytes / 2));
+        final long createdTick = ticks;
+        long heardTick = -1;
+        long heardPackets;
+        boolean knowsOnlyFirstForm;
+        long applied;
+        long match;
+        int stuckTimeouts;
+    }
+
+    private final Map<Long, Link> links = new TreeMap<>();
+    private final WalIdentity self;
+    private final Transport transport;
+    private final Envelope envelope;
+    private final Jobs jobs;
+    private final Observer observer;
+    private final int maxPacketBytes;
+    private final int electionTicks;
+    private long lastStream;
+    private long ticks;
+
+    Links(AsyncLoop.Builder settings, WalIdentity self, long process, Envelope envelope, Jobs jobs, Observer observer) {
+        this.self = self;
+        this.envelope = envelope;
+        this.jobs = jobs;
+        this.observer = observer;
+        transport = settings.transport;
+        maxPacketBytes = Math.min(MAX_PACKET_BYTES, transport.maxPacketBytes());
+        electionTicks = settings.config.electionTicks();
+        lastStream = process;
+    }
+
+    private Link link(long member) {
+        return links.computeIfAbsent(member, _ -> new Link());
+    }
+
+    // What the peers show
+
+    void heard(Packet packet) {
+        Link link = link(packet.from());
+        link.heardTick = ticks;
+        link.heardPackets++;
+        link.knowsOnlyFirstForm = packet.form() == Form.FIRST;
+        link.applied = link.knowsOnlyFirstForm ? Long.MAX_VALUE : packet.applied();
+    }
+
+    long silentTicks(long member) {
+        return link(member).heardTick < 0 ? Long.MAX_VALUE : ticks - link(member).heardTick;
+    }
+
+    long heardPackets(long member) {
+        return link(member).heardPackets;
+    }
+
+    /** Returns the index up to which a follower has stored and applied the log. */
+    long reached(Status.Peer peer) {
+        return Math.min(peer.match(), link(peer.id()).applied);
+    }
+
+    /** Notes that a member has stored a further part of something large. */
+    void advanced(long member) {
+        link(member).stuckTimeouts = 0;
+    }
+
+    /** Call this once in each election timeout. */
+    void warnOfStuckMembers(Status status) {
+        for (Status.Peer peer : status.peers()) {
+            Link link = link(peer.id());
+            boolean isStuck = silentTicks(peer.id()) < electionTicks
+                    && peer.match() == link.match
+                    && peer.match() < status.lastIndex();
+            link.match = peer.match();
+            link.stuckTimeouts = isStuck ? link.stuckTimeouts + 1 : 0;
+            if (link.stuckTimeouts >= MAX_STUCK_TIMEOUTS) {
+                jobs.warn("hears member " + Long.toUnsignedString(peer.id())
+                        + ", but that member stores no further entry."
+                        + " Check its disk and its warnings. If the transport drops large packets, state its limit in"
+                        + " Transport.maxPacketBytes");
+            }
+        }
+    }
+
+    void tick() {
+        ticks++;
+        links.values()
+                .removeIf(link -> ticks - Math.max(link.heardTick, link.createdTick)
+                        > (long) MAX_SILENT_TIMEOUTS * electionTicks);
+        links.forEach((member, link) -> {
+            link.pieces.tick();
+            sendPieces(member, link);
+        });
+    }
+
+    // Sending
+
+    int chunkBytes(long member) {
+        return link(member).knowsOnlyFirstForm ? PART_BYTES : Math.min(PART_BYTES, maxPacketBytes / 2);
+    }
+
+    void greet(long member) {
+        send(member, envelope.around(List.of(), Form.SECOND, member));
+    }
+
+    /** A silent peer may have been restarted with any release, so it gets both forms. Its answer to a heartbeat tells. */
+    void send(long member, Packet.Item item) {
+        Link link = link(member);
+        if (!link.knowsOnlyFirstForm) {
+            send(member, envelope.around(List.of(item), Form.SECOND, member));
+        }
+        boolean isOfFirstForm =
+                item instanceof Packet.Raft || item instanceof Packet.Chunk || item instanceof Packet.Receipt;
+        boolean isSmall = item instanceof Packet.Raft(Message message) && !(message.body() instanceof Body.Append);
+        if (link.knowsOnlyFirstForm ? isOfFirstForm : isSmall && silentTicks(member) >= electionTicks) {
+            Packet packet = envelope.around(List.of(item), Form.FALLBACK, member);
+            int bytes = PacketCodec.encodedBytes(packet);
+            if (link.knowsOnlyFirstForm || (packet.hasBegun() && bytes <= maxPacketBytes)) {
+                transmit(
+                        member,
+                        PacketCodec.encode(packet, bytes, self.clusterId(), member),
+                        link.knowsOnlyFirstForm ? packet.items() : List.of());
+            }
+        }
+    }
+
+    private void send(long member, Packet packet) {
+        Link link = link(member);
+        int bytes = PacketCodec.encodedBytes(packet);
+        boolean mustWait = bytes > maxPacketBytes;
+        if (!packet.items().isEmpty()
+                && packet.items().getFirst() instanceof Packet.Raft(Message message)
+                && message.body() instanceof Body.Append append) {
+            // The kernel counts fewer bytes than the packet has, so with the default settings a full append is a little
+            // too large.
+            if (mustWait
+                    && bytes < 3L * maxPacketBytes / 2
+                    && append.entries().size() > 1
+                    && maxPacketBytes > PART_BYTES) {
+                sendHalves(message, append);
+                return;
+            }
+            mustWait |= link.pieces.hasUnsent();
+        }
+        byte[] encoded = PacketCodec.encode(packet, bytes, self.clusterId(), member);
+        if (mustWait) {
+            link.pieces.add(packet.items(), encoded);
+            sendPieces(member, link);
+        } else {
+            transmit(member, encoded, packet.items());
+        }
+    }
+
+    private void sendHalves(Message message, Body.Append all) {
+        List<Entry> first = all.entries().subList(0, all.entries().size() / 2);
+        List<Entry> second = all.entries().subList(first.size(), all.entries().size());
+        for (Body half : List.of(
+                new Body.Append(all.prevIndex(), all.prevTerm(), all.commit(), first),
+                new Body.Append(first.getLast().index(), first.getLast().term(), all.commit(), second))) {
+            send(
+                    message.to(),
+                    new Packet.Raft(new Message(
+                            message.type(),
+                            message.from(),
+                            message.to(),
+                            message.term(),
+                            half,
+                            message.incarnation())));
+        }
+    }
+
+    // Pieces. The joined packet is checked as any other.
+
+    void receive(long member, Packet.Piece piece, Consumer<byte[]> packets) {
+        sendBare(member, link(member).pieces.receive(piece, packets), List.of());
+    }
+
+    void receive(long member, Packet.PieceReceipt receipt) {
+        if (link(member).pieces.confirm(receipt)) {
+            advanced(member);
+        }
+        sendPieces(member, link(member));
+    }
+
+    private void sendPieces(long member, Link link) {
+        if (!link.knowsOnlyFirstForm) {
+            link.pieces.send((piece, items) -> sendBare(member, piece, piece.isLast() ? items : List.of()));
+        }
+    }
+
+    private void sendBare(long member, Packet.Item item, List<Packet.Item> completed) {
+        Packet packet = new Packet(Form.SECOND, self.memberId(), true, Directories.NONE, 0, List.of(), List.of(item));
+        transmit(
+                member,
+                PacketCodec.encode(packet, PacketCodec.encodedBytes(packet), self.clusterId(), member),
+                completed);
+    }
+
+    private void transmit(long member, byte[] packet, List<Packet.Item> completed) {
+        for (Packet.Item item : completed) {
+            if (item instanceof Packet.Raft(Message message)) {
+                observer.sends(message);
+            } else if (item instanceof Packet.Chunk chunk && chunk.isLast()) {
+                observer.sends(chunk.message());
+            }
+        }
+        try {
+            transport.send(member, packet);
+        } catch (Throwable e) {
+            jobs.warn("cannot send to member " + Long.toUnsignedString(member), e);
+        }
+    }
+}

@@ -1,0 +1,226 @@
+package dev.keelraft.loop;
+
+import com.google.protobuf.CodedOutputStream;
+import dev.keelraft.loop.Packet.Form;
+import dev.keelraft.loop.Packet.Item;
+import dev.keelraft.model.Message;
+import dev.keelraft.proto.DecodeLimits;
+import dev.keelraft.proto.MalformedMessageException;
+import dev.keelraft.proto.MessageCodec;
+import dev.keelraft.wal.WalIdentity;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.zip.CRC32C;
+
+/**
+ * The bytes of a {@link Packet}. All numbers are big-endian. A receiver skips an item of an unknown kind, so a new kind needs no new form.
+ *
+ * <pre>
+ * packet       int CRC-32C of the rest, byte 1, byte kind, byte stage, long cluster, long from, long to, directories, rest
+ * stage        0: has not begun; 1: has begun; 2: has begun, and the form is FALLBACK
+ * first form   the kind is 0, or that of the only item, whose content is the rest
+ * second form  the kind is 4. The rest: long applied, int count, marks, and for each item: byte kind, int length, content
+ *
+ * 1 Raft          a message
+ * 2 Chunk         long bytes of the file, int CRC-32C, long offset, int length, the chunk, a message
+ * 3 Receipt       long index, long offset, and in the second form byte hasGap
+ * 5 Piece         long stream, long number, long confirmed, byte isFirst, byte isLast, the piece
+ * 6 PieceReceipt  long stream, long count, byte hasGap
+ * 7 Ping, 8 Exclusion
+ * </pre>
+ */
+@SuppressWarnings("ByteBufferBackingArray") // encode allocates the buffer.
+final class PacketCodec {
+    /** The checksum and the cluster come first, so the length of the packet is limit enough. */
+    static final DecodeLimits LIMITS = new DecodeLimits(Integer.MAX_VALUE, Integer.MAX_VALUE, Integer.MAX_VALUE);
+
+    private static final byte VERSION = 1;
+    private static final byte SECOND_FORM = 4;
+    private static final int HEADER_BYTES = 31;
+
+    private PacketCodec() {}
+
+    static int encodedBytes(Packet packet) {
+        boolean isSecond = packet.form() == Form.SECOND;
+        int bytes = HEADER_BYTES + packet.directories().encodedBytes();
+        for (Item item : packet.items()) {
+            bytes += (isSecond ? 5 : 0)
+                    + switch (item) {
+                        case Packet.Raft raft -> MessageCodec.encodedBytes(raft.message());
+                        case Packet.Chunk chunk ->
+                            24 + chunk.bytes().length + MessageCodec.encodedBytes(chunk.message());
+                        case Packet.Receipt _ -> isSecond ? 17 : 16;
+                        case Packet.Piece piece -> 26 + piece.bytes().length;
+                        case Packet.PieceReceipt _ -> 17;
+                        case Packet.Ping _, Packet.Exclusion _ -> 0;
+                    };
+        }
+        return bytes + (isSecond ? 12 + Mark.BYTES * packet.marks().size() : 0);
+    }
+
+    /** Encodes a packet whose {@link #encodedBytes} the caller has counted. */
+    static byte[] encode(Packet packet, int bytes, long cluster, long to) {
+        ByteBuffer out = ByteBuffer.allocate(bytes).putInt(0).put(VERSION);
+        int kindPosition = out.position();
+        int stage = !packet.hasBegun() ? 0 : packet.form() == Form.FALLBACK ? 2 : 1;
+        out.put((byte) 0).put((byte) stage);
+        packet.directories().writeTo(out.putLong(cluster).putLong(packet.from()).putLong(to));
+        if (packet.form() != Form.SECOND) {
+            packet.items().forEach(item -> out.put(kindPosition, write(item, out)));
+            return seal(out.array());
+        }
+        out.put(kindPosition, SECOND_FORM).putLong(packet.applied());
+        Mark.writeAll(packet.marks(), out);
+        for (Item item : packet.items()) {
+            int start = out.position();
+            out.put(start, write(item, out.position(start + 5))).putInt(start + 1, out.position() - start - 5);
+        }
+        return seal(out.array());
+    }
+
+    /** Returns the kind of the item. */
+    private static byte write(Item item, ByteBuffer out) {
+        return switch (item) {
+            case Packet.Raft raft -> {
+                write(raft.message(), out);
+                yield 1;
+            }
+            case Packet.Chunk chunk -> {
+                out.putLong(chunk.fileBytes()).putInt(chunk.crc32c()).putLong(chunk.offset());
+                write(chunk.message(), out.putInt(chunk.bytes().length).put(chunk.bytes()));
+                yield 2;
+            }
+            case Packet.Receipt receipt -> {
+                if (out.putLong(receipt.index()).putLong(receipt.offset()).hasRemaining()) {
+                    out.put(byteOf(receipt.hasGap()));
+                }
+                yield 3;
+            }
+            case Packet.Piece piece -> {
+                out.putLong(piece.stream()).putLong(piece.number()).putLong(piece.confirmed());
+                out.put(byteOf(piece.isFirst())).put(byteOf(piece.isLast())).put(piece.bytes());
+                yield 5;
+            }
+            case Packet.PieceReceipt receipt -> {
+                out.putLong(receipt.stream()).putLong(receipt.count()).put(byteOf(receipt.hasGap()));
+                yield 6;
+            }
+            case Packet.Ping _ -> 7;
+            case Packet.Exclusion _ -> 8;
+        };
+    }
+
+    private static void write(Message message, ByteBuffer out) {
+        CodedOutputStream stream = CodedOutputStream.newInstance(out.array(), out.position(), out.remaining());
+        try {
+            MessageCodec.encode(message, stream);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        out.position(out.position() + stream.getTotalBytesWritten());
+    }
+
+    private static byte byteOf(boolean flag) {
+        return (byte) (flag ? 1 : 0);
+    }
+
+    /** Reads a packet for a member, or throws with the reason of its refusal. */
+    static Packet decode(byte[] bytes, WalIdentity receiver) throws IOException {
+        try {
+            ByteBuffer in = unseal(bytes, "it");
+            require(in.get() == VERSION, "it has a newer format: upgrade this member");
+            byte kind = in.get();
+            byte stage = in.get();
+            WalIdentity sender = new WalIdentity(in.getLong(), in.getLong());
+            long to = in.getLong();
+            if (sender.clusterId() != receiver.clusterId()) {
+                throw new IOException("it is from " + sender + ", and this is " + receiver + ": check the addresses");
+            } else if (to != receiver.memberId()) {
+                throw new IOException("it is for member " + Long.toUnsignedString(to) + ": check the addresses");
+            }
+            Directories directories = Directories.read(in);
+            List<Item> items = new ArrayList<>(1);
+            if (kind != SECOND_FORM) {
+                read(kind, in, items);
+                Form form = stage == 2 ? Form.FALLBACK : Form.FIRST;
+                return new Packet(form, sender.memberId(), stage != 0, directories, 0, List.of(), items);
+            }
+            long applied = in.getLong();
+            List<Mark> marks = Mark.readAll(in);
+            while (in.hasRemaining()) {
+                byte itsKind = in.get();
+                int end = in.getInt() + in.position();
+                read(itsKind, in.limit(end), items);
+                in.limit(bytes.length).position(end);
+            }
+            return new Packet(Form.SECOND, sender.memberId(), stage != 0, directories, applied, marks, items);
+        } catch (BufferUnderflowException
+                | IllegalArgumentException
+                | NegativeArraySizeException
+                | MalformedMessageException e) {
+            throw new IOException("it is malformed: " + e, e);
+        }
+    }
+
+    private static void read(byte kind, ByteBuffer in, List<Item> items) throws MalformedMessageException {
+        switch (kind) {
+            case 1 -> items.add(new Packet.Raft(MessageCodec.decode(in, LIMITS)));
+            case 2 -> {
+                long fileBytes = in.getLong();
+                int crc32c = in.getInt();
+                long offset = in.getLong();
+                byte[] bytes = readBytes(in, in.getInt());
+                items.add(new Packet.Chunk(MessageCodec.decode(in, LIMITS), fileBytes, crc32c, offset, bytes));
+            }
+            case 3 -> items.add(new Packet.Receipt(in.getLong(), in.getLong(), in.hasRemaining() && in.get() != 0));
+            case 5 ->
+                items.add(new Packet.Piece(
+                        in.getLong(),
+                        in.getLong(),
+                        in.getLong(),
+                        in.get() != 0,
+                        in.get() != 0,
+                        readBytes(in, in.remaining())));
+            case 6 -> items.add(new Packet.PieceReceipt(in.getLong(), in.getLong(), in.get() != 0));
+            case 7 -> items.add(new Packet.Ping());
+            case 8 -> items.add(new Packet.Exclusion());
+            default -> {}
+        }
+    }
+
+    static byte[] readBytes(ByteBuffer in, int length) {
+        byte[] bytes = new byte[Math.min(length, in.remaining())];
+        in.get(bytes);
+        return bytes;
+    }
+
+    /** Puts the checksum of the other bytes into the first four. */
+    static byte[] seal(byte[] bytes) {
+        return ByteBuffer.wrap(bytes).putInt(checksumOf(bytes)).array();
+    }
+
+    /** Returns what follows the checksum, or throws with the name of what is damaged. */
+    static ByteBuffer unseal(byte[] bytes, String name) throws IOException {
+        ByteBuffer in = ByteBuffer.wrap(bytes);
+        if (bytes.length <= Integer.BYTES || in.getInt() != checksumOf(bytes)) {
+            throw new IOException(name + " has a wrong checksum");
+        }
+        return in;
+    }
+
+    private static int checksumOf(byte[] bytes) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes, Integer.BYTES, bytes.length - Integer.BYTES);
+        return (int) crc.getValue();
+    }
+
+    private static void require(boolean holds, String problem) throws IOException {
+        if (!holds) {
+            throw new IOException(problem);
+        }
+    }
+}

@@ -1,0 +1,231 @@
+package dev.keelraft.loop.simulation;
+
+import static dev.keelraft.loop.simulation.World.MILLI;
+
+import dev.keelraft.RaftConfig;
+import dev.keelraft.RawNode;
+import dev.keelraft.Status;
+import dev.keelraft.loop.AsyncLoop;
+import dev.keelraft.loop.Compaction;
+import dev.keelraft.loop.Machine;
+import dev.keelraft.loop.Transport;
+import dev.keelraft.loop.internal.Observer;
+import dev.keelraft.testkit.Dice;
+import dev.keelraft.wal.Wal;
+import dev.keelraft.wal.testkit.WalDisk;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+
+/** One process of a member, with the threads of the tutorial. Its state counts the commands, and each of its calls takes time. */
+final class Server implements Machine, Transport, Compaction, Observer {
+    static final int ENTRIES_PER_SNAPSHOT = 150;
+
+    /** One job may have so many calls of the machine. */
+    private static final int MAX_CALLS_PER_JOB = 200;
+
+    final long id;
+    final WalDisk disk;
+    final Wal wal;
+    final AsyncLoop loop;
+
+    /** False if its directory is wrong. */
+    final boolean isTrue;
+
+    int count;
+    int restores;
+    int mostCallsWithoutCapture;
+    Optional<Throwable> failure = Optional.empty();
+
+    private record DiskJob(Runnable job, long micros) {}
+
+    private final World world;
+    private final Queue<DiskJob> diskJobs = new ArrayDeque<>();
+    private Optional<RawNode> node = Optional.empty();
+    private boolean isKilled;
+    private boolean isAboutToRestore;
+    private boolean isRestoring;
+    private long busyUntil;
+    private int calls;
+    private int callsSinceCapture;
+    private int busyDiskThreads;
+
+    Server(World world, long id, WalDisk disk, List<Long> founders, boolean isTrue) throws IOException {
+        this.world = world;
+        this.id = id;
+        this.disk = disk;
+        this.isTrue = isTrue;
+        wal = WalDisk.walOf(disk.open());
+        RaftConfig config = RaftConfig.builder(id, new Dice(world.dice.nextLong()))
+                .asyncStorageWrites(true)
+                .applyBeforeSync(true)
+                .build();
+        loop = AsyncLoop.builder(config, founders, this, this)
+                .compaction(this)
+                .warnings(world.warnings::add)
+                .start(wal, this::runOnLoop, this::runOnDisk);
+        var _ = loop.stopped().whenComplete((_, thrown) -> {
+            failure = Optional.ofNullable(thrown);
+            world.check(thrown == null || !isTrue, "the true member " + id + " fails: " + thrown);
+            world.running.remove(id, this);
+        });
+        world.running.put(id, this);
+        world.in(world.dice.nextInt(100) * MILLI, this::tick);
+    }
+
+    private void tick() {
+        if (!isKilled && !loop.stopped().isDone()) {
+            runOnLoop(loop::tick);
+            world.in(100 * MILLI, this::tick);
+        }
+    }
+
+    /** Ends the process in one of three ways. */
+    void end() {
+        if (world.dice.chance(333)) {
+            loop.stop();
+            world.await(this + " stops", 20 * World.SECOND, loop.stopped()::isDone);
+            return;
+        }
+        isKilled = true;
+        world.running.remove(id, this);
+        if (world.dice.nextBoolean()) {
+            disk.kill();
+        } else {
+            disk.losePower(new Dice(world.dice.nextLong()));
+        }
+    }
+
+    Status status() {
+        return node.orElseThrow().status();
+    }
+
+    boolean leads() {
+        return node.orElseThrow().leader() == id;
+    }
+
+    // The threads
+
+    private void runOnLoop(Runnable job) {
+        world.in(Math.max(0, busyUntil - world.now()), () -> {
+            if (world.now() < busyUntil) {
+                runOnLoop(job);
+            } else if (!isKilled) {
+                job.run();
+                world.check(
+                        calls <= MAX_CALLS_PER_JOB, "one job of " + this + " calls the machine " + calls + " times");
+                busyUntil = world.now() + 10 + calls * world.callMicros;
+                calls = 0;
+            }
+        });
+    }
+
+    private void runOnDisk(Runnable job) {
+        long micros = 100 + world.dice.nextInt(1000) + (isAboutToRestore ? world.restoreMicros : 0);
+        isAboutToRestore = false;
+        diskJobs.add(new DiskJob(job, micros));
+        beginDiskJob();
+    }
+
+    private void beginDiskJob() {
+        if (busyDiskThreads < world.diskThreads && diskJobs.poll() instanceof DiskJob next) {
+            busyDiskThreads++;
+            world.in(next.micros(), () -> {
+                if (!isKilled) {
+                    next.job().run();
+                    busyDiskThreads--;
+                    beginDiskJob();
+                }
+            });
+        }
+    }
+
+    // The transport, and what the loop reports
+
+    @Override
+    public void send(long member, byte[] packet) {
+        world.send(id, member, packet, calls * world.callMicros);
+    }
+
+    @Override
+    public int maxPacketBytes() {
+        return world.maxPacketBytes;
+    }
+
+    @Override
+    public void started(RawNode running) {
+        node = Optional.of(running);
+    }
+
+    @Override
+    public void restores() {
+        isAboutToRestore = true;
+        isRestoring = true;
+    }
+
+    // The machine
+
+    @Override
+    public byte[] apply(long index, byte[] command) {
+        if (isTrue) {
+            world.history.applies(this, count, ByteBuffer.wrap(command).getLong());
+        }
+        count++;
+        mostCallsWithoutCapture = Math.max(mostCallsWithoutCapture, ++callsSinceCapture);
+        return query(command);
+    }
+
+    @Override
+    public byte[] query(byte[] question) {
+        world.check(!isRestoring, this + " calls a machine that it restores");
+        calls++;
+        return ByteBuffer.allocate(Long.BYTES).putLong(count).array();
+    }
+
+    @Override
+    public Capture capture() {
+        world.check(!isRestoring, this + " captures a machine that it restores");
+        callsSinceCapture = 0;
+        int captured = count;
+        int paddingBytes = world.paddingBytes;
+        return out -> {
+            new DataOutputStream(out).writeInt(captured);
+            out.write(new byte[paddingBytes]);
+        };
+    }
+
+    @Override
+    public void clear() {
+        count = 0;
+    }
+
+    @Override
+    public void restore(InputStream snapshot) throws IOException {
+        count = new DataInputStream(snapshot).readInt();
+        restores++;
+        callsSinceCapture = 0;
+        isRestoring = false;
+    }
+
+    @Override
+    public boolean isDue(long entries, long entryBytes, long snapshotBytes) {
+        return entries >= ENTRIES_PER_SNAPSHOT;
+    }
+
+    /** The default margin exceeds all entries of a run. */
+    @Override
+    public long releaseUpTo(long snapshotIndex, long safeIndex, long defaultIndex) {
+        return world.releases ? safeIndex : defaultIndex;
+    }
+
+    @Override
+    public String toString() {
+        return "member " + id;
+    }
+}
