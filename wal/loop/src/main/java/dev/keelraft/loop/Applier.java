@@ -81,7 +81,8 @@ final class Applier {
         boolean isCommand = entry.payloadBytes() > 0; // The first entry of each leader is empty.
         byte[] result = isCommand ? machine.apply(entry.index(), entry.data().clone()) : null;
         changes.take(entry);
-        if (commands.take(entry) instanceof Request<byte[]> request) {
+        Request<byte[]> request = commands.take(entry);
+        if (request != null) {
             request.end(Requests.copyOf(result));
         }
     }
@@ -98,7 +99,8 @@ final class Applier {
                     ConfChange.decode(entry).orElseThrow(),
                     isEarly ? ConfState.of(voters.subList(0, (int) entry.index())) : change.confState());
         }
-        if (changes.take(entry) instanceof Request<ConfState> request) {
+        Request<ConfState> request = changes.take(entry);
+        if (request != null) {
             request.end(change.refusal()
                     .map(why -> Outcome.<ConfState>failed(Outcome.Kind.INVALID, 0, why.toString()))
                     .orElseGet(() -> Outcome.ok(change.confState())));

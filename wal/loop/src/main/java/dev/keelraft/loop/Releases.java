@@ -88,9 +88,10 @@ final class Releases {
                     Math.max(each.getValue(), node.matchIndex(each.getKey()).orElse(0)));
         }
         long oldestBytes = sent.entryBytes() - 2 * snapshotBytes - KEPT_BYTES;
-        while (kept.peek() instanceof Position next
-                && (next.index() <= index
-                        || next.bytes() < oldestBytes - (next.index() > needed ? CATCH_UP_BYTES : 0))) {
+        for (Position next = kept.peek(); next != null; next = kept.peek()) {
+            if (next.index() > index && next.bytes() >= oldestBytes - (next.index() > needed ? CATCH_UP_BYTES : 0)) {
+                break;
+            }
             byDefault = Math.max(byDefault, kept.remove().index());
         }
         try {

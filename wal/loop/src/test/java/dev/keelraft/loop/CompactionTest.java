@@ -154,7 +154,7 @@ class CompactionTest {
         int bound = (int) (Releases.KEPT_BYTES / bytes);
         group.start(1L).add(2);
         group.change(1, ChangeType.ADD_LEARNER, 2);
-        group.isLost = (to, packet) -> to == 2 && !(Group.has(packet, MessageType.HEARTBEAT));
+        group.isLost = (to, packet) -> to == 2 && !Group.has(packet, MessageType.HEARTBEAT);
 
         group.write(2 * bound, bytes);
 

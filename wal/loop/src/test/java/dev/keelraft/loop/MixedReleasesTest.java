@@ -127,8 +127,8 @@ class MixedReleasesTest {
 
     private Object await(CompletableFuture<?> future) {
         for (int ticks = 0; ; ticks++) {
-            while (jobs.poll() instanceof Runnable job) {
-                job.run();
+            while (!jobs.isEmpty()) {
+                jobs.remove().run();
             }
             if (future.isDone()) {
                 return future.join();
@@ -139,7 +139,9 @@ class MixedReleasesTest {
     }
 
     private void tick() {
-        running.keySet().forEach(id -> call(id, "tick", new byte[0]));
+        for (long id : running.keySet()) {
+            var _ = call(id, "tick", new byte[0]);
+        }
     }
 
     private void repeat(long id, String call, byte[] bytes, String wanted) {

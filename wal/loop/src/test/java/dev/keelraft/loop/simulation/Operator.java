@@ -49,7 +49,9 @@ final class Operator {
     private void runClients() {
         if (hasClients && !world.running.isEmpty()) {
             List<Server> all = List.copyOf(world.running.values());
-            all.forEach(server -> world.history.write(server, 20));
+            for (Server server : all) {
+                var _ = world.history.write(server, 20);
+            }
             var _ = world.history.read(world.oneOf(all));
         }
         world.in(70 * MILLI, this::runClients);
@@ -81,7 +83,8 @@ final class Operator {
     }
 
     void end(long id) {
-        if (world.running.get(id) instanceof Server server) {
+        Server server = world.running.get(id);
+        if (server != null) {
             server.end();
         }
     }

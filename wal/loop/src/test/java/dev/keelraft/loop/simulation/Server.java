@@ -134,7 +134,8 @@ final class Server implements Machine, Transport, Compaction, Observer {
     }
 
     private void beginDiskJob() {
-        if (busyDiskThreads < world.diskThreads && diskJobs.poll() instanceof DiskJob next) {
+        if (busyDiskThreads < world.diskThreads && !diskJobs.isEmpty()) {
+            DiskJob next = diskJobs.remove();
             busyDiskThreads++;
             world.in(next.micros(), () -> {
                 if (!isKilled) {

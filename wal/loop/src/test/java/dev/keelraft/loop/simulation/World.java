@@ -107,7 +107,8 @@ final class World {
         busyUntil.put(List.of(from, to), ends);
         for (int copies = dice.chance(lossPermille) ? 2 * dice.nextInt(2) : 1; copies > 0; copies--) {
             in(ends - now + 200 + dice.nextInt(jitterMicros), () -> {
-                if (running.get(to) instanceof Server receiver && !isCut.test(from, to)) {
+                Server receiver = running.get(to);
+                if (receiver != null && !isCut.test(from, to)) {
                     receiver.loop.receive(packet);
                 }
             });
