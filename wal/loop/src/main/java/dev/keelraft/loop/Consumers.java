@@ -23,9 +23,7 @@ final class Consumers {
 
     /** Any thread may call this. */
     CompletableFuture<Long> whenCommitted(long index) {
-        CompletableFuture<Long> future = new LoopFuture<>(jobs);
-        jobs.request(() -> add(new Waiting(index, future)), () -> end(future));
-        return future;
+        return jobs.call(future -> add(new Waiting(index, future)));
     }
 
     private void add(Waiting consumer) {
@@ -51,11 +49,7 @@ final class Consumers {
     }
 
     void endAll() {
-        waiting.forEach(each -> end(each.future()));
+        waiting.forEach(each -> each.future().completeExceptionally(new IllegalStateException(Requests.STOPPED)));
         waiting.clear();
-    }
-
-    private static void end(CompletableFuture<Long> future) {
-        future.completeExceptionally(new IllegalStateException(Requests.STOPPED));
     }
 }

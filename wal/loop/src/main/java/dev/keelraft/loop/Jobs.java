@@ -22,10 +22,16 @@ final class Jobs {
     /** After so many inputs, their Readys are handled, and the executor may run other jobs. */
     private static final int MAX_INPUTS_PER_TURN = 1024;
 
+    /** While the machine has a backlog, the requests of so many turns share their messages and their write. */
+    private static final int TURNS_PER_BATCH = 16;
+
     private static final int MAX_RECENT_WARNINGS = 100;
 
     interface Job {
         void run() throws IOException;
+
+        /** Runs instead, on any thread, if the member stops before a job for the loop's thread has begun. */
+        default void refuse() {}
     }
 
     /** What runs on the loop's thread, besides the inputs. */
@@ -42,14 +48,12 @@ final class Jobs {
         void afterStop();
     }
 
-    private record Input(Job job, Runnable ifStopped) {}
-
     final CompletableFuture<Void> stopped = new CompletableFuture<>();
     private final CompletableFuture<Void> stopping = new CompletableFuture<>();
-    private final Queue<Input> inputs = new ConcurrentLinkedQueue<>();
+    private final Queue<Job> inputs = new ConcurrentLinkedQueue<>();
 
     /** The user's calls have their own queue, so that ticks and packets do not wait behind an import. */
-    private final Queue<Input> requests = new ConcurrentLinkedQueue<>();
+    private final Queue<Job> requests = new ConcurrentLinkedQueue<>();
 
     /** Whether a turn runs or is about to, so that no other one may. It is set until the start. */
     private final AtomicBoolean isBusy = new AtomicBoolean(true);
@@ -65,17 +69,20 @@ final class Jobs {
     private final Executor loop;
     private final Executor disk;
     private final Turn turn;
+    private final Job beforeInput;
     private final Consumer<String> warnings;
     private final Observer observer;
     private volatile boolean hasFailed;
     private @Nullable Thread turnThread;
     private boolean hasMore;
+    private int turnsWithBacklog;
 
     Jobs(Wal wal, Executor loop, Executor disk, Turn turn, Consumer<String> warnings, Observer observer) {
         this.wal = wal;
         this.loop = loop;
         this.disk = disk;
         this.turn = turn;
+        beforeInput = turn::beforeInput;
         this.warnings = warnings;
         this.observer = observer;
     }
@@ -87,15 +94,32 @@ final class Jobs {
 
     /** Runs a job on the loop's thread, unless the member stops before. */
     void onLoop(Job job) {
-        add(inputs, new Input(job, () -> {}));
+        add(inputs, job);
     }
 
-    /** Runs a call of the user on the loop's thread. After the stop, runs the other job instead, on any thread. */
-    void request(Job job, Runnable ifStopped) {
-        add(requests, new Input(job, ifStopped));
+    /** Runs a call of the user on the loop's thread. */
+    void request(Job job) {
+        add(requests, job);
     }
 
-    private void add(Queue<Input> queue, Input input) {
+    /** Does the same for a call with a plain future, which fails if the member stops before. */
+    <T> CompletableFuture<T> call(Consumer<CompletableFuture<T>> call) {
+        CompletableFuture<T> result = new LoopFuture<>(this);
+        request(new Job() {
+            @Override
+            public void run() {
+                call.accept(result);
+            }
+
+            @Override
+            public void refuse() {
+                result.completeExceptionally(new IllegalStateException(Requests.STOPPED));
+            }
+        });
+        return result;
+    }
+
+    private void add(Queue<Job> queue, Job input) {
         queue.add(input);
         if (isStopping()) {
             refuse(queue);
@@ -134,7 +158,9 @@ final class Jobs {
     private boolean runTurn() {
         turnThread = Thread.currentThread();
         run(inputs);
-        run(requests);
+        if (!hasMore || ++turnsWithBacklog % TURNS_PER_BATCH == 0) {
+            run(requests);
+        }
         boolean isLast = isStopping();
         if (isLast) {
             refuse(inputs);
@@ -158,17 +184,17 @@ final class Jobs {
         return (!inputs.isEmpty() || !requests.isEmpty() || isStopping()) && isBusy.compareAndSet(false, true);
     }
 
-    private void run(Queue<Input> queue) {
-        Input input;
+    private void run(Queue<Job> queue) {
+        Job input;
         for (int i = 0; i < MAX_INPUTS_PER_TURN && !isStopping() && (input = queue.poll()) != null; i++) {
-            guard(turn::beforeInput);
-            guard(input.job());
+            guard(beforeInput);
+            guard(input);
         }
     }
 
-    private static void refuse(Queue<Input> queue) {
-        for (Input input = queue.poll(); input != null; input = queue.poll()) {
-            input.ifStopped().run();
+    private static void refuse(Queue<Job> queue) {
+        for (Job input = queue.poll(); input != null; input = queue.poll()) {
+            input.refuse();
         }
     }
 
