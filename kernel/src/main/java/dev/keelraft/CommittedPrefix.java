@@ -25,10 +25,28 @@ final class CommittedPrefix {
         Founders.check(raft, message);
         if (message.body() instanceof Body.Append append) {
             return contradicts(raft, append);
+        } else if (message.body() instanceof Body.Heartbeat heartbeat) {
+            return heartbeat.commitTerm() != 0 && contradicts(raft, heartbeat.commit(), heartbeat.commitTerm());
+        } else if (message.body() instanceof Body.ReadIndexResponse answer) {
+            // A leader answers only when it has committed an entry of its term.
+            return contradicts(raft, answer.index(), message.term());
         }
         return message.body() instanceof Body.InstallSnapshot install
                 && contradicts(
                         raft, install.snapshot().index(), install.snapshot().term());
+    }
+
+    /**
+     * Returns the index to acknowledge for an append that begins before the commit index. A leader with another, shorter log would
+     * ignore that index, and so never send an entry that shows the contradiction.
+     */
+    static long toAcknowledge(Raft raft, Body.Append append) {
+        long known =
+                Math.max(append.commit(), append.prevIndex() + append.entries().size());
+        return raft.config().deviates(Deviation.CONTRADICTION_IS_DROPPED)
+                        && raft.log().term(raft.log().committed()) < raft.term()
+                ? Math.min(known, raft.log().committed())
+                : raft.log().committed();
     }
 
     private static boolean contradicts(Raft raft, Body.Append append) {
@@ -53,7 +71,8 @@ final class CommittedPrefix {
             return false;
         }
         long own = raft.log().term(index);
-        if (own == term || own == RaftLog.UNKNOWN_TERM) {
+        // The terms of a log never fall, which also tells something of a compacted entry.
+        if (own == RaftLog.UNKNOWN_TERM ? term <= raft.log().term(raft.log().committed()) : own == term) {
             return false;
         }
         Founders.contradicted(raft, index, term);

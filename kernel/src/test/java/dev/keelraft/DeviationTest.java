@@ -712,6 +712,24 @@ class DeviationTest {
         assertThat(node.sent(MessageType.APPEND_RESPONSE)).hasSize(on ? 0 : 1);
     }
 
+    @Test
+    void a_new_leader_with_another_and_shorter_log_is_found_without_any_entry_and_confirms_no_read() {
+        TestNode node = TestNode.withLog(1, 3, with(Deviation.CONTRADICTION_IS_DROPPED, true), 2, 2, 2, 2, 2);
+        node.step(MessageType.HEARTBEAT, 2, 2, new Body.Heartbeat(5, new byte[0]));
+
+        node.step(MessageType.APPEND, 3, 4, new Body.Append(1, 2, 3, List.of()));
+
+        assertThat(node.sent(MessageType.APPEND_RESPONSE))
+                .extracting(Message::body)
+                .containsExactly(Body.AppendResponse.accepted(3));
+        assertThat(List.of(
+                        new Message(MessageType.HEARTBEAT, 3, 1, 4, new Body.Heartbeat(3, 4, new byte[0])),
+                        new Message(
+                                MessageType.READ_INDEX_RESPONSE, 3, 1, 4, new Body.ReadIndexResponse(3, new byte[1]))))
+                .map(node.raw::step)
+                .containsOnly(StepResult.MALFORMED);
+    }
+
     /** {@link WrongStartTest} has the case with the rule on. */
     @Test
     void founders_that_do_not_compare_their_bootstraps_continue_with_different_voters() {
