@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.LongConsumer;
 
 /**
  * The newest {@link Mark} of each member. Packets spread them, so a member knows those of peers that it never hears. The file
@@ -69,13 +70,19 @@ final class Marks {
         return false;
     }
 
-    /** Learns from a packet. Returns false if its sender has an older copy, or if the packet is of an earlier process. */
-    boolean admits(Packet packet) {
+    /**
+     * Learns from a packet. Returns false if its sender has an older copy, or if the packet is of an earlier process.
+     *
+     * @param suspects gets each other member of which two processes have run that do not know of each other
+     */
+    boolean admits(Packet packet, LongConsumer suspects) {
         for (Mark mark : packet.marks()) {
             Mark last = known.get(mark.member());
             if (last != null && !mark.covers(last)) {
                 if (mark.member() == packet.from()) {
                     return false;
+                } else if (!last.covers(mark)) {
+                    suspects.accept(mark.member());
                 }
             } else if (mark.member() != own.member()
                     && (last == null || mark.reached().isAfter(last.reached()))) {

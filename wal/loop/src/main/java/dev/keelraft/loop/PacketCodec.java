@@ -27,9 +27,9 @@ import java.util.zip.CRC32C;
  *
  * 1 Raft          a message
  * 2 Chunk         long bytes of the file, int CRC-32C, long offset, int length, the chunk, a message
- * 3 Receipt       long index, long offset, and in the second form byte hasGap
+ * 3 Receipt       long index, long offset, and in the second form long laterBits
  * 5 Piece         long stream, long number, long confirmed, byte isFirst, byte isLast, the piece
- * 6 PieceReceipt  long stream, long count, byte hasGap
+ * 6 PieceReceipt  long stream, long count, long laterBits
  * 7 Ping, 8 Exclusion
  * </pre>
  */
@@ -53,9 +53,9 @@ final class PacketCodec {
                         case Packet.Raft raft -> MessageCodec.encodedBytes(raft.message());
                         case Packet.Chunk chunk ->
                             24 + chunk.bytes().length + MessageCodec.encodedBytes(chunk.message());
-                        case Packet.Receipt _ -> isSecond ? 17 : 16;
+                        case Packet.Receipt _ -> isSecond ? 24 : 16;
                         case Packet.Piece piece -> 26 + piece.bytes().length;
-                        case Packet.PieceReceipt _ -> 17;
+                        case Packet.PieceReceipt _ -> 24;
                         case Packet.Ping _, Packet.Exclusion _ -> 0;
                     };
         }
@@ -96,7 +96,7 @@ final class PacketCodec {
             }
             case Packet.Receipt receipt -> {
                 if (out.putLong(receipt.index()).putLong(receipt.offset()).hasRemaining()) {
-                    out.put(byteOf(receipt.hasGap()));
+                    out.putLong(receipt.laterBits());
                 }
                 yield 3;
             }
@@ -106,7 +106,7 @@ final class PacketCodec {
                 yield 5;
             }
             case Packet.PieceReceipt receipt -> {
-                out.putLong(receipt.stream()).putLong(receipt.count()).put(byteOf(receipt.hasGap()));
+                out.putLong(receipt.stream()).putLong(receipt.count()).putLong(receipt.laterBits());
                 yield 6;
             }
             case Packet.Ping _ -> 7;
@@ -176,7 +176,7 @@ final class PacketCodec {
                 byte[] bytes = readBytes(in, in.getInt());
                 items.add(new Packet.Chunk(MessageCodec.decode(in, LIMITS), fileBytes, crc32c, offset, bytes));
             }
-            case 3 -> items.add(new Packet.Receipt(in.getLong(), in.getLong(), in.hasRemaining() && in.get() != 0));
+            case 3 -> items.add(new Packet.Receipt(in.getLong(), in.getLong(), in.hasRemaining() ? in.getLong() : 0));
             case 5 ->
                 items.add(new Packet.Piece(
                         in.getLong(),
@@ -185,7 +185,7 @@ final class PacketCodec {
                         in.get() != 0,
                         in.get() != 0,
                         readBytes(in, in.remaining())));
-            case 6 -> items.add(new Packet.PieceReceipt(in.getLong(), in.getLong(), in.get() != 0));
+            case 6 -> items.add(new Packet.PieceReceipt(in.getLong(), in.getLong(), in.getLong()));
             case 7 -> items.add(new Packet.Ping());
             case 8 -> items.add(new Packet.Exclusion());
             default -> {}

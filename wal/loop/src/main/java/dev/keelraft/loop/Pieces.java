@@ -70,7 +70,7 @@ final class Pieces {
 
     /** Returns whether the receipt confirms further pieces. */
     boolean confirm(Packet.PieceReceipt receipt) {
-        if (receipt.stream() != stream || !window.confirm(Math.min(receipt.count(), count), receipt.hasGap())) {
+        if (receipt.stream() != stream || !window.confirm(Math.min(receipt.count(), count), receipt.laterBits())) {
             return false;
         }
         long firstNeeded = window.confirmed() == count ? count : waiting.floorKey(window.confirmed());
@@ -107,6 +107,6 @@ final class Pieces {
                 packets.accept(whole);
             }
         }
-        return new Packet.PieceReceipt(theirStream, arrived, !held.isEmpty());
+        return new Packet.PieceReceipt(theirStream, arrived, Window.bitsOf(ahead -> held.containsKey(arrived + ahead)));
     }
 }

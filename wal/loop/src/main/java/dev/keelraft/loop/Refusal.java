@@ -30,9 +30,24 @@ final class Refusal {
     /** Begins to store the refusal, and returns the failure that stops the member. */
     IllegalStateException of(long peer, long term, String problem) {
         String member = "member " + Long.toUnsignedString(peer);
-        String message = member + " says that " + problem + ". If " + member
-                + " is itself left from a group or a time that you have given up, wipe it, delete " + file.path()
-                + ", and start this member again";
+        return store(
+                term,
+                member + " says that " + problem + ". If " + member
+                        + " is itself left from a group or a time that you have given up, wipe it, delete "
+                        + file.path()
+                        + ", and start this member again");
+    }
+
+    /** Does the same for a member whose leader has committed other entries. */
+    IllegalStateException ofOtherHistory(long leader, long term) {
+        return store(
+                term,
+                "member " + Long.toUnsignedString(leader) + " leads another history than this directory has:"
+                        + " an older copy of a directory has voted. The two cannot be merged. To keep that history, replace this member."
+                        + " To keep this one, follow kernel/docs/rescue.md, and count all other members as lost");
+    }
+
+    private IllegalStateException store(long term, String message) {
         byte[] text = message.getBytes(UTF_8);
         jobs.onDisk(() -> file.save(ByteBuffer.allocate(Long.BYTES + text.length)
                 .putLong(term)

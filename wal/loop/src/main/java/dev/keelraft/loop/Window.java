@@ -1,35 +1,73 @@
 package dev.keelraft.loop;
 
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.LongPredicate;
+
 /**
- * Decides which of some numbered parts to send, over a transport that may lose them. As in TCP, the window grows with each
- * receipt, and shrinks after a loss. A gap at the receiver repeats the missing part at once, and a pause repeats all.
+ * Decides which of some numbered parts to send, over a transport that may lose and reorder them. Its only clock is the tick.
+ *
+ * <ul>
+ *   <li>A part counts as lost a round trip or a tick after a later one has arrived, as in RACK (RFC 8985).
+ *   <li>After a pause, the first part is repeated alone. Its receipt reveals the other losses.
+ *   <li>The window grows with each part that arrives in time. It shrinks with each one that is lost, or has waited in a
+ *       queue: heartbeats wait there too.
+ * </ul>
  */
 final class Window {
-    static final int MAX_PARTS = 64;
+    /** A receipt has one bit for each part of the window. */
+    static final int MAX_PARTS = Long.SIZE;
 
-    /** A pause that repeats the parts has at least one whole tick. On a slow link it is longer, up to this limit. */
-    private static final int MAX_PAUSE_TICKS = 20;
+    /** A radio link loses parts at any rate of sending. So losses shrink the window only to this size. */
+    private static final int PARTS_DESPITE_LOSS = 4;
 
-    private long confirmed;
+    private static final int MAX_QUEUE_TICKS = 3;
+    private static final int FIRST_PAUSE_TICKS = 10;
+    private static final int LONG_PAUSE_TICKS = 25;
+
+    private enum State {
+        ON_ITS_WAY,
+        ARRIVED,
+        LOST
+    }
+
+    /** The last sending of a part. {@code order} counts all sendings. */
+    private record Part(State state, long order, long tick, long firstTick) {
+        Part in(State next) {
+            return new Part(next, order, tick, firstTick);
+        }
+    }
+
+    private final NavigableMap<Long, Part> open = new TreeMap<>();
     private long sent;
+    private long sendings;
     private double size = 1;
+    private boolean hasMetLimit;
 
-    /** Above this size, the window grows by one part in four round trips. */
-    private double lastSafeSize = MAX_PARTS;
+    /* The order of the latest sending that has arrived, its value at the end of the last round, and that end. */
+    private long latestArrived;
+    private long overtaken;
+    private long roundEnd;
 
-    /** The last part that was repeated for a gap. */
-    private long repeated = -1;
+    private long ticks;
+    private long minRoundTripTicks = Integer.MAX_VALUE;
+    private long pauseTicks;
+    private long maxPauseTicks = FIRST_PAUSE_TICKS;
+    private long probeTick = -1;
+    private boolean mustProbe;
 
-    /** The window shrinks only once for the parts before this number. */
-    private long shrunkUntil;
-
-    private boolean mustRepeat;
-    private int pauseTicks;
-    private int maxPauseTicks = 2;
+    /** Returns the bits of a receipt: the lowest one stands for the first part that it does not confirm. */
+    static long bitsOf(LongPredicate hasArrived) {
+        long bits = 0;
+        for (int ahead = 0; ahead < MAX_PARTS; ahead++) {
+            bits |= hasArrived.test(ahead) ? 1L << ahead : 0;
+        }
+        return bits;
+    }
 
     /** Returns how many parts the receiver has, without a gap. */
     long confirmed() {
-        return confirmed;
+        return open.isEmpty() ? sent : open.firstKey();
     }
 
     long sent() {
@@ -37,48 +75,85 @@ final class Window {
     }
 
     /** Handles a receipt, and returns whether it confirms further parts. */
-    boolean confirm(long count, boolean hasGap) {
-        boolean isNews = count > confirmed;
-        if (isNews) {
-            size = Math.min(MAX_PARTS, size + (count - confirmed) / (size < lastSafeSize ? 1 : 4 * size));
-            confirmed = count;
-            sent = Math.max(sent, count);
-            maxPauseTicks = Math.clamp(Math.max(2L * pauseTicks, maxPauseTicks / 2) + 1, 2, MAX_PAUSE_TICKS);
-            pauseTicks = 0;
-            mustRepeat = false;
-        }
-        if (hasGap && count == confirmed && repeated < count && count < sent) {
-            repeated = count;
-            mustRepeat = true;
-            shrink();
+    boolean confirm(long count, long laterBits) {
+        boolean isNews = count > confirmed();
+        open.headMap(count + MAX_PARTS)
+                .replaceAll((number, part) ->
+                        part.state != State.ARRIVED && (number < count || (laterBits >>> number - count & 1) != 0)
+                                ? noteArrival(part)
+                                : part);
+        open.headMap(count).clear();
+        sent = Math.max(sent, count);
+        mustProbe &= !isNews;
+        if (latestArrived > roundEnd) {
+            endRound();
         }
         return isNews;
     }
 
-    void tick() {
-        if (confirmed < sent && ++pauseTicks >= maxPauseTicks) {
-            shrink();
-            size = 1;
-            sent = confirmed;
-            pauseTicks = 0;
-            maxPauseTicks = Math.min(2 * maxPauseTicks, MAX_PAUSE_TICKS);
+    private Part noteArrival(Part part) {
+        pauseTicks = 0;
+        long roundTrip = ticks - part.firstTick;
+        minRoundTripTicks = Math.min(minRoundTripTicks, roundTrip);
+        if (ticks - part.tick >= minRoundTripTicks) { // Otherwise an earlier sending has arrived.
+            latestArrived = Math.max(latestArrived, part.order);
         }
+        maxPauseTicks = Math.max(maxPauseTicks, 2 * minRoundTripTicks + 2);
+        if (part.tick == part.firstTick
+                && part.tick >= probeTick) { // A repetition, or a lost receipt, spoils the measurement.
+            minRoundTripTicks =
+                    size < 2 ? roundTrip : minRoundTripTicks; // It has met no queue, so the way is longer now.
+            maxPauseTicks = 2 * roundTrip + 2;
+            boolean isLate = roundTrip > minRoundTripTicks + MAX_QUEUE_TICKS;
+            hasMetLimit |= isLate;
+            size = Math.clamp(size + (isLate ? -0.5 : hasMetLimit ? 0.25 : 2), 1, MAX_PARTS);
+        }
+        return part.in(State.ARRIVED);
     }
 
-    private void shrink() {
-        if (confirmed >= shrunkUntil) {
-            shrunkUntil = sent;
-            size = Math.max(1, size / 2);
-            lastSafeSize = size;
+    private void endRound() {
+        open.replaceAll((_, part) -> part.state == State.ON_ITS_WAY && part.order < overtaken ? noteLoss(part) : part);
+        overtaken = latestArrived;
+        roundEnd = sendings;
+    }
+
+    private Part noteLoss(Part part) {
+        hasMetLimit = true;
+        size = Math.max(size - 0.5, Math.min(size, PARTS_DESPITE_LOSS));
+        return part.in(State.LOST);
+    }
+
+    void tick() {
+        ticks++;
+        endRound();
+        if (!open.isEmpty() && ++pauseTicks >= maxPauseTicks) {
+            mustProbe = true;
+            probeTick = ticks;
+            pauseTicks = 0;
+            maxPauseTicks += maxPauseTicks < LONG_PAUSE_TICKS ? maxPauseTicks / 2 : 0;
+            // A receiver that has restarted no longer has the parts after its gap.
+            open.replaceAll(
+                    (_, part) -> part.state == State.ARRIVED ? new Part(State.ON_ITS_WAY, sendings, ticks, 0) : part);
         }
     }
 
     /** Returns the number of a part to send now, or -1. */
     long next(long parts) {
-        if (mustRepeat) {
-            mustRepeat = false;
-            return confirmed;
+        long number = -1;
+        int onTheirWay = 0;
+        for (var each : open.descendingMap().entrySet()) {
+            onTheirWay += each.getValue().state == State.ON_ITS_WAY ? 1 : 0;
+            number = each.getValue().state == State.LOST ? each.getKey() : number;
         }
-        return sent < Math.min(parts, confirmed + (long) size) ? sent++ : -1;
+        if (mustProbe) {
+            mustProbe = false;
+            number = confirmed();
+        } else if (onTheirWay + 1 > size || (number < 0 && sent >= Math.min(parts, confirmed() + MAX_PARTS))) {
+            return -1;
+        }
+        number = number < 0 ? sent++ : number;
+        Part last = open.get(number);
+        open.put(number, new Part(State.ON_ITS_WAY, ++sendings, ticks, last == null ? ticks : last.firstTick));
+        return number;
     }
 }

@@ -93,7 +93,7 @@ class PeersTest {
         assertThat(HexFormat.of().formatHex(Files.readAllBytes(folder.resolve("file"))))
                 .isEqualTo("41b867fc" + "01" + "00000001" + "0000000000000009" + "00000001" + "0000000000000007"
                         + "0000000000000008");
-        assertThat(HexFormat.of().formatHex(Group.encode(packet(7, directories, new Packet.Receipt(5, 6, true)), 1, 2)))
+        assertThat(HexFormat.of().formatHex(Group.encode(packet(7, directories, new Packet.Receipt(5, 6, 1)), 1, 2)))
                 .isEqualTo("05ad282d" + "010301" + "%016x%016x%016x".formatted(1, 7, 2) + "00000001"
                         + "0000000000000009" + "00000001" + "%016x%016x%016x%016x".formatted(7, 8, 5, 6));
     }
@@ -101,7 +101,7 @@ class PeersTest {
     @Test
     void the_bytes_of_the_second_form_stay_and_an_unknown_item_is_skipped() throws IOException {
         Mark mark = new Mark(7, 10, new Mark.Point(11, 12), new Mark.Point(13, 14));
-        List<Packet.Item> items = List.of(new Packet.Ping(), new Packet.Receipt(5, 6, true));
+        List<Packet.Item> items = List.of(new Packet.Ping(), new Packet.Receipt(5, 6, 1));
         Packet packet = new Packet(Packet.Form.SECOND, 7, true, Directories.NONE, 9, List.of(mark), items);
 
         byte[] bytes = Group.encode(packet, 1, 2);
@@ -110,9 +110,9 @@ class PeersTest {
                 .isEqualTo("010401" + "%016x%016x%016x".formatted(1, 7, 2) + "0000000000000000"
                         + "%016x00000001".formatted(9)
                         + "%016x%016x%016x%016x%016x%016x".formatted(7, 10, 11, 12, 13, 14)
-                        + "0700000000" + "0300000011" + "%016x%016x01".formatted(5, 6));
+                        + "0700000000" + "0300000018" + "%016x%016x%016x".formatted(5, 6, 1));
         assertThat(PacketCodec.decode(bytes, new WalIdentity(1, 2))).isEqualTo(packet);
-        bytes[bytes.length - 22] = 99;
+        bytes[bytes.length - 29] = 99;
         assertThat(PacketCodec.decode(PacketCodec.seal(bytes), new WalIdentity(1, 2))
                         .items())
                 .containsExactly(new Packet.Ping());

@@ -7,10 +7,13 @@ import dev.keelraft.RawNode;
 import dev.keelraft.loop.Outcome.Kind;
 import dev.keelraft.model.ConfChange.ChangeType;
 import dev.keelraft.model.MessageType;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Deque;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -110,6 +113,54 @@ class PiecesTest {
 
         assertThat(outcome.join().kind()).isEqualTo(Kind.OK);
         assertThat(group.warnings).isEmpty();
+    }
+
+    /** Each packet takes two ticks, and those of one tick arrive in any order. */
+    @Test
+    void on_a_long_link_a_large_command_takes_one_round_trip_and_no_piece_is_sent_twice() {
+        group.start(1L, 2L);
+        Random random = new Random(1);
+        Deque<List<Runnable>> onTheWay = new ArrayDeque<>(List.of(new ArrayList<>(), new ArrayList<>()));
+        group.network = delivery -> onTheWay.getLast().add(delivery);
+
+        List<Integer> ticks = new ArrayList<>();
+        for (int command = 0; command < 4; command++) {
+            int tick = 0;
+            for (var outcome = group.propose(1, 3 * MIB); !outcome.isDone() && tick < 100; tick++) {
+                Collections.shuffle(onTheWay.getFirst(), random);
+                group.jobs.addAll(onTheWay.removeFirst());
+                onTheWay.addLast(new ArrayList<>());
+                group.tick(1);
+            }
+            ticks.add(tick);
+        }
+
+        assertThat(ticks).containsExactly(20, 4, 4, 4);
+        assertThat(group.sentBytes).isLessThan(12 * MIB + MIB / 4);
+    }
+
+    /** The link has a long queue, and carries one piece in each tick, or in so many. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 25})
+    void on_a_thin_link_few_pieces_wait_and_few_are_repeated(int ticksPerPiece) {
+
+        group.start(1L, 2L);
+        Queue<Runnable> waiting = new ArrayDeque<>();
+        boolean[] isPiece = {false};
+        group.isLost = (to, packet) -> {
+            isPiece[0] = isPiece(packet);
+            return false;
+        };
+        group.network = delivery -> (isPiece[0] ? waiting : group.jobs).add(delivery);
+
+        var outcome = group.propose(1, 6 * MIB);
+        for (int steps = 0; !outcome.isDone(); steps++) {
+            assertThat(waiting).hasSizeLessThan(steps < 40 ? 20 : 7);
+            assertThat(steps).isLessThan(115);
+            group.tick(ticksPerPiece);
+            group.jobs.add(waiting.remove());
+            group.runJobs();
+        }
     }
 
     /** Netty's default: the transport takes any packet while its queue is empty, and no further one. */

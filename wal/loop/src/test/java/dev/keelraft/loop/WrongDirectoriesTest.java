@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.Applied;
 import dev.keelraft.RawNode;
+import dev.keelraft.ReadPolicy;
 import dev.keelraft.loop.Outcome.Kind;
 import dev.keelraft.model.ConfChange.ChangeType;
 import dev.keelraft.model.MessageType;
@@ -149,6 +150,45 @@ class WrongDirectoriesTest {
         group.tick(2);
 
         assertStopped(2, "member 5 says");
+    }
+
+    /** Member 1 has the only copy of some writes, and of the mark that reveals the copy. It hears leader 2 before it greets anybody. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 30})
+    void a_member_that_returns_to_a_group_with_a_copy_stops_it_and_keeps_its_own_writes(int lostWrites)
+            throws IOException {
+        group.compaction = new Compaction() {};
+        group.start(1L, 2L, 3L);
+        WalDisk backup = backUpAndContinue(3);
+        group.call(1, node -> node.transferLeadership(3));
+        group.tick(1);
+        group.call(3, node -> node.transferLeadership(1));
+        group.tick(1);
+        group.stop(2);
+        group.write(lostWrites, 1);
+        group.tick(12);
+        group.stop(1);
+        Files.deleteIfExists(file(2, "MARKS"));
+        restore(3, backup);
+        group.restart(2);
+        group.isLost = (to, packet) -> packet.from() == 3 && Group.has(packet, MessageType.PRE_VOTE);
+        group.tick(60);
+        assertThat(group.call(2, RawNode::leader)).isEqualTo(2);
+
+        group.restart(1);
+        group.member(2).loop.tick();
+        group.runJobs();
+        var read = group.member(1).loop.read(new byte[1], ReadPolicy.LINEARIZABLE);
+        group.tick(40);
+
+        assertStopped(3, "older copy");
+        if (lostWrites > 0) {
+            assertThat(read.join().kind()).isEqualTo(Kind.UNAVAILABLE);
+            assertStopped(1, "member 2 leads another history", "rescue.md");
+            assertThatThrownBy(() -> group.restart(1)).hasMessageContaining("another history");
+            rescue(1, 2L, 3L);
+        }
+        assertThat(group.read(1)).isEqualTo(String.valueOf(lostWrites));
     }
 
     @Test
