@@ -33,7 +33,7 @@ public interface Status {
 
     /**
      * Returns why this process cannot create or remove groups, or release a machine, and the way out. The catalog of the
-     * groups has had no majority for three election timeouts, or waits for an upgrade. The groups serve meanwhile.
+     * groups has had no majority for three election timeouts. The groups serve meanwhile.
      */
     default Optional<String> catalogProblem() {
         return Optional.empty();

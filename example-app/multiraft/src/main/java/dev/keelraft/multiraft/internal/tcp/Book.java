@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 record Book(Map<Long, String> addresses, Map<Long, Long> proof) {
     private static final Pattern PAIR = Pattern.compile("(\\p{XDigit}{1,16})\\.(\\p{XDigit}{1,16})\\.proof:0");
 
-    /** An older release takes each pair of the proof for an address of the writer, and keeps only the last, true one. */
+    /** Each pair of the proof has the form of an address of the writer. */
     void write(long writer, DataOutputStream out) throws IOException {
         out.writeShort(proof.size() + addresses.size());
         for (Map.Entry<Long, Long> pair : proof.entrySet()) {

@@ -52,16 +52,16 @@ class UpgradeTest {
     @Test
     void new_ids_wait_for_the_last_process_with_a_text_that_names_it() {
         Operator operator = olderCluster();
-        List.of(4, 1, 2).forEach(operator.cluster()::upgrade);
+        operator.stop(3);
+        operator.cluster().upgrade();
         operator.settle();
 
         assertThat(List.of(operator.createOn(1, 43, 1), operator.removeEverywhere(2, 41), operator.list(4)))
-                .are(ofKind(UNAVAILABLE, "upgrade the processes [3]"));
+                .are(ofKind(UNAVAILABLE, "waits for the silent processes [3]"));
         assertThat(List.of(1, 2, 4)).map(id -> operator.createOn(id, 41, 1)).are(ok());
         assertThat(operator.cluster().holders(Ids.CATALOG)).isEmpty();
 
-        operator.cluster().upgrade(3);
-        operator.settle();
+        operator.start(3);
         assertHasAllIds(operator);
     }
 
@@ -70,7 +70,7 @@ class UpgradeTest {
         Operator operator = olderCluster();
         VirtualCluster cluster = operator.cluster();
         CatalogCopies copies = new CatalogCopies(cluster);
-        List.of(1, 2, 3, 4).forEach(cluster::upgrade);
+        cluster.upgrade();
 
         assertThat(cluster.until(10 * TIMEOUT, copies::hasOpened)).isTrue();
 
@@ -80,7 +80,7 @@ class UpgradeTest {
     @Test
     void a_start_lists_a_group_that_an_older_release_has_created_since_the_upgrade() {
         Operator operator = olderCluster();
-        List.of(1, 2, 3, 4).forEach(operator.cluster()::upgrade);
+        operator.cluster().upgrade();
         operator.settle();
         assertThat(operator.cluster().createUnchecked(4, 45, List.of(4))).is(ok());
 
@@ -99,7 +99,7 @@ class UpgradeTest {
         for (int steps = 0; !hasEnded; steps++) {
             Operator operator = olderCluster();
             VirtualCluster cluster = operator.cluster();
-            List.of(1, 2, 3, 4).forEach(cluster::upgrade);
+            cluster.upgrade();
             // A millisecond in which no disk has synced and no packet was sent is like the one before.
             for (int i = 0; i < steps; i++) {
                 long before = activity(cluster);
@@ -127,7 +127,7 @@ class UpgradeTest {
     void a_process_that_fails_before_its_import_keeps_the_catalog_closed() {
         Operator operator = olderCluster();
         VirtualCluster cluster = operator.cluster();
-        List.of(1, 2, 3, 4).forEach(cluster::upgrade);
+        cluster.upgrade();
         assertThat(cluster.until(5 * TIMEOUT, () -> cluster.host(1).leads(Ids.CATALOG)))
                 .isTrue();
         operator.stop(4);
@@ -144,14 +144,13 @@ class UpgradeTest {
         Operator operator = olderCluster();
         VirtualCluster cluster = operator.cluster();
         operator.stop(dead);
-        IntStream.rangeClosed(1, 4).filter(id -> id != dead).forEach(cluster::upgrade);
+        cluster.upgrade();
         operator.settle();
 
         assertThat(operator.createOn(2, 43, 2))
                 .is(ofKind(UNAVAILABLE, "[" + dead + "]: start each one. If its directory is lost, start its id once"));
         assertThat(operator.write(2, 40)).is(ok());
 
-        cluster.outdated.clear();
         operator.wipe(dead);
         assertHasAllIds(operator);
     }
@@ -166,13 +165,12 @@ class UpgradeTest {
         operator.stop(5);
         new OrderFile(Founders.directoryOf(cluster.member(1).wal), Runnable::run, Runnable::run, new Events() {})
                 .save(List.of(new Order(1, Order.Kind.EMPTY, 5, 5, Order.Stage.ANSWERED)), false);
-        List.of(1, 2, 3, 4).forEach(cluster::upgrade);
+        cluster.upgrade();
         operator.settle();
         if (isReused) {
             operator.fill(44, 1, 2, 3);
         }
 
-        cluster.outdated.clear();
         operator.start(5);
         cluster.restartAll();
         operator.settle();

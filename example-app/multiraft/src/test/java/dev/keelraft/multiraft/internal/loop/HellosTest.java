@@ -6,6 +6,7 @@ import static dev.keelraft.multiraft.internal.loop.VirtualCluster.TICK;
 import static dev.keelraft.multiraft.internal.loop.VirtualCluster.TIMEOUT;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.keelraft.multiraft.internal.disk.Founders;
@@ -331,18 +332,19 @@ class HellosTest {
     }
 
     @Test
-    void a_release_without_hellos_is_refused_once_the_catalog_is_open() {
-        Operator operator = Operator.of(4);
-        VirtualCluster cluster = operator.cluster();
-        cluster.kill(4);
-        cluster.outdated.add(4L);
-        operator.start(4);
-        assertThat(cluster.status(1).stores()).containsOnlyKeys(1, 2, 3);
-        assertThat(cluster.member(1).refusals).singleElement().asString().contains("Upgrade it");
+    void a_ping_without_a_hello_is_refused_with_the_remedy() {
+        VirtualCluster cluster = new VirtualCluster(0);
+        Packet ping = cluster.member(3).sent.stream()
+                .filter(packet -> !packet.report().isNone())
+                .findFirst()
+                .orElseThrow();
 
-        cluster.upgrade(4);
-        operator.settle();
-
-        assertThat(cluster.status(1).stores()).containsOnlyKeys(1, 2, 3, 4);
+        assertThatIOException()
+                .isThrownBy(() -> cluster.member(1)
+                        .founders
+                        .admits(
+                                ping.withOnly(ping.report()),
+                                cluster.member(3).founders.token()))
+                .withMessageContaining("process 3 has a release before 0.13.0: upgrade it");
     }
 }

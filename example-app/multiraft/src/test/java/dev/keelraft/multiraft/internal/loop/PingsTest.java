@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.multiraft.internal.wire.Packet;
 import java.util.List;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class PingsTest {
@@ -58,23 +57,5 @@ class PingsTest {
                 .allMatch(packet -> packet.report().isNone());
         assertThat(cluster.member(2).clock.now() - cluster.member(2).detector.reportTick(1))
                 .isLessThanOrEqualTo(2);
-    }
-
-    @Test
-    void a_process_of_the_last_release_gets_each_report() {
-        Pings pings = new Pings();
-        Packet ping = cluster.member(1).sent.stream()
-                .filter(packet -> packet.to() == 2 && !packet.report().isNone())
-                .findFirst()
-                .orElseThrow();
-        List<Packet.Item> withoutFlags = List.of(Packet.trailer(Set.of(), ping.stores()));
-        var receipt = new Packet.Receipt(1, 0, ping.receipt().number(), 0, 0);
-        Packet answer = new Packet(2, 1, 1, receipt, ping.report(), withoutFlags);
-
-        pings.shorten(ping);
-        pings.pingOf(answer);
-        pings.acknowledged(answer);
-
-        assertThat(pings.shorten(ping)).isSameAs(ping);
     }
 }

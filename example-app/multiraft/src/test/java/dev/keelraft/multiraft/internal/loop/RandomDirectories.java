@@ -32,11 +32,10 @@ final class RandomDirectories {
         dice = cluster.dice;
     }
 
-    /** An older release proves nothing, so this waits for the end of an upgrade. */
     void draw() {
         faults.end();
         load(3 * TIMEOUT);
-        if (cluster.outdated.isEmpty() && cluster.members.stream().allMatch(process -> process.host != null)) {
+        if (cluster.members.stream().allMatch(process -> process.host != null)) {
             switch (dice.nextInt(4)) {
                 case 0 -> unmountFounders();
                 case 1 -> startStranger();

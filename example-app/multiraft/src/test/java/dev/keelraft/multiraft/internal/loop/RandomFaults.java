@@ -284,20 +284,14 @@ final class RandomFaults {
         truth.further.forget(id -> remaining.stream().noneMatch(each -> each.has(id) || each.isRemovedEverywhere(id)));
     }
 
-    /** Upgrades one process, and perhaps cuts the power of another in the middle of what follows. */
-    void upgradeOne() {
-        cluster.running()
-                .filter(process -> cluster.outdated.contains(process.id) && !isDamaged(process) && !process.isFull)
-                .findFirst()
-                .ifPresent(process -> {
-                    truth.note("process " + process.id + " is upgraded");
-                    cluster.upgrade((int) process.id);
-                });
-        cluster.outdated.retainAll(cluster.members.stream()
-                .filter(each -> each.runs() || each.host == null || stopped.contains((int) each.id))
-                .map(each -> each.id)
-                .toList());
-        if (cluster.outdated.isEmpty() && !catalogs.hasOpened() && dice.nextBoolean()) {
+    /** Starts the directories without a catalog. A process may be dead by then, or lose its power in the middle of what follows. */
+    void upgrade() {
+        if (dice.nextBoolean()) {
+            lose(cluster.any());
+        }
+        truth.note("the upgrade");
+        cluster.upgrade();
+        if (dice.nextBoolean()) {
             cluster.until(3 * TIMEOUT, catalogs::hasBegun);
             cluster.pass(dice.nextInt(dice.nextBoolean() ? 20 : TIMEOUT));
             losePower(cluster.any());
@@ -315,13 +309,6 @@ final class RandomFaults {
 
     /** Does what the status says, until the catalog serves. */
     void mendCatalog() {
-        if (!cluster.outdated.isEmpty()) {
-            cluster.outdated.clear();
-            // This upgrade has no restart, after which all would get whole pings.
-            cluster.running()
-                    .forEach(process ->
-                            cluster.members.forEach(other -> process.host.parts.pings.forget((int) other.id)));
-        }
         if (catalogs.servesSoon()) {
             return;
         }
@@ -368,7 +355,7 @@ final class RandomFaults {
             List<Integer> ids =
                     cluster.running().map(process -> (int) process.id).toList();
             ids.forEach(cluster::losePower);
-            if (rescues && cluster.outdated.isEmpty()) {
+            if (rescues) {
                 rescue(ids);
             }
             ids.forEach(cluster::start);

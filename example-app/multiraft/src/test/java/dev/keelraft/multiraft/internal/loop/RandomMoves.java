@@ -55,8 +55,9 @@ final class RandomMoves {
 
     void run() {
         operators.createGroups();
-        if (!cluster.outdated.isEmpty()) {
+        if (cluster.lacksCatalog) {
             programs.createBeforeTheCatalog();
+            faults.upgrade();
         }
         for (int round = 0; round < ROUNDS; round++) {
             int faultTicks = dice.between(10, 80);
@@ -71,9 +72,7 @@ final class RandomMoves {
                 if (dice.nextInt(requestTicks) == 0) {
                     programs.draw();
                 }
-                if (!cluster.outdated.isEmpty() && dice.nextInt(12) == 0) {
-                    faults.upgradeOne();
-                }
+
                 operators.act();
                 programs.act();
                 clients.load();

@@ -72,10 +72,10 @@ final class RandomOperators {
 
     void createGroups() {
         for (int group = 0; group < GROUPS; group++) {
-            if (cluster.outdated.isEmpty()) {
-                cluster.create(group, drawVoters(group));
-            } else {
+            if (cluster.lacksCatalog) {
                 createUnchecked(group, drawVoters(group));
+            } else {
+                cluster.create(group, drawVoters(group));
             }
         }
         cluster.pass(3 * TIMEOUT);

@@ -110,11 +110,10 @@ public final class VirtualCluster {
     /** Without this, a member applies at most one entry in each millisecond. */
     public boolean readsAtOnce;
 
-    /**
-     * These act as if their release had no catalog: they begin none, and their pings lack its flags in both directions. Nor do
-     * they prove their cluster.
-     */
-    public final Set<Long> outdated = new TreeSet<>();
+    public final List<Long> founderIds;
+
+    /** Until the {@link #upgrade}, each process waits for one that does not exist. So no directory gets a catalog. */
+    boolean lacksCatalog;
 
     public long maxResultBytes = 256 << 20;
     public boolean keepsPackets = true;
@@ -143,13 +142,19 @@ public final class VirtualCluster {
     /** Creates the groups, and waits until they are quiescent. A {@link VirtualDatabase} can keep the states on disk. */
     public VirtualCluster(
             int groups, Limits limits, Supplier<? extends StateMachine> machines, long seed, boolean isOnDisk) {
-        this(groups, limits, machines, seed, isOnDisk, false);
+        this(groups, limits, machines, seed, isOnDisk, FOUNDERS, false);
     }
 
-    /** Returns founders without groups that are {@link #outdated}, like each process that is added before they are upgraded. */
+    /** Returns a cluster without groups, whose only process is its only founder. */
+    static VirtualCluster ofOneFounder(
+            Limits limits, Supplier<? extends StateMachine> machines, long seed, boolean isOnDisk) {
+        return new VirtualCluster(0, limits, machines, seed, isOnDisk, List.of(1L), false);
+    }
+
+    /** Returns founders without groups, whose directories are like those of a release without the catalog. */
     public static VirtualCluster beforeTheCatalog(
             Limits limits, Supplier<? extends StateMachine> machines, long seed, boolean isOnDisk) {
-        return new VirtualCluster(0, limits, machines, seed, isOnDisk, true);
+        return new VirtualCluster(0, limits, machines, seed, isOnDisk, FOUNDERS, true);
     }
 
     private VirtualCluster(
@@ -158,15 +163,17 @@ public final class VirtualCluster {
             Supplier<? extends StateMachine> machines,
             long seed,
             boolean isOnDisk,
-            boolean isOutdated) {
-        outdated.addAll(isOutdated ? FOUNDERS : List.of());
+            List<Long> founderIds,
+            boolean lacksCatalog) {
+        this.founderIds = founderIds;
+        this.lacksCatalog = lacksCatalog;
         this.isOnDisk = isOnDisk;
         this.groups = groups;
         this.limits = limits;
         this.machines = machines;
         dice = new Dice(seed);
         written = new long[groups];
-        FOUNDERS.forEach(id -> members.add(new Member(id)));
+        founderIds.forEach(id -> members.add(new Member(id)));
         members.forEach(member -> orThrow(member.founders::stopListening));
         pass(2 * TICK);
         members.forEach(member ->
@@ -189,7 +196,7 @@ public final class VirtualCluster {
     WalDisk newDisk(long id) {
         WalDisk disk =
                 new WalDisk(id, new Dice(dice.nextLong()), WalOptions.defaults().onItsOwnThread());
-        if (outdated.contains(id)) {
+        if (lacksCatalog) { // Only a first start begins the catalog of a new cluster.
             disk.open();
             disk.kill();
         }
@@ -237,9 +244,7 @@ public final class VirtualCluster {
 
     /** Starts a further process, and waits until the others know it. */
     public Member add() {
-        if (outdated.containsAll(FOUNDERS)) {
-            outdated.add(members.size() + 1L);
-        }
+
         members.add(new Member(members.size() + 1));
         pass(5 * TICK);
         return member(members.size());
@@ -258,33 +263,12 @@ public final class VirtualCluster {
         chosen.forEach(each -> each.gateway().create(group, stores, outcome -> {}));
     }
 
-    /** Returns a packet as a peer may send it before it has seen a sequence. */
-    public static Packet withoutSequence(Packet packet) {
-        List<Packet.Item> items = packet.items().stream()
-                .filter(item -> !(item instanceof Packet.Sequence))
-                .toList();
-        return new Packet(packet.from(), packet.to(), packet.boot(), packet.receipt(), packet.report(), items);
-    }
-
-    private static Packet withoutHello(Packet packet) {
-        List<Packet.Item> items = packet.items().stream()
-                .filter(item -> !(item instanceof Packet.Hello))
-                .toList();
-        return new Packet(packet.from(), packet.to(), packet.boot(), packet.receipt(), packet.report(), items);
-    }
-
-    private static Packet withoutFlags(Packet packet) {
-        List<Packet.Item> items = packet.items().stream()
-                .map(item -> Packet.isTrailer(item) ? Packet.trailer(Set.of(), packet.stores()) : item)
-                .toList();
-        return new Packet(packet.from(), packet.to(), packet.boot(), packet.receipt(), packet.report(), items);
-    }
-
-    /** Restarts a process with a release that has the catalog. */
-    public void upgrade(int id) {
-        kill(id);
-        outdated.remove((long) id);
-        start(id);
+    /** Ends the time {@link #beforeTheCatalog}: all running processes restart. */
+    public void upgrade() {
+        List<Integer> ids = running().map(member -> (int) member.id).toList();
+        ids.forEach(this::kill);
+        lacksCatalog = false;
+        ids.forEach(this::start);
     }
 
     /** Creates one member, without the catalog. */
@@ -370,7 +354,7 @@ public final class VirtualCluster {
         kill(id);
         Wal wal = WalDisk.walOf(member(id).disk.open());
         Rescue rescue =
-                new Rescue(wal, new Founders(wal, id, FOUNDERS), member(id).peers(), lost);
+                new Rescue(wal, new Founders(wal, id, founderIds), member(id).peers(), lost);
         rescue.exchange(surveys);
         return rescue;
     }
@@ -654,7 +638,7 @@ public final class VirtualCluster {
             skewMicros = id % 3 * 60_000_000;
             wal = WalDisk.walOf(disk.open());
             try {
-                founders = new Founders(wal, id, FOUNDERS);
+                founders = new Founders(wal, id, founderIds);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
@@ -695,7 +679,7 @@ public final class VirtualCluster {
                 orThrow(founders::stopListening);
             }
             if (host == null) {
-                FOUNDERS.stream()
+                founderIds.stream()
                         .filter(other -> other != id && reaches(other))
                         .forEach(other -> meet(member(other.intValue())));
                 startIfDecided();
@@ -718,7 +702,7 @@ public final class VirtualCluster {
         private void startIfDecided() {
             founders.store().ifPresent(store -> {
                 current = this;
-                host = new GroupLoop(store, FOUNDERS, limits, wal, this);
+                host = new GroupLoop(store, founderIds, limits, wal, this);
                 this.store = store;
                 clock = host.parts.clock;
                 groups = host.parts.groups;
@@ -782,9 +766,10 @@ public final class VirtualCluster {
 
         @Override
         public List<Long> peers() {
-            return members.stream()
+            Stream<Long> known = members.stream()
                     .map(member -> member.id)
-                    .filter(other -> other != id && (knowsAllAddresses || FOUNDERS.contains(other)))
+                    .filter(other -> other != id && (knowsAllAddresses || founderIds.contains(other)));
+            return Stream.concat(known, Stream.ofNullable(lacksCatalog ? (long) Ids.MAX_PROCESS : null))
                     .toList();
         }
 
@@ -895,14 +880,14 @@ public final class VirtualCluster {
         }
 
         private void receive(Member sender, Packet packet) {
-            Packet seen = outdated.contains(id) || outdated.contains(sender.id) ? withoutFlags(packet) : packet;
+
             try {
-                Packet proving = outdated.contains(sender.id) && !outdated.contains(id) ? withoutHello(seen) : seen;
-                if (founders.admits(proving, sender.founders.token()) && host != null) {
-                    if (!seen.isBare()) {
+
+                if (founders.admits(packet, sender.founders.token()) && host != null) {
+                    if (!packet.isBare()) {
                         arrivals.note(sender, this);
                     }
-                    host.receive(seen);
+                    host.receive(packet);
                 }
             } catch (IOException refusal) {
                 refusals.add(String.valueOf(refusal.getMessage()));

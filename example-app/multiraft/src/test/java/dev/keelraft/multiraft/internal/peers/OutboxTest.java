@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.keelraft.model.Body;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
-import dev.keelraft.multiraft.internal.loop.VirtualCluster;
 import dev.keelraft.multiraft.internal.model.Clock;
 import dev.keelraft.multiraft.internal.model.Ids;
 import dev.keelraft.multiraft.internal.wire.Packet;
@@ -136,12 +135,10 @@ class OutboxTest {
                 .isZero();
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void a_repeated_packet_passes_no_request_on(boolean hasSequence) {
+    @Test
+    void a_repeated_packet_passes_no_request_on() {
         one.request(0, 1, new byte[1]);
-        Packet sent = one.flush().get(0);
-        Packet packet = hasSequence ? sent : VirtualCluster.withoutSequence(sent);
+        Packet packet = one.flush().get(0);
 
         two.receive(packet);
         two.receive(packet);

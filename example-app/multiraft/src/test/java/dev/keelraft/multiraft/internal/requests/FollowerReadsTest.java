@@ -10,7 +10,6 @@ import static dev.keelraft.multiraft.internal.loop.VirtualCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.multiraft.Outcome;
-import dev.keelraft.multiraft.internal.loop.NumberSet;
 import dev.keelraft.multiraft.internal.loop.VirtualCluster;
 import dev.keelraft.multiraft.internal.wire.Packet;
 import dev.keelraft.testsupport.LongRun;
@@ -143,17 +142,6 @@ class FollowerReadsTest {
         cluster.member(2).loses = has(Packet.IndexAnswer.class);
 
         assertThat(cluster.read(2, 0)).is(ok());
-    }
-
-    @Test
-    void a_process_of_the_last_release_gets_no_question() {
-        VirtualCluster cluster = VirtualCluster.beforeTheCatalog(VirtualCluster.NO_SNAPSHOTS, NumberSet::new, 1, false);
-        cluster.createUnchecked(1, 0, List.of(1, 2, 3));
-        cluster.pass(10 * TIMEOUT);
-        cluster.takeItems();
-
-        assertThat(cluster.read(followerOf(cluster, 0), 0)).is(ok());
-        assertThat(cluster.takeItems()).noneMatch(Packet.IndexQuestion.class::isInstance);
     }
 
     @Test

@@ -40,12 +40,12 @@ class PeerNetworkTest {
         Snapshot snapshot = new Snapshot(20, 2, ConfState.of(List.of(1L)), new byte[] {9});
         Message message = new Message(MessageType.INSTALL_SNAPSHOT, 1, 2, 3, new Body.InstallSnapshot(snapshot));
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        Calls.offer(new Offer(7, message, 1000, 0xabcd), false, new DataOutputStream(bytes));
+        Calls.offer(new Offer(7, message, 1000, 0xabcd), new DataOutputStream(bytes));
 
         assertThat(HEX.formatHex(bytes.toByteArray()))
                 .isEqualTo(
-                        "5300000000000000070000001708071002180120034a0d0a010912080a0208011014180200000000000003e80000abcd");
-        byte[] tokens = HEX.parseHex("000100000000000000010000000000000006");
+                        "530000000000000007ffffffe808071002180120034a0d0a010912080a0208011014180200000000000003e80000abcdabeff644");
+        byte[] tokens = HEX.parseHex("0002fffffffffffffffe94d8271efeded7a400000000000000010000000000000006");
         assertThat(Calls.readTokens(streamOf(tokens))).isEqualTo(new Proof(Map.of(1L, 6L), true));
         assertThat(Calls.readResult(new DataInputStream(new ByteArrayInputStream(new byte[] {2, 2, 1}))))
                 .isEqualTo(Offer.Result.ARRIVED);
@@ -74,7 +74,7 @@ class PeerNetworkTest {
         Offer offer = new Offer(
                 8, new Message(MessageType.INSTALL_SNAPSHOT, 1, 2, 5, new Body.InstallSnapshot(snapshot)), 70, -3);
         ByteArrayOutputStream call = new ByteArrayOutputStream();
-        Calls.offer(offer, true, new DataOutputStream(call));
+        Calls.offer(offer, new DataOutputStream(call));
 
         assertThat(Calls.readOffer(streamOf(contentOf(call)))).isEqualTo(offer);
         assertThat(eachWrongBit(contentOf(call)))
@@ -117,8 +117,8 @@ class PeerNetworkTest {
                     throw new IOException("no route");
                 }
             }));
-            byte[] call = HEX.parseHex(
-                    "000000270dfbfdfb0000000204f056d392323cd80001000254000100000000000000010000000000000006");
+            byte[] call = HEX.parseHex("000000370b120e770000000204f056d392323cd80001000254"
+                    + "0002fffffffffffffffe94d8271efeded7a400000000000000010000000000000006");
 
             assertThat(HEX.formatHex(started.join().answer(new ByteArrayInputStream(call))))
                     .isEqualTo("2f7bb3a10000000204f056d392323cd8000200010001fffffffffffffffe0000000000000000");

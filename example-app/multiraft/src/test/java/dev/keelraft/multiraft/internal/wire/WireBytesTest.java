@@ -22,6 +22,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -45,22 +46,17 @@ class WireBytesTest {
     private static final HexFormat HEX = HexFormat.of();
 
     /* The contents of envelopes from process 1 to 2: two tokens, of which the second is left out; and a ping without a hello. */
-    private static final String TOKENS = "0002 0000000000000001 0102030405060708 0000000000000002";
-    private static final String PING = "01 02 01  01 00 00 00 00  01 00 00 00 00 00 00 00 00 00  00  0807060504030201";
+    private static final long TOKEN = 0x0102030405060708L;
 
     /** A length, an envelope that offers the snapshot of group 7 at index 20, and the file "abc". */
     private static final String SNAPSHOT = """
-            00000055 43031205 00000002 6f42710d4fc13856 0001 0002
-            53 0000000000000007 00000028
+            00000059 b8c1ffd1 00000002 6f42710d4fc13856 0001 0002
+            53 0000000000000007 ffffffd7
             0807 1002 1801 2003 4a1e 0a10 00000000000000000000000000000000 120a 0a04 0801 0802 1014 1802
-            0000000000000003 364b3fb7 616263""";
+            0000000000000003 364b3fb7 da48f8f6 616263""";
 
-    /** An envelope with a packet that commits the command "d" at index 21, and the token of its sender. */
-    private static final String PACKET = """
-            225568d2 00000002 6f42710d4fc13856 0001 0002
-            01 02 01  01 00 00 00 00  00  01 4d 07 17
-            0803 1002 1801 2003 2802 3014 3a07 1003 1815 220164 4015
-            0807060504030201""";
+    /** The items of a packet that commits the command "d" at index 21. */
+    private static final String APPEND = "4d 07 17  0803 1002 1801 2003 2802 3014 3a07 1003 1815 220164 4015";
 
     /** A packet from store 2 to process 1 that has no report, up to its only item. */
     private static final String BEFORE_ITEM = "02 01 03  04 05 06 07 08  00  01";
@@ -123,9 +119,9 @@ class WireBytesTest {
         assertThat(ping.has(Packet.Flag.KNOWN)).isFalse();
         assertThat(Packet.Flag.values())
                 .extracting(flag -> ((Packet.Answer) Packet.trailer(Set.of(flag), Map.of())).refusals()[0])
-                .containsExactly(7L, 11L, 19L, 35L);
+                .containsExactly(4L, 8L, 16L, 32L);
         assertThat(((Packet.Answer) Packet.trailer(Set.of(), ping.stores())).refusals())
-                .containsExactly(3, 4 << 16, 1L << 32 | 2052);
+                .containsExactly(0, 4 << 16, 1L << 32 | 2052);
     }
 
     @Test
@@ -161,7 +157,7 @@ class WireBytesTest {
         assertThat(serve(cluster, locate).kind()).isEqualTo(Kind.NO_MEMBER);
 
         assertThat(List.of(serve(cluster, create), serve(cluster, end)))
-                .are(ofKind(Kind.UNAVAILABLE, "upgrade all processes"));
+                .are(ofKind(Kind.INVALID, "unexpected operation"));
         assertThat(serve(cluster, start).kind()).isEqualTo(Kind.OK);
         assertThat(cluster.voters(7)).containsExactly(1);
         assertThat(serve(cluster, locate).result()).isEmpty();
@@ -295,13 +291,13 @@ class WireBytesTest {
             raft.started().join();
             // No catalog serves, so the stored leader's message starts the member.
             Await.that("the group", () -> {
-                network.receiver.join().receive(envelopeOf(PING));
-                network.receiver.join().receive(bytes(PACKET));
+                network.greet();
+                network.append();
                 return raft.status().join().voters().containsKey(7L);
             });
 
             byte[] answer = network.receiver.join().answer(new ByteArrayInputStream(bytes(SNAPSHOT)));
-            network.receiver.join().receive(bytes(PACKET));
+            network.append();
 
             // After the head of its envelope: admitted, busy in each second, and arrived.
             assertThat(HEX.formatHex(answer, 20, answer.length)).matches("01(02)*01");
@@ -345,11 +341,12 @@ class WireBytesTest {
         }
     }
 
-    /** Answers each call with {@link #TOKENS}. */
+    /** Vouches for each caller, and leads group 7. */
     private static final class FirstFounder implements Network {
         final CompletableFuture<Receiver> receiver = new CompletableFuture<>();
         final CompletableFuture<byte[]> firstCall = new CompletableFuture<>();
         final CompletableFuture<byte[]> firstPacket = new CompletableFuture<>();
+        private int packets;
 
         @Override
         public void start(Receiver started) {
@@ -365,7 +362,38 @@ class WireBytesTest {
         public byte[] call(int process, InputStream request) throws IOException {
             byte[] call = request.readAllBytes();
             firstCall.complete(call);
-            return envelopeOf(TOKENS + HEX.toHexDigits(lastNumberOf(firstCall.join(), ByteOrder.BIG_ENDIAN)));
+            StringBuilder pairs = new StringBuilder("0003");
+            new Proof(tokens(), true)
+                    .encode()
+                    .forEach((key, value) -> pairs.append("%016x%016x".formatted(key, value)));
+            return envelopeOf(pairs.toString());
+        }
+
+        private Map<Long, Long> tokens() {
+            return Map.of(1L, TOKEN, 2L, lastNumberOf(firstCall.join(), ByteOrder.BIG_ENDIAN));
+        }
+
+        void greet() {
+            byte[] its = firstPacket.join();
+            try {
+                Packet asking = PacketCodec.decode(CodedInputStream.newInstance(its, 20, its.length - 20));
+                var hello = new Packet.Hello(
+                        new Mark(1, 0), asking.hello().orElseThrow().own().run(), Mark.NONE, false, tokens());
+                deliver(HEX.formatHex(PacketCodecTest.encode(Packet.bare(1, 2, 1, List.of(hello)))));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+
+        /** The last item is a sequence, with the number of the packet. */
+        void append() {
+            packets++;
+            String number = HEX.formatHex(new byte[] {(byte) (packets | 0x80), (byte) (packets >> 7)});
+            deliver("01 02 01 %1$s 00 00 00 00  00  02 %2$s  73 %1$s 07 %1$s 00 00 00 00 00".formatted(number, APPEND));
+        }
+
+        private void deliver(String packet) {
+            receiver.join().receive(envelopeOf(packet + HEX.toHexDigits(Long.reverseBytes(TOKEN))));
         }
     }
 
