@@ -7,12 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.multiraft.Outcome.Kind;
 import dev.keelraft.testsupport.Await;
+import dev.keelraft.testsupport.Garbage;
 import dev.keelraft.testsupport.LongRun;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -31,15 +33,17 @@ import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Far more callbacks than threads wait for other requests. */
+/** Far more callbacks than platform threads block, or wait for other requests. */
 @Isolated
 @LongRun
 class WaitingCallbacksTest {
     private static final int CALLBACKS = 1500;
     private static final int OPEN_REQUESTS = 8000;
 
-    /** The 64 threads for callbacks, the 192 spare ones, and those of the log and the disk. */
-    private static final int MAX_JOBS = 64 + 192 + 8;
+    /** The 64 threads for callbacks, and those of the log and the disk. */
+    private static final int MAX_JOBS = 64 + 8;
+
+    private static final long CLOSE_WAIT_NANOS = SECONDS.toNanos(5);
 
     enum Wait {
         JOIN,
@@ -160,13 +164,13 @@ class WaitingCallbacksTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"JOIN", "TIMED_GET", "DERIVED", "ALL_OF"})
+    @EnumSource(names = {"JOIN", "TIMED_GET", "DERIVED", "ALL_OF", "LATCH"})
     void each_callback_may_wait_for_a_later_request_of_another_thread(Wait way) {
         List<CompletableFuture<Outcome>> later = new ArrayList<>();
         List<CompletableFuture<Outcome>> all = beforeAnyEnds(() -> {
             List<CompletableFuture<Outcome>> first = callbacks(CALLBACKS, i -> await(way, () -> later.get(i)));
             for (int i = 0; i < CALLBACKS; i++) {
-                later.add(way == Wait.ALL_OF ? read() : read().thenApply(same -> same));
+                later.add(read().thenApply(same -> same));
             }
             return first;
         });
@@ -188,17 +192,85 @@ class WaitingCallbacksTest {
         assertThat(all).allMatch(CompletableFuture::join);
     }
 
-    @Test
-    void a_wait_that_would_need_too_many_threads_is_refused_and_named() {
+    @ParameterizedTest
+    @EnumSource(names = {"JOIN", "LATCH"})
+    void a_chain_of_300_waiting_callbacks_ends(Wait way) {
         List<CompletableFuture<Integer>> chain = new ArrayList<>();
-        beforeAnyEnds(() ->
-                chain.addAll(callbacks(300, i -> i == 299 ? 0 : chain.get(i + 1).join())));
+        beforeAnyEnds(() -> chain.addAll(callbacks(300, i -> i == 299 ? 1 : 1 + await(way, () -> chain.get(i + 1)))));
 
         awaitAll(chain);
 
-        assertThat(chain.get(0)).failsWithin(Duration.ZERO).withThrowableThat().withMessageContaining("must not wait");
-        assertThat(chain.subList(250, 300)).allMatch(each -> each.join() == 0);
-        assertThat(log.with("must not wait")).hasSize(1);
+        assertThat(chain.getFirst()).isCompletedWithValue(300);
+    }
+
+    @Test
+    void callbacks_may_wait_for_each_other_at_a_latch() {
+        CountDownLatch begun = new CountDownLatch(CALLBACKS);
+        List<CompletableFuture<Boolean>> all = beforeAnyEnds(() -> callbacks(CALLBACKS, _ -> {
+            begun.countDown();
+            return unchecked(() -> begun.await(Await.SECONDS, SECONDS));
+        }));
+
+        awaitAll(all);
+
+        assertThat(all).allMatch(CompletableFuture::join);
+    }
+
+    @Test
+    void blocked_callbacks_keep_their_requests_open_so_further_requests_are_unavailable() {
+        CompletableFuture<Boolean> mayEnd = new CompletableFuture<>();
+        AtomicInteger begun = new AtomicInteger();
+        List<CompletableFuture<Boolean>> all = new ArrayList<>();
+        try {
+            Await.that("no request is open", () -> openRequests() == 0);
+            while (all.size() < 2 * OPEN_REQUESTS) {
+                all.addAll(beforeAnyEnds(() -> callbacks(2000, _ -> begun.incrementAndGet() > 0 && mayEnd.join())));
+                Await.that("each callback begins", () -> begun.get() == all.size());
+            }
+
+            assertThat(read().join().kind()).isEqualTo(Kind.UNAVAILABLE);
+            assertThat(openRequests()).isEqualTo(all.size());
+        } finally {
+            mayEnd.complete(true);
+        }
+        Await.that("no request is open", () -> openRequests() == 0);
+        assertThat(read().join().kind()).isEqualTo(Kind.OK);
+    }
+
+    private long openRequests() {
+        return (long) new Readings(raft.metrics()).of("keel_open_requests");
+    }
+
+    @Test
+    void the_bytes_of_a_request_do_not_count_during_its_callback() {
+        Await.that("no request is open", () -> openRequests() == 0);
+
+        CompletableFuture<Long> open =
+                beforeAnyEnds(() -> raft.read(1, new byte[100_000]).thenApply(_ -> openRequests()));
+
+        awaitAll(List.of(open));
+        assertThat(open).isCompletedWithValue(1L);
+    }
+
+    @Test
+    void a_blocked_callback_keeps_no_result_of_another_request() {
+        CompletableFuture<Boolean> mayEnd = new CompletableFuture<>();
+        Garbage garbage = new Garbage();
+        try {
+            awaitAll(beforeAnyEnds(() -> {
+                var _ = callbacks(1, _ -> mayEnd.join());
+                return IntStream.range(0, 10)
+                        .mapToObj(_ -> read().thenAccept(outcome -> garbage.watch("outcome", outcome)))
+                        .toList();
+            }));
+
+            Await.that(
+                    "the outcomes are freed",
+                    Duration.ofMillis(100),
+                    () -> garbage.reachable().isEmpty());
+        } finally {
+            mayEnd.complete(true);
+        }
     }
 
     @Test
@@ -218,7 +290,7 @@ class WaitingCallbacksTest {
             assertThat(beforeAnyEnds(() -> read().thenApply(Outcome::kind)))
                     .succeedsWithin(Await.PATIENCE)
                     .isEqualTo(Kind.OK);
-            assertThat(begun).hasValue(64);
+            assertThat(begun).hasValue(300);
             assertThat(log.with("64 callbacks block")).hasSize(1);
         } finally {
             mayEnd.complete(true);
@@ -264,6 +336,61 @@ class WaitingCallbacksTest {
             hasClosed.complete(true);
         }
 
+        awaitAll(all);
+    }
+
+    /** Returns after 100 callbacks have begun. When {@code mayContinue} completes, those on virtual threads run the action. */
+    private List<CompletableFuture<Boolean>> onVirtualThreads(CompletableFuture<Boolean> mayContinue, Runnable action) {
+        AtomicInteger begun = new AtomicInteger();
+        List<CompletableFuture<Boolean>> all = beforeAnyEnds(() -> callbacks(100, _ -> {
+            begun.incrementAndGet();
+            mayContinue.join();
+            if (Thread.currentThread().isVirtual()) {
+                action.run();
+            }
+            return Thread.currentThread().isVirtual();
+        }));
+        Await.that("each callback begins", () -> begun.get() == all.size());
+        return all;
+    }
+
+    /** Returns when the close that another thread has begun has only the callbacks left to wait for. */
+    private void awaitClosedFiles() {
+        Await.that("the close begins", () -> raft.problem().equals(Optional.of("the process is closed")));
+        raft.close();
+    }
+
+    @Test
+    void a_close_waits_for_the_callbacks_on_virtual_threads() {
+        CompletableFuture<Boolean> mayContinue = new CompletableFuture<>();
+        CompletableFuture<Boolean> mayEnd = new CompletableFuture<>();
+        List<CompletableFuture<Boolean>> all = onVirtualThreads(mayContinue, mayEnd::join);
+        mayContinue.complete(true);
+        long begin = System.nanoTime();
+        CompletableFuture<Boolean> hasWaited = raft.closed()
+                .thenApply(_ -> all.stream().allMatch(CompletableFuture::isDone)
+                        || System.nanoTime() - begin >= CLOSE_WAIT_NANOS);
+
+        Thread closer = Thread.ofPlatform().start(raft::close);
+        awaitClosedFiles();
+        Await.that("the close waits or ends", () -> closer.getState() != Thread.State.RUNNABLE);
+        mayEnd.complete(true);
+
+        assertThat(hasWaited).succeedsWithin(Await.PATIENCE).isEqualTo(true);
+        awaitAll(all);
+        assertThat(all).as("some callbacks ran on virtual threads").anyMatch(CompletableFuture::join);
+    }
+
+    @Test
+    void a_callback_that_closes_does_not_wait_for_itself() {
+        CompletableFuture<Boolean> mayContinue = new CompletableFuture<>();
+        List<CompletableFuture<Boolean>> all = onVirtualThreads(mayContinue, raft::close);
+
+        mayContinue.complete(true);
+        awaitClosedFiles();
+
+        assertThat(raft.closed())
+                .succeedsWithin(Duration.ofNanos(CLOSE_WAIT_NANOS).minusSeconds(1));
         awaitAll(all);
     }
 }
