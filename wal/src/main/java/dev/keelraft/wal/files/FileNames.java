@@ -1,6 +1,7 @@
 package dev.keelraft.wal.files;
 
 import java.io.IOException;
+import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
@@ -10,7 +11,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Set;
 
-/** Renames files and makes their names durable, as far as the operating system allows. keel-loop and keel-host use this too. */
+/** Renames files and makes their names durable, as far as the operating system allows. Keel's hosts use this too. */
 public final class FileNames {
     /** The pauses between the attempts to rename double from 1 ms up to this one, and last 2 s together. */
     private static final int LAST_PAUSE_MILLIS = 1024;
@@ -35,6 +36,26 @@ public final class FileNames {
             try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
                 channel.force(true);
             }
+        }
+    }
+
+    /**
+     * Writes a small file durably, so that a crash leaves the old content or the new one. A crash may also leave a draft
+     * with the suffix {@code .new}, which the next call overwrites. Calls for one file must not overlap.
+     */
+    public static void replace(Path file, byte[] content) throws IOException {
+        Path draft = Files.write(file.resolveSibling(file.getFileName() + ".new"), content);
+        flush(draft);
+        rename(draft, file);
+        if (isOfWindows(file)) {
+            flush(file); // NTFS then makes the new name durable: see DiskFiles.
+        }
+        sync(file.resolveSibling(""));
+    }
+
+    private static void flush(Path file) throws IOException {
+        try (AsynchronousFileChannel channel = AsynchronousFileChannel.open(file, StandardOpenOption.WRITE)) {
+            channel.force(true);
         }
     }
 
