@@ -3,10 +3,10 @@ package dev.keelraft.multiraft.internal.disk;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import dev.keelraft.multiraft.internal.files.Directory;
 import dev.keelraft.multiraft.internal.model.Events;
 import dev.keelraft.multiraft.internal.model.Ids;
 import dev.keelraft.wal.Wal;
+import dev.keelraft.wal.files.FileNames;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -121,7 +121,7 @@ public final class MemberFile {
                 end += out.write(records, end);
             }
             out.force(true);
-            Directory.syncNames(directory);
+            FileNames.sync(directory);
             hasFailed = false;
         } catch (IOException e) {
             if (!hasFailed) {

@@ -1,9 +1,9 @@
 package dev.keelraft.multiraft.internal.disk;
 
 import dev.keelraft.multiraft.internal.files.CheckedBytes;
-import dev.keelraft.multiraft.internal.files.Directory;
 import dev.keelraft.multiraft.internal.model.Events;
 import dev.keelraft.multiraft.internal.wire.Order;
+import dev.keelraft.wal.files.FileNames;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -86,7 +86,7 @@ public final class OrderFile {
 
     private Optional<IOException> write(byte[] content) {
         try {
-            Directory.replace(directory.resolve(NAME), content);
+            FileNames.replace(directory.resolve(NAME), content);
             return Optional.empty();
         } catch (IOException e) {
             return Optional.of(e);

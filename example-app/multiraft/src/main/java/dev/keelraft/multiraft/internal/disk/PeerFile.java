@@ -4,7 +4,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import dev.keelraft.multiraft.internal.files.CheckedBytes;
-import dev.keelraft.multiraft.internal.files.Directory;
+import dev.keelraft.wal.files.FileNames;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -89,7 +89,7 @@ public final class PeerFile {
             }
             out.truncate(content.limit());
             out.force(true);
-            Directory.syncNames(directory);
+            FileNames.sync(directory);
             return true;
         } catch (IOException full) {
             return false;

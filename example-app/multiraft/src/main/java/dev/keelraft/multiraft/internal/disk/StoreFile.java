@@ -2,7 +2,7 @@ package dev.keelraft.multiraft.internal.disk;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.keelraft.multiraft.internal.files.Directory;
+import dev.keelraft.wal.files.FileNames;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,7 +68,7 @@ record StoreFile(Path file, String incarnation) {
 
     void write(long store, Map<Long, Long> tokens) throws IOException {
         String pairs = tokens.entrySet().stream().map(pair -> pair + "\n").collect(Collectors.joining());
-        Directory.replace(
+        FileNames.replace(
                 file,
                 withChecksum(String.join("\n", FORMAT, incarnation, Long.toString(store), pairs))
                         .getBytes(UTF_8));
