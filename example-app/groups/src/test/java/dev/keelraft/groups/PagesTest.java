@@ -45,7 +45,7 @@ class PagesTest {
 
         assertThat(blocks)
                 .isNotEmpty()
-                .filteredOn(block -> !block.startsWith("package shards;")) // TutorialIT compiles and runs that program.
+                .filteredOn(block -> !block.contains("\nvoid main()")) // TutorialIT compiles and runs that program.
                 .filteredOn(block -> sources.indexOf(block) < 0)
                 .isEmpty();
     }

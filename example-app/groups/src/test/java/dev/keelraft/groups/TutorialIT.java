@@ -100,7 +100,10 @@ class TutorialIT {
                 """.formatted(javaHome, Checkout.version(), libraries);
         try (UserShell shell = new UserShell(directory)) {
             install(shell);
-            Block program = new Block("Sum.java", "java", blocks.get(0).content());
+            // A named module cannot have a compact source file.
+            String inClass =
+                    blocks.get(0).content().replaceFirst("\n\n", "\nimport module java.base;\npublic class Sum {\n");
+            Block program = new Block("Sum.java", "java", "package shards;\n" + inClass + "}\n");
             Block expectedOutput = blocks.get(2);
 
             shell.follow(List.of(program, new Block("", "sh", commands), expectedOutput));
