@@ -714,7 +714,7 @@ class DeviationTest {
 
     @Test
     void a_new_leader_with_another_and_shorter_log_is_found_without_any_entry_and_confirms_no_read() {
-        TestNode node = TestNode.withLog(1, 3, with(Deviation.CONTRADICTION_IS_DROPPED, true), 2, 2, 2, 2, 2);
+        TestNode node = TestNode.withLog(1, 3, with(Deviation.CONTRADICTION_IS_DROPPED, true), 2, 2, 2, 2, 2, 2);
         node.step(MessageType.HEARTBEAT, 2, 2, new Body.Heartbeat(5, new byte[0]));
 
         node.step(MessageType.APPEND, 3, 4, new Body.Append(1, 2, 3, List.of()));

@@ -23,7 +23,7 @@ final class SimulatedCluster {
     /** The {@link Deadline} for all members to catch up and all open work to finish, in election timeouts. */
     private static final int SETTLING_TIMEOUTS = 60;
 
-    /** A group that commits entries in so many election timeouts in a row, without a client, has a timer that proposes. */
+    /** A group that appends entries in so many election timeouts in a row, without a client, has a timer that proposes. */
     private static final int BUSY_ROUNDS = 5;
 
     private final SimulationOptions options;
@@ -358,14 +358,13 @@ final class SimulatedCluster {
         int busyRounds = 0;
         while (!deadline.isOver()) {
             long term = safetyChecker.newestTerm();
-            long decided = safetyChecker.decidedIndex();
+            long last = lastIndex();
             queue.runUntil(queue.now() + timeout);
             deadline.observe();
             operator.finish();
-            boolean isBusy =
-                    clients.areIdle() && safetyChecker.newestTerm() == term && safetyChecker.decidedIndex() > decided;
+            boolean isBusy = clients.areIdle() && safetyChecker.newestTerm() == term && lastIndex() > last;
             busyRounds = isBusy ? busyRounds + 1 : 0;
-            left = unsettled(options.hasOwnHosts() && busyRounds >= BUSY_ROUNDS ? decided : 0);
+            left = unsettled(options.hasOwnHosts() && busyRounds >= BUSY_ROUNDS ? last : 0);
             if (left.isEmpty()) {
                 break;
             }
