@@ -61,8 +61,8 @@ public interface Status {
     boolean isSlow();
 
     /**
-     * Returns whether each of its groups has a majority without this process, which runs and has caught up. A process
-     * that has lost its power or filled its disk can still count for one election timeout.
+     * Returns whether each of its groups, and the catalog, has a majority without this process, which runs and has caught up.
+     * A process that has lost its power or filled its disk can still count for one election timeout.
      */
     boolean isSafeToStop();
 

@@ -96,17 +96,15 @@ class WrongDirectoriesTest {
     }
 
     @LongRun
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void a_rescue_lets_no_older_copies_outvote_a_true_directory(
-            boolean keepsCopies, @TempDir Path surveys, @TempDir Path again) throws IOException {
+    @Test
+    void a_rescue_lets_no_older_copies_outvote_a_true_directory(@TempDir Path surveys) throws IOException {
         try (LocalCluster cluster = new LocalCluster(directory, 3, false)) {
             for (int id = 1; id <= 3; id++) {
                 cluster.start(id);
             }
             cluster.create(4);
             cluster.increment(4);
-            long copied = cluster.read(2, 4);
+            cluster.read(2, 4);
             cluster.stopAll();
             List<Path> backups = List.of(copyOf(2), copyOf(3));
             for (int id = 1; id <= 3; id++) {
@@ -127,28 +125,21 @@ class WrongDirectoriesTest {
                 assertThatIllegalArgumentException().isThrownBy(() -> copy.planRescue(List.of(), surveys));
             }
 
-            for (int id = 1; id <= 3; id++) {
-                MultiRaft.Builder builder = cluster.builder(id);
-                assertThatIllegalArgumentException()
-                        .isThrownBy(() -> builder.rescue(List.of(), surveys))
-                        .withMessageContaining("the processes [2, 3] are a majority of group 4")
-                        .withMessageContaining("Name them as lost");
+            assertThat(cluster.builder(1).planRescue(List.of(), surveys))
+                    .anyMatch(line -> line.startsWith("group 4: to force"));
+            for (int id = 3; id >= 1; id--) {
+                cluster.builder(id).rescue(List.of(), surveys);
             }
-            List<Integer> kept = keepsCopies ? List.of(2, 3) : List.of(1);
-            List<Integer> lost = keepsCopies ? List.of(1) : List.of(2, 3);
-            if (keepsCopies) {
-                assertThatIllegalArgumentException()
-                        .isThrownBy(() -> cluster.builder(3).planRescue(lost, again))
-                        .withMessageContaining("may have better logs");
-            }
-            for (int id : kept) {
-                cluster.builder(id).rescue(lost, again);
-            }
-            for (int id : kept) {
+            assertThat(cluster.builder(1).rescue(List.of(), surveys))
+                    .anyMatch(line -> line.contains("has had this rescue"));
+            for (int id = 3; id >= 1; id--) {
                 cluster.start(id);
             }
 
-            assertThat(cluster.read(kept.getFirst(), 4)).isEqualTo(keepsCopies ? copied : count);
+            Await.that(
+                    "the voters return",
+                    () -> List.of(1, 2, 3).equals(cluster.status(2).voters().get(4L)));
+            assertThat(cluster.read(2, 4)).isEqualTo(count);
         }
     }
 
@@ -170,6 +161,7 @@ class WrongDirectoriesTest {
                     .anyMatch(line -> line.startsWith("This directory is an older copy"));
             assertThatIOException().isThrownBy(() -> cluster.start(2));
             cluster.builder(2).rescue(List.of(), surveys);
+            cluster.builder(1).rescue(List.of(), surveys);
             cluster.start(1);
             cluster.start(2);
 
@@ -247,6 +239,48 @@ class WrongDirectoriesTest {
 
             assertThat(cluster.status(1).stores().get(1)).isGreaterThan(999);
             assertThat(insist(() -> wiped.forwardRead(4, new byte[0])).result()).endsWith((byte) count);
+        }
+    }
+
+    @LongRun
+    @Test
+    void a_second_process_with_an_id_closes_and_its_directory_still_starts_later() throws IOException {
+        try (LocalCluster cluster = new LocalCluster(directory, 1, true)) {
+            cluster.start(1);
+            cluster.start(2);
+            cluster.acquaint();
+            MultiRaft.Builder second = MultiRaft.builder(2, directory.resolve("second"), cluster.founders)
+                    .address(Ports.reserveAddress());
+
+            try (MultiRaft duplicate = second.open(group -> cluster.new Counter())) {
+                Await.that("it closes", () -> duplicate.closed().isDone());
+                assertThat(duplicate.problem()).get().asString().contains("process 2 runs at");
+            }
+
+            assertThat(cluster.process(2).closed()).isNotDone();
+            cluster.process(2).close();
+            cluster.start(2, second);
+            cluster.acquaint();
+        }
+    }
+
+    @LongRun
+    @Test
+    void a_founder_with_a_new_disk_and_address_joins_any_process_that_it_meets() throws IOException {
+        try (LocalCluster cluster = new LocalCluster(directory, 2, true)) {
+            String third = Ports.reserveAddress();
+            cluster.start(1);
+            cluster.start(2);
+            cluster.start(3, cluster.builder(3).address(third));
+            cluster.acquaint();
+            cluster.process(1).close();
+            cluster.process(2).close();
+            unmount(2);
+
+            MultiRaft wiped = cluster.start(2, cluster.builder(2).address(Ports.reserveAddress()));
+            wiped.meet(3, third);
+
+            Await.that("it has joined", () -> cluster.status(2).stores().containsKey(3));
         }
     }
 

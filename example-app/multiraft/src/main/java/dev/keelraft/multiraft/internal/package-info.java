@@ -21,7 +21,6 @@
  * 9   .internal.disk           the log's writer, and the stored files
  * 10  .internal.wire           what processes send each other
  * 11  .internal.model          ids, members, goals, time, and the catalog's state
- * 12  .internal.files          small durable files
  * </pre>
  *
  * <p>Five subjects cross the layers:

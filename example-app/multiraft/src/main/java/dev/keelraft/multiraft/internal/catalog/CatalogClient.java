@@ -95,11 +95,13 @@ public final class CatalogClient {
     }
 
     /** Returns the refusal for a listed group that no majority runs. */
-    public static Response absent(long id) {
+    public Response absent(long id) {
         return Response.unavailable(
                 Reason.NO_MAJORITY,
-                "group " + id + " exists, but no majority of it runs: start its processes, or rescue it."
-                        + " If all its members are lost, call removeEverywhere, and restore its data under a new id");
+                "group " + id + " exists, but no majority of it runs: "
+                        + (view.isRestarting()
+                                ? "its processes have stopped as planned. Ask again when they have started"
+                                : "start its processes, or rescue it. If all its members are lost, call removeEverywhere, and restore its data under a new id"));
     }
 
     private void add(Queue<Request> queue, Request request) {

@@ -67,26 +67,34 @@ public final class LeaderSurvey {
         this.client = client;
     }
 
-    /** Replies with the listed groups, and perhaps the catalog, for which no leader vouches. */
+    /** Replies with the listed groups, and perhaps the catalog, for which no leader vouches. For a repair, any member does. */
     public void findUnled(Order order, Consumer<Response> reply) {
-        client.write(
-                Catalog.release(order.from(), order.stamp()),
-                reply,
-                done -> client.list(reply, listed -> askLeaders(order, listed, reply)));
+        if (order.kind() == Order.Kind.KEEP) {
+            client.list(reply, listed -> askAll(Messenger.Operation.HELD, order, listed, reply));
+        } else {
+            client.write(
+                    Catalog.release(order.from(), order.stamp()),
+                    reply,
+                    done -> client.list(
+                            reply, listed -> askAll(Messenger.Operation.LED_WITHOUT, order, listed, reply)));
+        }
     }
 
-    private void askLeaders(Order order, List<Long> listed, Consumer<Response> reply) {
+    private void askAll(Messenger.Operation operation, Order order, List<Long> listed, Consumer<Response> reply) {
         byte[] content = Numbers.encode(List.of((long) order.from(), order.stamp()));
         long endTick = clock.now() + 2L * clock.timeout;
-        messenger.askAll(
-                messenger.reached(), Messenger.Operation.LED_WITHOUT, Ids.CATALOG, content, endTick, replies -> {
-                    Set<Long> unled = new TreeSet<>(listed);
-                    unled.add(Ids.CATALOG);
-                    replies.values().stream()
-                            .filter(each -> each.kind() == Kind.OK)
-                            .forEach(each -> Numbers.decode(each.content()).forEach(unled::remove));
-                    reply.accept(Response.ok(Numbers.encode(unled)));
-                });
+        messenger.askAll(messenger.reached(), operation, Ids.CATALOG, content, endTick, replies -> {
+            Set<Long> unled = new TreeSet<>(listed);
+            unled.add(Ids.CATALOG);
+            for (Response each : replies.values()) {
+                if (each.kind() == Kind.OK) {
+                    Numbers.decode(each.content()).forEach(unled::remove);
+                } else if (operation == Messenger.Operation.HELD) {
+                    unled.clear(); // That process may have any group.
+                }
+            }
+            reply.accept(Response.ok(Numbers.encode(unled)));
+        });
     }
 
     /** Replies with the groups for which this process vouches. A read shows that it still leads them, and wakes none. */

@@ -1,4 +1,4 @@
-package dev.keelraft.multiraft.internal.files;
+package dev.keelraft.multiraft.internal.disk;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;

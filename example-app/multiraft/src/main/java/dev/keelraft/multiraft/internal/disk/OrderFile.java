@@ -1,6 +1,5 @@
 package dev.keelraft.multiraft.internal.disk;
 
-import dev.keelraft.multiraft.internal.files.CheckedBytes;
 import dev.keelraft.multiraft.internal.model.Events;
 import dev.keelraft.multiraft.internal.wire.Order;
 import dev.keelraft.wal.files.FileNames;

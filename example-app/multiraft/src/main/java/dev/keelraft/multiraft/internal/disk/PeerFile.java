@@ -3,7 +3,6 @@ package dev.keelraft.multiraft.internal.disk;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import dev.keelraft.multiraft.internal.files.CheckedBytes;
 import dev.keelraft.wal.files.FileNames;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -31,14 +31,9 @@ public final class Forks {
         }
     }
 
-    public boolean has(Group own) {
-        return refusals.containsKey(own);
-    }
-
     private static String describe(Refusal refusal) {
         return "its leader on process " + refusal.leader()
-                + " has another history: an older copy of a directory has voted,"
-                + " or a lost one has returned after a rescue";
+                + " has another history: an older copy of a directory has voted";
     }
 
     public void addFaults(Map<Long, String> faults) {

@@ -5,9 +5,10 @@ import dev.keelraft.multiraft.internal.group.Groups;
 import dev.keelraft.multiraft.internal.model.Clock;
 import dev.keelraft.multiraft.internal.peers.FailureDetector;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Finds out whether this process serves any of its groups. An idle group serves, and so does a process without groups. */
+/** Finds out whether this process serves any of its groups. An idle group serves, and so does a process without groups that has found its cluster. */
 final class Readiness {
     /** After so many election timeouts, a failover has ended. */
     private static final int GRACE_TIMEOUTS = 3;
@@ -15,6 +16,7 @@ final class Readiness {
     private final Clock clock;
     private final FailureDetector detector;
     private final Groups groups;
+    private final BooleanSupplier isOfCluster;
 
     /** It has not served since its start. */
     private long servedTick = Long.MIN_VALUE;
@@ -22,7 +24,8 @@ final class Readiness {
     /** The group that has served last. It probably still does. */
     private @Nullable Group example;
 
-    Readiness(Clock clock, FailureDetector detector, Groups groups) {
+    Readiness(Clock clock, FailureDetector detector, Groups groups, BooleanSupplier isOfCluster) {
+        this.isOfCluster = isOfCluster;
         this.clock = clock;
         this.detector = detector;
         this.groups = groups;
@@ -32,7 +35,7 @@ final class Readiness {
         if (example == null || !serves(example)) {
             example = groups.all().stream().filter(this::serves).findFirst().orElse(null);
         }
-        if (example != null || groups.count() == 0) {
+        if (example != null || (groups.count() == 0 && isOfCluster.getAsBoolean())) {
             servedTick = clock.now();
         }
     }
@@ -65,7 +68,7 @@ final class Readiness {
             return Optional.empty();
         }
         String cause;
-        if (groups.all().stream().noneMatch(this::hasState)) {
+        if (groups.count() > 0 && groups.all().stream().noneMatch(this::hasState)) {
             cause = "each state has failed or hangs. See the log, and mend the cause. A restart then helps";
         } else if (detector.running().isEmpty()) {
             cause =

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides for one request whether the machine of a retired process may be destroyed. Each group of the catalog, and the catalog
- * itself, must have had a leader since the order that needs nothing of that process.
+ * itself, must have had a leader since the order that needs nothing of that process. After a repair, each must have a member.
  */
 public final class Release {
     private static final int MAX_NAMED = 20;
@@ -58,7 +58,7 @@ public final class Release {
         if (unled != null && unled.isEmpty()) {
             return Optional.of(MoveRequests.MOVED);
         } else if (isOver) {
-            return Optional.of(refusal());
+            return Optional.of(refusal(order.kind() == Order.Kind.KEEP));
         } else if (clock.now() >= nextTick) {
             nextTick = Long.MAX_VALUE;
             surveyor.findUnled(order, reply -> note(order, reply));
@@ -82,7 +82,7 @@ public final class Release {
     }
 
     /** One survey can meet a group in an election. */
-    private Response refusal() {
+    private Response refusal(boolean isRepair) {
         Optional<String> problem = surveyor.problem();
         if (problem.isPresent()) {
             return Response.of(Kind.INCOMPLETE, "moved, but do not destroy it yet: " + problem.get());
@@ -95,10 +95,11 @@ public final class Release {
         }
         return Response.of(
                 Kind.INCOMPLETE,
-                "moved, but do not destroy it yet: the groups "
+                (isRepair ? "repaired, but" : "moved, but do not destroy it yet:") + " the groups "
                         + groups.stream().limit(MAX_NAMED).toList()
                         + (groups.size() > MAX_NAMED ? " and " + (groups.size() - MAX_NAMED) + " more" : "")
-                        + " have no running leader, and may need it. Start their processes, rescue them,"
-                        + " or give them up with removeEverywhere");
+                        + (isRepair
+                                ? " have no member left. Call removeEverywhere, and restore them under new ids"
+                                : " have no running leader, and may need it. Start their processes, rescue them, or give them up with removeEverywhere"));
     }
 }

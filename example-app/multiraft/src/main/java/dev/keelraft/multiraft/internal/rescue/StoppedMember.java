@@ -11,12 +11,20 @@ import dev.keelraft.model.Entry;
 import dev.keelraft.model.EntryType;
 import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
+import dev.keelraft.multiraft.internal.group.State;
+import dev.keelraft.multiraft.internal.model.Catalog;
+import dev.keelraft.multiraft.internal.model.Goal;
 import dev.keelraft.multiraft.internal.model.Ids;
 import dev.keelraft.multiraft.internal.model.Members;
 import dev.keelraft.wal.Wal;
 import dev.keelraft.wal.WalStorage;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
@@ -46,7 +54,7 @@ public final class StoppedMember {
 
     public Survey.Log survey() {
         long commit = Math.max(storage.hardState().commit(), snapshot.index());
-        List<Entry> changes = changes();
+        List<Entry> changes = entries(entry -> entry.type().isConfChange());
         long highestSerial = changes.stream()
                 .flatMap(entry -> ConfChange.decode(entry).stream())
                 .flatMap(change -> change.changes().stream())
@@ -63,14 +71,28 @@ public final class StoppedMember {
         return new Survey.Log(group, member, highestSerial, commit, terms, configurations);
     }
 
-    private List<Entry> changes() {
-        List<Entry> changes = new ArrayList<>();
+    /** Returns the groups that exist at the end of this log of the catalog. */
+    List<Long> listed() throws IOException {
+        Catalog catalog = new Catalog();
+        if (!snapshot.isNone()) {
+            String name = wal.recovered(Ids.key(group, member)).snapshotFile().name();
+            try (InputStream in = new BufferedInputStream(
+                    Files.newInputStream(wal.snapshotDirectory().resolve(name)))) {
+                catalog.stage(in).install();
+            }
+        }
+        entries(State::isCommand).forEach(entry -> catalog.apply(entry.index(), entry.data()));
+        return catalog.groups().boxed().toList();
+    }
+
+    private List<Entry> entries(Predicate<Entry> isWanted) {
+        List<Entry> entries = new ArrayList<>();
         for (long next = snapshot.index() + 1; next <= storage.lastIndex(); ) {
             List<Entry> page = storage.entries(next, storage.lastIndex() + 1, PAGE_BYTES);
-            page.stream().filter(entry -> entry.type().isConfChange()).forEach(changes::add);
+            page.stream().filter(isWanted).forEach(entries::add);
             next += page.size();
         }
-        return changes;
+        return entries;
     }
 
     /**
@@ -78,7 +100,7 @@ public final class StoppedMember {
      * would refuse a member whose log ends before its addition, or after its removal. Either can be the last copy.
      * The commands follow in the same write.
      */
-    public void force(long highestSerial, List<byte[]> commands) {
+    public void force(long highestSerial, Goal goal, List<byte[]> commands) {
         long last = storage.lastIndex();
         ConfState members = membersAt(last);
         List<ConfChange> changes = new ArrayList<>();
@@ -96,6 +118,8 @@ public final class StoppedMember {
                 .flatMap(List::stream)
                 .filter(other -> other != member)
                 .forEach(other -> changes.add(ConfChange.of(new Change(ChangeType.REMOVE, other))));
+        changes.add(ConfChange.of(
+                ConfChange.Transition.AUTO, List.of(new Change(ChangeType.UPDATE, member)), goal.encode()));
         long term = Math.max(storage.hardState().term(), storage.term(last)) + TERMS_SKIPPED;
         List<Entry> entries = new ArrayList<>();
         for (ConfChange change : changes) {

@@ -52,15 +52,13 @@ public record DirectoryRescue(Settings settings, List<Long> lost, Optional<Path>
         long here = count(plan, Verdict.FORCE_HERE);
         lines.add("Groups: " + here + (forces ? " forced" : " to force") + " here, "
                 + count(plan, Verdict.FORCE_ELSEWHERE) + " for other processes, "
-                + (count(plan, Verdict.HAS_RIVALS) + count(plan, Verdict.NO_DATA)) + " not rescued, "
-                + count(plan, Verdict.HAS_MAJORITY) + " with a majority."
-                + " A group that only lost processes had is not listed.");
-        if (!forces) {
-            lines.add("Nothing was changed.");
-        } else if (here > 0) {
-            lines.add("Start this process before any with an empty directory, and never start a lost directory."
-                    + " Each forced group has one voter: set its voters again.");
-        }
+                + count(plan, Verdict.NO_DATA) + " not rescued, "
+                + count(plan, Verdict.HAS_MAJORITY) + " with a majority.");
+        lines.add(
+                forces
+                        ? "Start no process before all remaining ones have had this rescue, and never start a lost directory."
+                                + " The voters on the remaining processes return by themselves. Set the others again."
+                        : "Nothing was changed.");
         return lines;
     }
 
@@ -135,17 +133,13 @@ public record DirectoryRescue(Settings settings, List<Long> lost, Optional<Path>
                             + " may have better logs. Name them as lost if they are lost or retired."
                             + " Otherwise plan the rescue on each of them, with the same lost processes and a folder for surveys."
                             + " Then repeat it here, with all their files in that folder");
-            if (new Marks(wal).problem().isPresent()) {
+            if (rescue.isDone()) {
+                lines.add("This directory has had this rescue. For another one, take an empty folder.");
+            } else if (new Marks(wal).problem().isPresent()) {
                 lines.add(
                         "This directory is an older copy, or cannot show that it is none. The rescue lets it vote again,"
-                                + " so each of its groups may lose acknowledged writes, also one with a majority. If other directories"
-                                + " that are not refused have its groups, start this process with an empty directory instead.");
+                                + " so its groups lose the writes that no remaining directory has.");
             }
-            rescue.catalogKeeper()
-                    .ifPresent(
-                            process -> lines.add(
-                                    "The catalog of the groups has no majority. The rescue of process " + process
-                                            + " restores it, with the ids of all surveys. An id that no remaining directory knows is unused again."));
             return forces ? rescue.force() : rescue.plan();
         }
     }
@@ -158,10 +152,8 @@ public record DirectoryRescue(Settings settings, List<Long> lost, Optional<Path>
                         + " are lost, even if acknowledged; " + finding.uncommitted()
                         + " uncommitted entries take effect";
             case FORCE_ELSEWHERE -> "process " + finding.process() + " has the best log: force it there";
-            case HAS_RIVALS ->
-                "not rescued: the processes " + finding.rivals() + " could elect a second leader."
-                        + " Start all. If the group stays without a leader, discard it on those, and begin again with new surveys";
-            case NO_DATA -> "not rescued: no remaining member has any of its data";
+            case NO_DATA ->
+                "not rescued: no remaining directory has a copy. Call removeEverywhere, and restore it under a new id";
         };
     }
 

@@ -2,7 +2,7 @@ package dev.keelraft.multiraft.internal.tcp;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.keelraft.multiraft.internal.files.Directory;
+import dev.keelraft.wal.files.FileNames;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.LongPredicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -139,7 +140,7 @@ public final class Addresses {
                 .map(entry -> entry.getKey() + "=" + entry.getValue() + "\n")
                 .collect(Collectors.joining());
         try {
-            Directory.replace(file, text.getBytes(UTF_8));
+            FileNames.replace(file, text.getBytes(UTF_8));
             saveProblem = null;
         } catch (IOException e) {
             saveProblem = "cannot save the addresses in " + file + ": " + e;
@@ -155,10 +156,12 @@ public final class Addresses {
         return address;
     }
 
-    /** Returns the hosts of all processes. */
-    List<String> hosts() {
-        return book.values().stream()
-                .map(address -> parse(address).getHostString())
+    /** Returns the hosts of all processes. That of a released one counts only while this process vouches for its address. */
+    List<String> hosts(LongPredicate isReleased) {
+        Map<Long, String> vouched = confirmed();
+        return book.entrySet().stream()
+                .filter(entry -> !isReleased.test(entry.getKey()) || vouched.containsKey(entry.getKey()))
+                .map(entry -> parse(entry.getValue()).getHostString())
                 .toList();
     }
 

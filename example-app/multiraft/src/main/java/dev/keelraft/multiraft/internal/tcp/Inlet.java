@@ -17,6 +17,10 @@ import org.jspecify.annotations.Nullable;
 final class Inlet<P> {
     static final int MAX_UNTAKEN_FRAMES = 4;
     private static final int CHECK_MILLIS = 100;
+
+    /** The connection of a machine without power stays open for a while. No process moves as fast as this. */
+    private static final long ALIVE_NANOS = 2_000_000_000L;
+
     private static final int MAX_PROBE_PAUSE_MILLIS = 1024;
 
     private final long from;
@@ -28,6 +32,7 @@ final class Inlet<P> {
     private final Semaphore permits = new Semaphore(MAX_UNTAKEN_FRAMES);
     private volatile @Nullable Connection newest;
     private String address = "";
+    private volatile long heardNanos;
 
     Inlet(long from, BiConsumer<List<P>, Runnable> receive, Runnable ended, Sockets sockets, Warnings warnings) {
         this.from = from;
@@ -42,9 +47,11 @@ final class Inlet<P> {
         Connection older = newest;
         Greeting.require(
                 older == null || older.socket.isClosed() || address.equals(greeting.address()),
-                "process " + from + " runs at " + address + " and at " + greeting.address() + ": stop one of them");
+                "process " + from + " runs at " + address + " and at " + greeting.address() + ": stop one of them"
+                        + (System.nanoTime() - heardNanos < ALIVE_NANOS ? Handshake.DUPLICATE : ""));
         if (greeting.kind() == Greeting.PACKETS) {
             newest = connection;
+            heardNanos = System.nanoTime();
             address = greeting.address();
             if (older != null) {
                 older.close();
@@ -57,6 +64,7 @@ final class Inlet<P> {
         try (connection) {
             while (!connection.socket.isClosed()) {
                 deliver(connection, frames.read());
+                heardNanos = System.nanoTime();
             }
         } catch (ProtocolException | SocketTimeoutException e) {
             warnings.warn("closed the connection from process " + from + ": " + e.getMessage());

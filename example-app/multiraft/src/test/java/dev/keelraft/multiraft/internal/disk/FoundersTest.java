@@ -115,6 +115,9 @@ class FoundersTest {
 
             assertThat(only.store().orElseThrow()).isGreaterThan(999);
             assertThat(only.tokens()).isEqualTo(Map.of(1L, 6L));
+            assertThat(new PeerFile(Founders.directoryOf(wal), Runnable::run, Runnable::run).all())
+                    .as("it waits for that process before it begins a catalog")
+                    .containsOnlyKeys(4);
         }
     }
 

@@ -149,35 +149,13 @@ class HellosTest {
         operator.start(1);
 
         assertThat(cluster.status(1).faults().get(5L)).contains("on process 2 has another history", "discard");
-        assertThat(cluster.read(1, 5).toString()).contains("UNAVAILABLE", "another history than its leader");
+        assertThat(cluster.read(1, 5).toString()).startsWith("UNAVAILABLE");
 
         assertThat(operator.discard(2, 5)).is(ok());
         cluster.rescue(List.of(1, 2), List.of(3L), surveys);
         operator.start(1, 2);
         assertThat(operator.read(2, 5)).is(ok("all below 2"));
         assertThat(cluster.status(1).faults()).isEmpty();
-    }
-
-    @Test
-    void an_emptied_process_does_not_close_a_cluster_that_was_restored_without_it() {
-        Operator operator = Operator.of(3);
-        VirtualCluster cluster = operator.cluster();
-        operator.fill(5, 1, 2, 3);
-        operator.stop(1, 2, 3);
-        List<Volume> backup = IntStream.of(1, 2, 3)
-                .mapToObj(id -> cluster.volumeOf(id).copy())
-                .toList();
-        operator.start(1, 2, 3);
-        cluster.add();
-        cluster.write(5);
-        assertThat(operator.empty(1, 4)).is(ok());
-        operator.settle();
-        operator.stop(1, 2, 3, 4);
-
-        IntStream.of(1, 2, 3).forEach(id -> cluster.start(id, backup.get(id - 1)));
-        operator.start(4);
-
-        assertThat(operator.write(2, 5)).is(ok());
     }
 
     @Test
@@ -260,7 +238,7 @@ class HellosTest {
     }
 
     @Test
-    void a_rescue_accepts_a_copy_also_if_a_process_that_knows_better_returns(@TempDir Path surveys) throws IOException {
+    void a_rescue_accepts_a_copy_and_closes_a_lost_process_that_knows_better(@TempDir Path surveys) throws IOException {
         Operator operator = Operator.of(4);
         VirtualCluster cluster = operator.cluster();
         operator.fill(5, 2);
@@ -272,9 +250,12 @@ class HellosTest {
         cluster.losePower(4);
 
         cluster.rescue(List.of(1, 2, 3), List.of(4L), surveys);
-        operator.start(1, 2, 3, 4);
+        cluster.start(4);
+        cluster.member(4).isCopy = true;
+        operator.start(1, 2, 3);
 
-        assertThat(operator.write(4, 5).kind()).isEqualTo(OK);
+        assertThat(operator.write(3, 5).kind()).isEqualTo(OK);
+        assertThat(cluster.member(4).runs()).isFalse();
     }
 
     @Test

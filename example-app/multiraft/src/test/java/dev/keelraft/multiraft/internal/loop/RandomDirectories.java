@@ -7,6 +7,7 @@ import static dev.keelraft.multiraft.internal.loop.VirtualCluster.TIMEOUT;
 
 import dev.keelraft.multiraft.internal.loop.VirtualCluster.Member;
 import dev.keelraft.multiraft.internal.loop.VirtualCluster.Volume;
+import dev.keelraft.multiraft.internal.model.Ids;
 import dev.keelraft.testkit.Dice;
 import java.util.List;
 import java.util.Map;
@@ -36,9 +37,16 @@ final class RandomDirectories {
         faults.end();
         load(3 * TIMEOUT);
         if (cluster.members.stream().allMatch(process -> process.host != null)) {
-            switch (dice.nextInt(4)) {
-                case 0 -> unmountFounders();
-                case 1 -> startStranger();
+            boolean hasOneFounder = cluster.founderIds.size() == 1;
+            switch (dice.nextInt(hasOneFounder ? 2 : 4)) {
+                case 0 -> {
+                    if (hasOneFounder) {
+                        unmountOnlyFounder();
+                    } else {
+                        unmountFounders();
+                    }
+                }
+                case 2 -> startStranger();
                 default -> restoreCopy();
             }
         }
@@ -133,6 +141,28 @@ final class RandomDirectories {
             cluster.losePower(id);
         }
         volumes.forEach(cluster::start);
+    }
+
+    /** It hears its cluster for a moment, and then nothing for a while. */
+    private void unmountOnlyFounder() {
+        Member founder = cluster.member(1);
+        if (!faults.mayStop(founder)) {
+            return;
+        }
+        truth.note("the only founder starts without its disk");
+        Volume volume = cluster.volumeOf(1);
+        cluster.losePower(1);
+        cluster.knowsAllAddresses = false;
+        cluster.wipe(1);
+        Member empty = cluster.member(1);
+        long cutTime = cluster.now + dice.between(6 * TICK, 15 * TICK);
+        empty.loses =
+                packet -> packet.to() != 1 || cluster.now > cutTime; // No member may move to a disk that will vanish.
+        cluster.pass(6 * TIMEOUT);
+        truth.check(empty.store != 1 && !empty.groups.has(Ids.CATALOG), "a second cluster or catalog has begun");
+        cluster.losePower(1);
+        cluster.knowsAllAddresses = true;
+        cluster.start(1, volume);
     }
 
     /** Its cluster has used and removed the same ids, and has retired a process. */

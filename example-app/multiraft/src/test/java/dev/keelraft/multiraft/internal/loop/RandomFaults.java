@@ -10,8 +10,6 @@ import dev.keelraft.multiraft.internal.model.Ids;
 import dev.keelraft.multiraft.internal.model.Members;
 import dev.keelraft.multiraft.internal.rescue.Rescue;
 import dev.keelraft.testkit.Dice;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -20,7 +18,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiPredicate;
@@ -365,33 +362,10 @@ final class RandomFaults {
     /** Only the further groups of {@link RandomPrograms} can have lost their majority. */
     private void rescue(List<Integer> remaining) {
         truth.note("a rescue");
-        List<Long> lost = cluster.members.stream()
-                .map(process -> process.id)
-                .filter(id -> !remaining.contains(id.intValue()))
-                .toList();
-        try {
-            Path surveys = Files.createTempDirectory("keel-surveys");
-            for (int id : remaining) {
-                cluster.openForRescue(id, lost, surveys);
-            }
-            for (int id : remaining) {
-                Rescue rescue = cluster.openForRescue(id, lost, surveys);
-                rescue.force().forEach(this::checkFinding);
-                if (rescue.catalogKeeper().equals(Optional.of(id))) {
-                    truth.note("process " + id + " restores the catalog");
-                    truth.further.forget(group -> remaining.stream()
-                            .map(each -> cluster.member(each).groups)
-                            .noneMatch(each -> each.has(group) || each.isRemovedEverywhere(group)));
-                }
-                cluster.kill(id);
-            }
-            for (int id : remaining) {
-                Files.delete(surveys.resolve(id + ".survey"));
-            }
-            Files.delete(surveys);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        cluster.rescue(remaining).forEach(this::checkFinding);
+        truth.further.forget(group -> remaining.stream()
+                .map(each -> cluster.member(each).groups)
+                .noneMatch(each -> each.has(group) || each.isRemovedEverywhere(group)));
     }
 
     private void checkFinding(Rescue.Finding finding) {

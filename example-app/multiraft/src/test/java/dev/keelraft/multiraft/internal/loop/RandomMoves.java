@@ -38,9 +38,13 @@ final class RandomMoves {
 
     RandomMoves(long seed) {
         Limits limits = new Limits(seed % 2 == 0 ? 1 : BUDGET, 2, seed % 3 == 0 ? 1000 : 10);
-        cluster = Math.floorMod(seed, 5) == 0
-                ? VirtualCluster.beforeTheCatalog(limits, Tally::new, seed, (seed & 2) != 0)
-                : new VirtualCluster(0, limits, Tally::new, seed, (seed & 2) != 0);
+        boolean isOnDisk = (seed & 2) != 0;
+        cluster = switch (Math.floorMod(seed, 5)) {
+            case 0 -> VirtualCluster.beforeTheCatalog(limits, Tally::new, seed, isOnDisk);
+            case 1 -> VirtualCluster.ofOneFounder(limits, Tally::new, seed, isOnDisk);
+            default -> new VirtualCluster(0, limits, Tally::new, seed, isOnDisk);
+        };
+
         cluster.keepsPackets = false;
         dice = cluster.dice;
         while (cluster.members.size() < PROCESSES) {
@@ -120,6 +124,10 @@ final class RandomMoves {
         if (dice.nextInt(3) == 0) {
             new RandomLines(cluster, truth).overload();
             clients.checkStates();
+        }
+        if (cluster.running().noneMatch(faults::isDamaged)) {
+            cluster.pass(6 * TIMEOUT);
+            new RandomDisasters(cluster, truth).run();
         }
     }
 

@@ -218,7 +218,7 @@ final class RandomPrograms {
         String name = "create " + view + " " + group;
         Consumer<Consumer<Response>> request = reply -> {
             process.gateway()
-                    .create(group, view, refusals.call(group, view.isEmpty() ? VirtualCluster.FOUNDERS : view, reply));
+                    .create(group, view, refusals.call(group, view.isEmpty() ? cluster.founderIds : view, reply));
         };
         submit(process, group, name, request, outcome -> {
             boolean isThere = process.groups.has(group);

@@ -56,6 +56,38 @@ class ReadinessTest {
     }
 
     @Test
+    void a_newcomer_that_reaches_nobody_is_not_ready_and_blames_no_other_process() {
+        VirtualCluster other = new VirtualCluster(0);
+        other.isCut = (from, to) -> from == 4 || to == 4;
+        other.add();
+        assertThat(other.host(4).problem()).get().asString().contains("reaches no other process");
+
+        other.pass(5 * TIMEOUT);
+        assertThat(other.status(4).catalogProblem())
+                .hasValue("this process reaches none of the processes [1, 2, 3]: see its log, and theirs");
+
+        other.isCut = (from, to) -> false;
+        other.pass(TIMEOUT);
+        assertThat(other.host(4).problem()).isEmpty();
+    }
+
+    @Test
+    void only_after_an_unplanned_stop_does_a_refusal_advise_a_rescue() {
+        Operator operator = Operator.of(4);
+        operator.fill(5, 4);
+        operator.cluster().host(4).handOver(() -> {});
+        operator.cluster().pass(TIMEOUT);
+        operator.stop(4);
+        assertThat(operator.read(1, 5).toString())
+                .contains("stopped as planned")
+                .doesNotContain("rescue", "removeEverywhere");
+
+        operator.start(4);
+        operator.stop(4);
+        assertThat(operator.read(1, 5).toString()).contains("rescue it");
+    }
+
+    @Test
     void without_a_majority_a_restart_does_not_help() {
         cluster.add();
         cluster.kill(1);

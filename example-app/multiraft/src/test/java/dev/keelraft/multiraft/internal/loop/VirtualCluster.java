@@ -372,6 +372,31 @@ public final class VirtualCluster {
         return findings;
     }
 
+    /** Does the same, and names all other processes as lost. */
+    List<Rescue.Finding> rescue(List<Integer> remaining) {
+        List<Long> lost = members.stream()
+                .map(process -> process.id)
+                .filter(id -> !remaining.contains(id.intValue()))
+                .toList();
+        try {
+            Path surveys = Files.createTempDirectory("keel-surveys");
+            List<Rescue.Finding> findings = rescue(remaining, lost, surveys);
+            for (int id : remaining) {
+                Files.delete(surveys.resolve(id + ".survey"));
+            }
+            Files.delete(surveys);
+            return findings;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Gives a stopped process other files. */
+    public void replaceVolume(int id, Volume volume) {
+        member(id).disk = volume.disk();
+        member(id).database = volume.database();
+    }
+
     /** Restarts a process on an empty directory. */
     public void wipe(int id) {
         member(id).isUp = false;
@@ -547,7 +572,7 @@ public final class VirtualCluster {
     @SuppressWarnings("NullAway.Init")
     public final class Member implements Environment {
         public final long id;
-        public final WalDisk disk;
+        public WalDisk disk;
         public final Wal wal;
         public final Founders founders;
 

@@ -6,6 +6,7 @@ import static dev.keelraft.multiraft.internal.loop.VirtualCluster.TIMEOUT;
 import static dev.keelraft.multiraft.internal.rescue.Rescue.Verdict.FORCE_ELSEWHERE;
 import static dev.keelraft.multiraft.internal.rescue.Rescue.Verdict.FORCE_HERE;
 import static dev.keelraft.multiraft.internal.rescue.Rescue.Verdict.HAS_MAJORITY;
+import static dev.keelraft.multiraft.internal.rescue.Rescue.Verdict.NO_DATA;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -17,6 +18,8 @@ import dev.keelraft.multiraft.internal.rescue.Rescue.Finding;
 import dev.keelraft.multiraft.internal.rescue.Rescue.Verdict;
 import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.wal.WalException;
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +30,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,7 +56,7 @@ class RescueTest {
 
         assertThat(verdicts(open(2, 1, 3).plan())).containsExactly(FORCE_HERE, FORCE_HERE, FORCE_HERE);
         assertThat(force(2, 1, 3)).containsOnly(FORCE_HERE);
-        assertThat(force(2, 3, 1, 1)).containsOnly(HAS_MAJORITY);
+        assertThat(force(2, 3, 1, 1)).isEmpty();
 
         start(2);
         cluster.writeAll(0);
@@ -85,7 +89,7 @@ class RescueTest {
 
         assertThatThrownBy(() -> force(1, 1, 2)).hasMessageContaining("this is its directory");
         assertThatThrownBy(() -> force(1, 2)).hasMessageContaining("[3] are not named as lost");
-        assertThatThrownBy(() -> force(1, 2, 3, 7)).hasMessageContaining("unknown process 7");
+        assertThatThrownBy(() -> force(1, 2, 7)).hasMessageContaining("[3] are not named as lost");
         assertThat(force(1, 2, 3)).containsExactly(FORCE_HERE);
         assertThatThrownBy(() -> force(2, 1, 3)).hasMessageContaining("process 1 is named as lost, but has a survey");
         assertThatThrownBy(() -> force(2, 3)).hasMessageContaining("[1] are not named as lost");
@@ -100,12 +104,12 @@ class RescueTest {
         stopAll();
 
         assertThatThrownBy(() -> force(behind, 1, 2, 3)).hasMessageContaining("have no survey");
-        assertThat(force(ahead, 1, 2, 3)).containsExactly(FORCE_HERE);
-        assertThat(force(behind, 1, 2, 3)).containsExactly(FORCE_ELSEWHERE);
+        assertThat(force(ahead, 1, 2, 3)).containsExactly(NO_DATA, FORCE_HERE);
+        assertThat(force(behind, 1, 2, 3)).containsExactly(NO_DATA, FORCE_ELSEWHERE);
 
         start(4, 5);
         assertThat(cluster.read(ahead, 1)).is(ok("all below 1, and 0 more"));
-        assertThat(cluster.member(behind).groups.ofUser()).isEmpty();
+        assertThat(cluster.voters(1)).containsExactly(4, 5);
     }
 
     @Test
@@ -119,7 +123,7 @@ class RescueTest {
         write(1, 1);
         stopAll();
 
-        assertThat(force(4, 1, 2, 3)).containsExactly(FORCE_HERE);
+        assertThat(force(4, 1, 2, 3)).containsExactly(NO_DATA, FORCE_HERE);
         assertThatThrownBy(() -> force(5, 1, 2, 3)).hasMessageContaining("has changed since its survey");
         byte[] survey = Files.readAllBytes(folder.resolve("4.survey"));
         Files.write(folder.resolve("4.survey"), Arrays.copyOf(survey, survey.length - 1));
@@ -151,6 +155,7 @@ class RescueTest {
         open(2, 3);
 
         assertThat(force(1, 3)).containsExactly(HAS_MAJORITY, FORCE_HERE);
+        force(2, 3);
 
         start(1, 2);
         assertThat(cluster.leaders()).isEqualTo(2);
@@ -173,19 +178,18 @@ class RescueTest {
         assertThat(cluster.read(1, 0)).is(ok("all below 1"));
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void no_serial_of_the_lost_entries_returns(boolean isDeleted) throws IOException {
+    @Test
+    void no_serial_of_the_lost_entries_returns() throws IOException {
         cluster.add();
         cluster.losePower(1);
         assertThat(cluster.move(0, 2, 4)).is(ok());
         long earlier = cluster.group(4, 0).member;
-        if (isDeleted) {
-            cluster.ask(reply -> cluster.gateway(4).discard(0, reply));
-        }
+        cluster.ask(reply -> cluster.gateway(4).discard(0, reply));
         stopAll();
+        open(4, 2, 3);
 
-        assertThat(force(1, 2, 3, 4)).containsExactly(FORCE_HERE);
+        assertThat(force(1, 2, 3)).containsExactly(FORCE_HERE);
+        force(4, 2, 3);
 
         start(1, 4);
         write(0, 0);
@@ -270,8 +274,7 @@ class RescueTest {
         Survey.Log committed = new Survey.Log(0, 1, 0, 6, List.of(2L), five);
         Survey.Log higher = new Survey.Log(0, 2, 0, 5, List.of(1L, 3L, 3L), five);
 
-        assertThat(new Survivors(List.of(committed, higher), Set.of(1L, 2L)).best())
-                .isEqualTo(committed);
+        assertThat(new Survivors(List.of(committed, higher), List.of()).best()).isEqualTo(committed);
     }
 
     @Test
@@ -281,10 +284,53 @@ class RescueTest {
         List<Survey.Log> logs = FOUNDERS.stream()
                 .map(id -> new Survey.Log(0, id, 0, 5, List.of(2L, 2L), change))
                 .toList();
-        Survivors survivors = new Survivors(logs, Set.copyOf(FOUNDERS));
+        List<Survey> surveys = logs.stream()
+                .map(log -> new Survey(
+                        0,
+                        log.member(),
+                        log.member(),
+                        0,
+                        0,
+                        List.of(4L, 5L),
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        Set.of(),
+                        List.of(log)))
+                .toList();
 
-        assertThat(survivors.haveMajority()).isFalse();
-        assertThat(survivors.rivalsOf(survivors.best())).containsExactly(2, 3);
+        Plan plan = new Plan(1, surveys);
+
+        assertThat(verdicts(plan.findings())).containsExactly(FORCE_HERE);
+        assertThat(FOUNDERS).map(plan::rivalsIn).containsExactly(Set.of(), Set.of(0L), Set.of(0L));
+    }
+
+    @Test
+    void a_survey_of_version_2_is_read_and_ends_no_rescue() throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (DataOutputStream out = new DataOutputStream(new GZIPOutputStream(bytes))) {
+            out.writeUTF("keel-groups survey 2");
+            for (long[] numbers : new long[][] {{9, 2, 2, 77}, {3}, {1, 3}, {40}}) {
+                out.writeInt(numbers.length);
+                for (long number : numbers) {
+                    out.writeLong(number);
+                }
+            }
+        }
+
+        assertThat(Survey.decode(bytes.toByteArray()))
+                .isEqualTo(new Survey(
+                        9,
+                        2,
+                        2,
+                        77,
+                        Long.MAX_VALUE,
+                        List.of(3L),
+                        List.of(1L, 3L),
+                        List.of(40L),
+                        List.of(),
+                        Set.of(),
+                        List.of()));
     }
 
     private long progress() {
@@ -320,6 +366,7 @@ class RescueTest {
         open(4, 1, 2);
 
         assertThat(force(3, 1, 2)).containsExactly(FORCE_HERE, HAS_MAJORITY);
+        force(4, 1, 2);
 
         start(3, 4);
         assertThat(cluster.ask(reply -> cluster.gateway(4).create(5, stores, reply)))

@@ -11,10 +11,12 @@ import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.testsupport.Ports;
 import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -194,6 +196,61 @@ class TlsTest {
             processes.get(asked - 1).meet(3, address);
             cluster.acquaint();
             LocalCluster.insist(() -> other.forwardRead(1, new byte[0]));
+        }
+    }
+
+    @Test
+    void a_released_host_is_refused_until_a_repair() throws Exception {
+        try (LocalCluster cluster = new LocalCluster(directory, 1, true)) {
+            MultiRaft first = cluster.start(1, cluster.builder(1).tls(context("good")));
+            cluster.start(3, cluster.builder(3).tls(context("good")));
+            String address = Ports.reserveAddress().replace("127.0.0.1", "localhost");
+            first.meet(2, address);
+            MultiRaft.Builder released = cluster.builder(2).address(address).tls(context("local"));
+            MultiRaft second = cluster.start(2, released);
+            cluster.acquaint();
+            LocalCluster.insist(() -> first.empty(2));
+            second.close();
+            Await.that("it has gone", () -> !first.status().join().stores().containsKey(2));
+
+            String other = Ports.reserveAddress().replace("127.0.0.1", "localhost");
+            try (LogLines lines = new LogLines()) {
+                MultiRaft stranger =
+                        cluster.start(5, cluster.builder(5).address(other).tls(context("local")));
+                Await.that(
+                        "a refusal",
+                        () -> !lines.with("process 5 at " + other + " has a certificate for no host")
+                                .isEmpty());
+                assertThat(stranger.problem()).isPresent();
+                stranger.close();
+            }
+
+            cluster.start(2, released);
+            Await.that(
+                    "it is back",
+                    () -> first.repair(2).join().kind() == Outcome.Kind.OK
+                            && first.status().join().stores().containsKey(2));
+        }
+    }
+
+    @Test
+    void the_only_founder_with_a_new_disk_founds_no_cluster_beside_a_host_that_it_refuses() throws Exception {
+        try (LocalCluster cluster = new LocalCluster(directory, 1, true)) {
+            MultiRaft first = cluster.start(1, cluster.builder(1).tls(context("good")));
+            String address = Ports.reserveAddress().replace("127.0.0.1", "localhost");
+            first.meet(2, address);
+            cluster.start(2, cluster.builder(2).address(address).tls(context("local")));
+            cluster.acquaint();
+            first.close();
+            Files.move(directory.resolve("process 1"), directory.resolve("lost"));
+
+            MultiRaft wiped =
+                    cluster.start(1, cluster.builder(1).tls(context("good")).electionTimeout(Duration.ofSeconds(3)));
+
+            assertThat(wiped.problem()).get().asString().contains("a cluster with its founders runs", "call meet");
+            wiped.meet(2, address);
+            cluster.acquaint();
+            assertThat(wiped.status().join().stores().get(1)).isGreaterThan(999);
         }
     }
 
