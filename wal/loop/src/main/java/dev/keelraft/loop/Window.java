@@ -79,7 +79,7 @@ final class Window {
         boolean isNews = count > confirmed();
         open.headMap(count + MAX_PARTS)
                 .replaceAll((number, part) ->
-                        part.state != State.ARRIVED && (number < count || (laterBits >>> number - count & 1) != 0)
+                        part.state != State.ARRIVED && (number < count || ((laterBits >>> (number - count)) & 1) != 0)
                                 ? noteArrival(part)
                                 : part);
         open.headMap(count).clear();

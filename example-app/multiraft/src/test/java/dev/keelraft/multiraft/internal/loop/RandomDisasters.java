@@ -175,7 +175,7 @@ final class RandomDisasters {
     private void startOneByOne(List<Integer> ids) {
         List<Integer> left = new ArrayList<>(ids);
         while (!left.isEmpty()) {
-            int id = left.remove(dice.nextInt(left.size()));
+            int id = left.remove(/* index */ dice.nextInt(left.size()));
             truth.note("process " + id + " starts");
             cluster.start(id);
             acknowledged.keySet().forEach(group -> cluster.gateway(id).createOn(group, drawProcesses(), outcome -> {}));
@@ -265,7 +265,7 @@ final class RandomDisasters {
                 if (dice.nextInt(3) == 0) {
                     write(asked.get(dice.nextInt(asked.size())), group);
                     Member reader = asked.get(dice.nextInt(asked.size()));
-                    long before = acknowledged.get(group);
+                    long before = acknowledged.getOrDefault(group, 0L);
                     reader.gateway().forwardRead(group, new byte[0], outcome -> {
                         if (outcome.kind() == OK) {
                             countIn(outcome, before, reader, group);
