@@ -1,8 +1,7 @@
 package dev.keelraft.multiraft.internal.rescue;
 
 import dev.keelraft.multiraft.internal.model.Ids;
-import dev.keelraft.multiraft.internal.rescue.Rescue.Finding;
-import dev.keelraft.multiraft.internal.rescue.Rescue.Verdict;
+import dev.keelraft.multiraft.internal.rescue.Finding.Verdict;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

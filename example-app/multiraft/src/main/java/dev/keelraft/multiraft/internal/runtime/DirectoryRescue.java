@@ -1,15 +1,15 @@
 package dev.keelraft.multiraft.internal.runtime;
 
-import static dev.keelraft.multiraft.internal.rescue.Rescue.Verdict.FORCE_ELSEWHERE;
-import static dev.keelraft.multiraft.internal.rescue.Rescue.Verdict.FORCE_HERE;
-import static dev.keelraft.multiraft.internal.rescue.Rescue.Verdict.HAS_MAJORITY;
+import static dev.keelraft.multiraft.internal.rescue.Finding.Verdict.FORCE_ELSEWHERE;
+import static dev.keelraft.multiraft.internal.rescue.Finding.Verdict.FORCE_HERE;
+import static dev.keelraft.multiraft.internal.rescue.Finding.Verdict.HAS_MAJORITY;
 import static dev.keelraft.multiraft.internal.runtime.Settings.require;
 
 import dev.keelraft.multiraft.internal.disk.Founders;
 import dev.keelraft.multiraft.internal.disk.Marks;
+import dev.keelraft.multiraft.internal.rescue.Finding;
+import dev.keelraft.multiraft.internal.rescue.Finding.Verdict;
 import dev.keelraft.multiraft.internal.rescue.Rescue;
-import dev.keelraft.multiraft.internal.rescue.Rescue.Finding;
-import dev.keelraft.multiraft.internal.rescue.Rescue.Verdict;
 import dev.keelraft.multiraft.internal.tcp.Transport;
 import dev.keelraft.multiraft.internal.wire.Proof;
 import dev.keelraft.wal.Wal;

@@ -13,7 +13,7 @@ import dev.keelraft.multiraft.internal.loop.VirtualCluster.Member;
 import dev.keelraft.multiraft.internal.loop.VirtualCluster.Volume;
 import dev.keelraft.multiraft.internal.model.Events;
 import dev.keelraft.multiraft.internal.model.Numbers;
-import dev.keelraft.multiraft.internal.rescue.Rescue;
+import dev.keelraft.multiraft.internal.rescue.Finding;
 import dev.keelraft.testkit.Dice;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -101,10 +101,10 @@ final class RandomDisasters {
         ids.forEach(cluster::losePower);
         volumes.forEach(cluster::replaceVolume);
 
-        List<Rescue.Finding> plan = rescue(ids);
+        List<Finding> plan = rescue(ids);
         List<Long> named = plan.stream()
-                .filter(finding -> finding.verdict() == Rescue.Verdict.NO_DATA)
-                .map(Rescue.Finding::group)
+                .filter(finding -> finding.verdict() == Finding.Verdict.NO_DATA)
+                .map(Finding::group)
                 .toList();
         committed.keySet().removeAll(doomed);
         truth.check(
@@ -246,12 +246,12 @@ final class RandomDisasters {
 
     // What both share
 
-    private List<Rescue.Finding> rescue(List<Integer> remaining) {
+    private List<Finding> rescue(List<Integer> remaining) {
         cluster.pass(6 * TIMEOUT); // The requests end, and so does each packet.
         truth.note("a rescue of " + remaining);
-        List<Rescue.Finding> plan = cluster.rescue(remaining);
+        List<Finding> plan = cluster.rescue(remaining);
         plan.stream()
-                .filter(finding -> finding.verdict() == Rescue.Verdict.FORCE_HERE)
+                .filter(finding -> finding.verdict() == Finding.Verdict.FORCE_HERE)
                 .forEach(finding -> truth.note("forced: " + finding));
         return plan;
     }

@@ -8,7 +8,7 @@ import dev.keelraft.multiraft.internal.group.Group;
 import dev.keelraft.multiraft.internal.group.Groups;
 import dev.keelraft.multiraft.internal.model.Ids;
 import dev.keelraft.multiraft.internal.model.Members;
-import dev.keelraft.multiraft.internal.rescue.Rescue;
+import dev.keelraft.multiraft.internal.rescue.Finding;
 import dev.keelraft.testkit.Dice;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -368,8 +368,8 @@ final class RandomFaults {
                 .noneMatch(each -> each.has(group) || each.isRemovedEverywhere(group)));
     }
 
-    private void checkFinding(Rescue.Finding finding) {
-        if (finding.verdict() == Rescue.Verdict.FORCE_HERE) {
+    private void checkFinding(Finding finding) {
+        if (finding.verdict() == Finding.Verdict.FORCE_HERE) {
             truth.note("forced: " + finding);
             truth.further.forced.add(finding.group());
             truth.check(finding.group() >= GROUPS, "a rescue forces a group with a majority: " + finding);

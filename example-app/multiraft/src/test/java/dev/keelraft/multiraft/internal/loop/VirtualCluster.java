@@ -31,6 +31,7 @@ import dev.keelraft.multiraft.internal.model.Ids;
 import dev.keelraft.multiraft.internal.model.Limits;
 import dev.keelraft.multiraft.internal.peers.FailureDetector;
 import dev.keelraft.multiraft.internal.peers.Outbox;
+import dev.keelraft.multiraft.internal.rescue.Finding;
 import dev.keelraft.multiraft.internal.rescue.Rescue;
 import dev.keelraft.multiraft.internal.snapshots.Healer;
 import dev.keelraft.multiraft.internal.state.HeapState;
@@ -360,8 +361,8 @@ public final class VirtualCluster {
     }
 
     /** Stops these processes, rescues each with the surveys of all, and returns the findings. */
-    public List<Rescue.Finding> rescue(List<Integer> remaining, List<Long> lost, Path surveys) throws IOException {
-        List<Rescue.Finding> findings = new ArrayList<>();
+    public List<Finding> rescue(List<Integer> remaining, List<Long> lost, Path surveys) throws IOException {
+        List<Finding> findings = new ArrayList<>();
         for (int id : remaining) {
             openForRescue(id, lost, surveys);
         }
@@ -373,14 +374,14 @@ public final class VirtualCluster {
     }
 
     /** Does the same, and names all other processes as lost. */
-    List<Rescue.Finding> rescue(List<Integer> remaining) {
+    List<Finding> rescue(List<Integer> remaining) {
         List<Long> lost = members.stream()
                 .map(process -> process.id)
                 .filter(id -> !remaining.contains(id.intValue()))
                 .toList();
         try {
             Path surveys = Files.createTempDirectory("keel-surveys");
-            List<Rescue.Finding> findings = rescue(remaining, lost, surveys);
+            List<Finding> findings = rescue(remaining, lost, surveys);
             for (int id : remaining) {
                 Files.delete(surveys.resolve(id + ".survey"));
             }
