@@ -4,7 +4,9 @@ import dev.keelraft.RawNode;
 import dev.keelraft.Ready;
 import dev.keelraft.model.Message;
 import dev.keelraft.model.MessageType;
+import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -29,6 +31,10 @@ final class Omissions {
     }
 
     private final Map<MessageType, Count> counts = new EnumMap<>(MessageType.class);
+
+    /** To read their messagesAfterPersist before the sync would take these from the host. */
+    private final List<Ready> unconfirmed = new ArrayList<>();
+
     private long confirmedAt;
     private long observedAt;
     private long readysOut;
@@ -40,7 +46,7 @@ final class Omissions {
 
     void taken(Ready ready) {
         ready.messages().forEach(message -> count(message).early++);
-        ready.messagesAfterPersist().forEach(message -> count(message).afterPersist++);
+        unconfirmed.add(ready);
     }
 
     void sent(Message message) {
@@ -57,6 +63,9 @@ final class Omissions {
         readysOut = node.readysOut();
         if (readysOut == 0) {
             confirmedAt = now;
+            unconfirmed.forEach(
+                    ready -> ready.messagesAfterPersist().forEach(message -> count(message).afterPersist++));
+            unconfirmed.clear();
         }
     }
 

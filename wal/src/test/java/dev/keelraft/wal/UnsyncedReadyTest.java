@@ -20,7 +20,7 @@ import java.util.Random;
 import java.util.stream.LongStream;
 import net.jqwik.api.Example;
 
-/** Tests that a node refuses to confirm a Ready whose sync is missing, and no other Ready. */
+/** Tests that a node refuses to confirm a Ready whose sync is missing, and no other Ready, and that it shows no promise early. */
 class UnsyncedReadyTest {
     private static final byte[] DATA = {1};
 
@@ -42,6 +42,54 @@ class UnsyncedReadyTest {
         wal.sync();
         node.advance(vote);
         assertThat(node.readysOut()).isZero();
+    }
+
+    @Example
+    void a_vote_that_the_host_reads_before_its_sync_comes_with_the_next_ready() {
+        RawNode node = RawNode.join(config(false), wal.storage());
+        Ready vote = voteOf(node, 5);
+        wal.append(vote);
+        assertThat(vote.messagesAfterPersist()).isEmpty();
+        wal.sync();
+        assertThat(vote.messagesAfterPersist()).as("no message comes twice").isEmpty();
+        wal.storage().catchUp();
+        node.advance(vote);
+
+        assertThat(node.ready().messages()).extracting(Message::type).containsExactly(MessageType.VOTE_RESPONSE);
+    }
+
+    @Example
+    void a_list_that_the_host_takes_early_and_reads_after_the_sync_is_complete() {
+        RawNode node = follower(0);
+        Ready ready = appended(node, 0, 2, 3);
+        List<Message> later = ready.messagesAfterPersist();
+        wal.sync();
+
+        assertThat(later).extracting(Message::type).containsExactly(MessageType.APPEND_RESPONSE);
+        persisted(node, 0, ready);
+        assertThat(node.hasReady()).isFalse();
+    }
+
+    @Example
+    void an_acknowledgement_waits_for_its_own_sync_and_for_that_of_an_earlier_ready() {
+        RawNode node = follower(0);
+        Ready synced = appended(node, 0, 2, 2);
+        wal.sync();
+        Ready unsynced = appended(node, 0, 2, 3);
+        node.step(new Message(MessageType.APPEND, 2, 1, 2, new Body.Append(3, 2, 0, List.of())));
+        Ready repeated = node.ready();
+        assertThat(repeated.mustSync()).isFalse();
+
+        assertThat(synced.messagesAfterPersist()).hasSize(1);
+        assertThat(unsynced.messagesAfterPersist()).isEmpty();
+        assertThat(repeated.messagesAfterPersist()).isEmpty();
+        persisted(node, 0, synced);
+        assertThat(node.hasReady()).isFalse();
+
+        wal.sync();
+        persisted(node, 0, unsynced);
+        persisted(node, 0, repeated);
+        assertThat(node.ready().messages()).hasSize(2);
     }
 
     @Example
