@@ -17,7 +17,7 @@ final class OtherProcess {
     private OtherProcess() {}
 
     /**
-     * Runs in the other JVM: {@code open} opens the log, {@code hold} keeps the log open until the input ends, and
+     * Runs in the other JVM: {@code open} opens the log, {@code mend} repairs it, {@code hold} keeps the log open until the input ends, and
      * {@code die} ends the process after some synced entries.
      */
     public static void main(String[] arguments) throws IOException {
@@ -25,6 +25,12 @@ final class OtherProcess {
         if (arguments[0].equals("open")) {
             try (Wal wal = Wal.open(directory, IDENTITY, WalOptions.defaults())) {
                 System.out.print("opened " + wal.recovered().lastIndex());
+            } catch (WalLocked e) {
+                System.out.print("locked");
+            }
+        } else if (arguments[0].equals("mend")) {
+            try {
+                WalRepair.of(directory).mend();
             } catch (WalLocked e) {
                 System.out.print("locked");
             }
