@@ -1,5 +1,6 @@
 package dev.keelraft.wal;
 
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -11,16 +12,35 @@ public final class SnapshotInUse implements AutoCloseable {
     private final SnapshotDirectory directory;
     private final Path path;
     private final SnapshotFile file;
+    private final boolean isForOneTransfer;
     private final AtomicBoolean closed = new AtomicBoolean();
+    private volatile boolean isChecked;
 
-    SnapshotInUse(SnapshotDirectory directory, Path path, SnapshotFile file) {
+    SnapshotInUse(SnapshotDirectory directory, Path path, SnapshotFile file, boolean isForOneTransfer) {
         this.directory = directory;
         this.path = path;
         this.file = file;
+        this.isForOneTransfer = isForOneTransfer;
     }
 
-    /** Returns the path of the file. A new file does not exist yet: the host creates it there. */
+    /**
+     * Returns the path of the file. A new file does not exist yet: the host creates it there.
+     *
+     * <p>A stored file is first read and checked, so call this on the thread that sends it. The check runs once for a result of
+     * {@link Wal#snapshotToSend}, and at each call for a result of {@link Wal#keepSnapshotFile}, which outlasts a transfer.
+     *
+     * @throws UncheckedIOException if a stored file cannot be read, or differs from its description. The log keeps working
+     */
     public Path path() {
+        if (!file.isNone() && !isChecked) {
+            directory.checkContent(file);
+            isChecked = isForOneTransfer;
+        }
+        return path;
+    }
+
+    /** Returns the path without reading the file, for a host that compares the bytes with {@link #file()} while it streams them. */
+    public Path uncheckedPath() {
         return path;
     }
 

@@ -8,6 +8,7 @@ import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
 import dev.keelraft.wal.files.OpenFile;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -86,6 +87,29 @@ class SnapshotInUseTest {
         sentToAnother.close();
         wal.deleteUnusedSnapshots();
         assertThat(left()).containsExactly(second, third);
+    }
+
+    @Example
+    void a_damaged_file_is_not_sent_and_a_new_snapshot_replaces_it() throws IOException {
+        Path path = save(9, 10);
+        SnapshotInUse sent = wal.snapshotToSend(9, at(10)).orElseThrow();
+        SnapshotInUse kept = wal.keepSnapshotFile(sent.file()).orElseThrow();
+        assertThat(List.of(sent.path(), kept.path())).containsOnly(path);
+        try (OpenFile file = files.open(path)) {
+            file.write(ByteBuffer.wrap(new byte[] {'?'}), 3);
+        }
+
+        SnapshotInUse next = wal.snapshotToSend(9, at(10)).orElseThrow();
+        for (SnapshotInUse use : List.of(next, kept)) {
+            assertThatThrownBy(use::path)
+                    .isInstanceOf(UncheckedIOException.class)
+                    .hasMessageContainingAll(path + " is damaged", "save a new snapshot");
+            assertThat(use.uncheckedPath()).isEqualTo(path);
+        }
+        assertThat(sent.path()).as("one transfer reads the file for one check").isEqualTo(path);
+
+        Path again = save(9, 10);
+        assertThat(wal.snapshotToSend(9, at(10)).orElseThrow().path()).isEqualTo(again);
     }
 
     @Example

@@ -141,7 +141,7 @@ public final class SnapshotFiles {
 
     private Optional<String> problemOf(SnapshotInUse use) {
         try {
-            SnapshotFile found = streams.describe(Watchdog.NO_GROUP, use.path());
+            SnapshotFile found = streams.describe(Watchdog.NO_GROUP, use.uncheckedPath());
             return found.equals(use.file()) ? Optional.empty() : Optional.of("is " + found + ", not " + use.file());
         } catch (IOException e) {
             return Optional.of("cannot be read: " + e);

@@ -83,7 +83,7 @@ public final class Healer {
                     && !saved.isEmpty()
                     && saved.get(saved.size() - 1).equals(use.file())) {
                 damagedSnapshots.put(group, use.file());
-                report(use.path(), "the snapshot of " + Ids.nameOf(group.id) + " " + problem.get());
+                report(use.uncheckedPath(), "the snapshot of " + Ids.nameOf(group.id) + " " + problem.get());
             }
             then.run();
         });

@@ -209,7 +209,7 @@ public final class SnapshotSender {
         };
         Offer offer = new Offer(
                 group.id, message, outgoing.file().bytes(), outgoing.file().crc32c());
-        network.stream(offer, outgoing.use().path(), result -> onLoop.execute(() -> then.accept(result)));
+        network.stream(offer, outgoing.use().uncheckedPath(), result -> onLoop.execute(() -> then.accept(result)));
     }
 
     private void adaptLimit(Offer.Result result, long ticks) {
