@@ -17,8 +17,8 @@ final class Api implements Endpoint.Service {
     /** Serves all requests but those for the members, with {@link Member#write} and {@link Member#read}. */
     interface Routes {
         /**
-         * Answers a request, whose path still has its %XX. If a write finds another leader, the request is repeated there.
-         * So write only at PUT, POST or DELETE: the JDK's client turns a GET into a POST, and cannot send a PATCH.
+         * Answers a request, whose path still has its %XX. If its first write finds another leader, the request is repeated
+         * there. That needs PUT, POST or DELETE: another method gets status 405.
          */
         Answer serve(Member member, String method, String path, byte[] body);
     }
@@ -92,7 +92,7 @@ final class Api implements Endpoint.Service {
             case "PUT /members/*" -> member.add(Flags.parseId(name), Flags.parseAddress(new String(body, UTF_8)));
             case "DELETE /members/*" -> member.remove(Flags.parseId(name));
             default -> {
-                return routes.serve(member, method, path, body);
+                return member.serve(() -> routes.serve(member, method, path, body));
             }
         }
         return Answer.DONE;

@@ -47,8 +47,16 @@ final class ClusterKey {
                         isPrivate(file),
                         "other users have access to " + file + ": chmod 600 it, or name it with --key");
             }
-            String secret = Files.readString(file, ISO_8859_1).strip();
-            require(secret.matches("\\p{Graph}{32,}"), "invalid key in " + file + remedy);
+            // Some editors begin a file with the byte order mark of UTF-8.
+            String secret = Files.readString(file, ISO_8859_1)
+                    .replaceFirst("^\u00EF\u00BB\u00BF", "")
+                    .strip();
+            String invalid = "invalid key in " + file + ": it has ";
+            secret.chars()
+                    .forEach(c -> require(
+                            c > ' ' && c <= '~',
+                            invalid + "the byte 0x%02X, which is no visible character of ASCII".formatted(c) + remedy));
+            require(secret.length() >= 32, invalid + secret.length() + " characters" + remedy);
             return new ClusterKey(flags.cluster(), secret);
         } catch (IOException e) {
             throw new IllegalArgumentException("cannot use the key file " + file + ": " + e + remedy, e);

@@ -2,6 +2,7 @@ package dev.keelraft.map;
 
 import static java.net.HttpURLConnection.HTTP_GONE;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -327,6 +328,49 @@ class MemberTest {
         stop(1, start(1, 1, 3));
         assertThatThrownBy(restart(1, 1, 2)::close)
                 .hasMessageContainingAll("other --founders", "If the first start was wrong", "empty directory");
+    }
+
+    @Test
+    void a_key_as_an_editor_saves_it_works_or_its_first_invalid_byte_is_named() throws IOException {
+        Path key = directory.resolve("key");
+        Flags flags = flags(1, founders(1), "--first-start", "--key=" + key);
+        Files.writeString(key, "k".repeat(40), UTF_16);
+        assertThatThrownBy(() -> run(flags)).hasMessageContainingAll("invalid key in " + key, "0xFE", "ASCII");
+        Files.writeString(key, "k".repeat(40) + "\u00A0");
+        assertThatThrownBy(() -> run(flags)).hasMessageContaining("0xC2");
+
+        Files.writeString(key, "\uFEFF" + "k".repeat(40) + "\r\n");
+        assertThat(ClusterKey.load(flags).is("k".repeat(40))).isTrue();
+    }
+
+    @Test
+    void no_error_after_a_write_says_that_nothing_has_changed() {
+        Api.Routes routes = (member, _, path, body) -> {
+            Refusal.require(body.length > 0, "before the write");
+            member.write(Store.command(body, body));
+            Refusal.require(!path.equals("/invalid"), "after the write");
+            throw path.equals("/busy") ? Refusal.tryAgain("busy") : Refusal.notLeader(Optional.of(address(1)));
+        };
+        members.add(new Member(flags(1, founders(1), "--first-start"), server(1), new Store(), routes, log::add));
+
+        assertThat(ask(1, "PUT /invalid", "")).startsWith("400 before the write");
+        assertThat(ask(1, "PUT /invalid", "k")).startsWith("500").contains("after the write");
+        assertThat(send(1, "PUT /busy", "k").join()).startsWith("500").contains("busy");
+        assertThat(send(1, "PUT /elsewhere", "k").join()).startsWith("500");
+    }
+
+    @Test
+    void a_write_with_a_method_that_cannot_be_forwarded_names_the_method() {
+        Api.Routes routes =
+                (member, _, _, _) -> new Endpoint.Answer(200, member.write(Store.command(new byte[1], new byte[1])));
+        for (long id = 1; id <= 2; id++) {
+            members.add(
+                    new Member(flags(id, founders(1, 2), "--first-start"), server(id), new Store(), routes, log::add));
+        }
+        Await.that(
+                "the refusal of the follower",
+                () -> Stream.of(1, 2)
+                        .anyMatch(id -> ask(id, "PATCH /next", "").startsWith("405 cannot forward PATCH")));
     }
 
     private Member start(long id, long... founders) {
