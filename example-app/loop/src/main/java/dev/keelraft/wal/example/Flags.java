@@ -45,15 +45,18 @@ record Flags(long id, Path data, SortedMap<Long, String> founders, boolean isFir
         }
         require(values.size() == 3, "--id, --data and --founders are needed");
         SortedMap<Long, String> founders = new TreeMap<>();
-        for (String founder : values.getOrDefault("--founders", "").split(",", -1)) {
+        for (String founder : values.getOrDefault("--founders", "").strip().split("\\s*,\\s*", -1)) {
             boolean hasId = founder.matches("\\s*[1-9]\\d{0,2}\\s*=.+");
             require(hasId, "invalid founder '" + founder + "': write ID=ADDRESS, with an ID up to 999");
             String[] pair = founder.split("=", 2);
             String address = pair[1].strip().replaceAll("^http://|/$", "").replaceFirst("^:?(\\d+)$", "127.0.0.1:$1");
-            int port = address.matches("[^/?#@]+")
-                    ? URI.create("http://" + address).getPort()
-                    : 0;
-            require(port > 0, "invalid address '" + pair[1] + "': write PORT or HOST:PORT");
+            // URI and HttpClient take no host with an underscore, such as Docker Compose makes.
+            address.codePoints()
+                    .forEach(c -> require(
+                            Character.toString(c).matches("[\\p{Alnum}.:%\\[\\]-]"),
+                            "invalid address '%s': it has the character '%c' (U+%04X)".formatted(pair[1], c, c)));
+            int port = address.isEmpty() ? 0 : URI.create("http://" + address).getPort();
+            require(port > 0 && port < 1 << 16, "invalid address '" + pair[1] + "': write PORT or HOST:PORT");
             require(
                     !founders.containsValue(address) && founders.put(Long.valueOf(pair[0].strip()), address) == null,
                     "two founders have the same id or address");

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.net.httpserver.HttpExchange;
 import dev.keelraft.loop.Compaction;
 import dev.keelraft.loop.Outcome;
 import dev.keelraft.model.ConfChange;
@@ -90,7 +91,7 @@ class MemberTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"2=7002, 1 = :7001", "1=http://127.0.0.1:7001/,2=127.0.0.1:7002"})
+    @ValueSource(strings = {"2=7002, 1 = :7001", "1=7001 ,2=7002\r\n", "1=http://127.0.0.1:7001/,2=127.0.0.1:7002"})
     void founders_as_people_write_them_are_the_same_cluster(String typed) {
         assertThat(Flags.parse("--founders", typed, "--id", " 1", "--data", "d/"))
                 .isEqualTo(Flags.parse("--id=1", "--data=d", "--founders=1=7001,2=7002"));
@@ -107,6 +108,8 @@ class MemberTest {
             --id 1 --data d --founders 1=host           | invalid address 'host'
             --id 1 --data d --founders 1=7001,2=7001    | the same id or address
             --id 1 --data d --founders 1=127.0.0.1:7/x  | invalid address '127.0.0.1:7/x'
+            --id 1 --data d --founders 1=db_1:7001      | the character '_'
+            --id 1 --data d --founders 1=70001          | invalid address '70001'
             --id 1 --data d --first-start=true          | --first-start takes no value
             """)
     void a_wrong_flag_is_named(String flags, String problem) {
@@ -145,6 +148,20 @@ class MemberTest {
         assertThat(member.write(new byte[0]).status()).isEqualTo(400);
         assertThat(post("/throws").statusCode()).isEqualTo(500);
         assertThat(take(1, "bob")).isEqualTo("2");
+    }
+
+    @Test
+    void no_error_after_a_write_says_that_nothing_has_changed() throws Exception {
+        choosePorts(1);
+        start(1, "--first-start");
+        take(1, "ann");
+
+        assertThat(post("/check").statusCode()).isEqualTo(400);
+        assertThat(post("/empty/check").statusCode()).isEqualTo(400);
+        assertThat(ticket(1, "eve")).isEqualTo("0");
+        assertThat(post("/write/check").statusCode()).isEqualTo(500);
+        assertThat(post("/write/empty").statusCode()).isEqualTo(500);
+        assertThat(ticket(1, "eve")).isEqualTo("2");
     }
 
     @Test
@@ -259,15 +276,25 @@ class MemberTest {
         List<String> flags = new ArrayList<>(List.of(more));
         flags.addAll(List.of(
                 "--id=" + id, "--data=" + directory.resolve("m" + id), "--founders=" + String.join(",", founders)));
-        Member.Api api = (member, request) -> {
-            if (request.getRequestURI().getPath().equals("/throws")) {
-                throw new IllegalStateException("planned failure");
-            }
-            return new Answer(200, "<script>");
-        };
-        Member member = new Member(new Tickets(), Flags.parse(flags.toArray(String[]::new)), api, new Compaction() {});
+        Member member = new Member(
+                new Tickets(), Flags.parse(flags.toArray(String[]::new)), MemberTest::serve, new Compaction() {});
         members.put(id, member);
         return member;
+    }
+
+    /** Takes each part of the path as one step. */
+    private static Answer serve(Member member, HttpExchange request) throws IOException {
+        Answer answer = new Answer(200, "<script>");
+        for (String step : request.getRequestURI().getPath().split("/", -1)) {
+            switch (step) {
+                case "throws" -> throw new IllegalStateException("planned failure");
+                case "check" -> throw new IllegalArgumentException("planned refusal");
+                case "write" -> answer = member.write(request.getRequestBody().readAllBytes());
+                case "empty" -> answer = member.write(new byte[0]);
+                default -> {}
+            }
+        }
+        return answer;
     }
 
     private void stop(int id) {

@@ -11,10 +11,13 @@ import dev.keelraft.loop.Machine;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.testsupport.LongRun;
 import dev.keelraft.wal.example.Member.Answer;
+import java.io.BufferedReader;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.net.Socket;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -42,6 +45,33 @@ class ProcessTest extends Processes {
         await(1, "ann");
         ask(1, request);
         assertEnds(process, cause);
+    }
+
+    @Test
+    void a_pool_of_clients_keeps_its_connections() throws IOException {
+        choosePorts(1);
+        start(1, HEAP_MIB, "run");
+        await(1, "votes");
+        List<Socket> pool = new ArrayList<>();
+        try {
+            while (pool.size() < 300) {
+                pool.add(new Socket("127.0.0.1", ports.getFirst()));
+                assertAnswers(pool.getLast());
+            }
+            for (Socket kept : pool) {
+                assertAnswers(kept);
+            }
+        } finally {
+            for (Socket socket : pool) {
+                socket.close();
+            }
+        }
+    }
+
+    private static void assertAnswers(Socket socket) throws IOException {
+        socket.getOutputStream().write("HEAD /votes HTTP/1.1\r\nHost: member\r\n\r\n".getBytes(UTF_8));
+        BufferedReader in = new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8));
+        assertThat(in.lines().takeWhile(line -> !line.isEmpty()).toList()).contains("HTTP/1.1 200 OK");
     }
 
     @Test
