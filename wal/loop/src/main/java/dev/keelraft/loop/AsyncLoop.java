@@ -153,7 +153,8 @@ public final class AsyncLoop {
 
         /**
          * Sets the time in ticks, such as {@code System.nanoTime() / 100_000_000}. Only {@code leaseReads} needs it. The clock
-         * must never go back, and must continue while the process or the machine is paused.
+         * must never go back, and must continue while the process is paused. {@code nanoTime} stops while Linux is suspended, so
+         * leases are unsafe on a machine that can be suspended.
          */
         public Builder clock(LongSupplier ticks) {
             clock = Optional.of(requireNonNull(ticks, "ticks"));
