@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
@@ -59,15 +58,12 @@ final class Measurements implements HostListener {
     }
 
     /** Returns all values. */
-    @SuppressWarnings("UnnecessaryMethodReference") // a future replaces the common pool itself by its default executor
     CompletableFuture<String> text(KeyValueBackend backend) {
         // A busy member has no time to say what it knows about the others.
         CompletableFuture<List<PeerMarks>> peers = backend.peers()
                 .exceptionally(failure -> List.of())
                 .completeOnTimeout(List.of(), PEERS_MILLIS, TimeUnit.MILLISECONDS);
-        // With few processors, the default executor of a future would start a thread for each request.
-        return peers.thenCombineAsync(
-                backend.others(), (marks, others) -> text(backend, marks, others), ForkJoinPool.commonPool()::execute);
+        return peers.thenCombineAsync(backend.others(), (marks, others) -> text(backend, marks, others));
     }
 
     private String text(KeyValueBackend backend, List<PeerMarks> peers, List<OtherMember> others) {
