@@ -17,6 +17,7 @@ import dev.keelraft.multiraft.internal.loop.GroupLoop;
 import dev.keelraft.multiraft.internal.loop.NumberSet;
 import dev.keelraft.multiraft.internal.loop.VirtualCluster;
 import dev.keelraft.multiraft.internal.loop.VirtualCluster.Member;
+import dev.keelraft.multiraft.internal.peers.Outbox;
 import dev.keelraft.multiraft.internal.wire.Packet;
 import dev.keelraft.multiraft.internal.wire.Report;
 import java.util.ArrayList;
@@ -98,8 +99,11 @@ class LogWriterTest {
         Message message = new Message(type, 1, 2, term, body);
 
         for (int i = 0; i < 200_000; i++) {
-            host.receive(new Packet(
-                    1, 2, 1, new Packet.Receipt(1, 0, 0, 0, 0), Report.NONE, List.of(new Packet.Raft(0, message))));
+            long number = (1L << Outbox.BOOT_SHIFT) + 1_000_000 + i; // after those of the true leader
+            List<Packet.Item> items = List.of(
+                    new Packet.Raft(0, message),
+                    new Packet.Sequence(number, number, 0, 0, Packet.Sequence.NO_DELAY, false));
+            host.receive(new Packet(1, 2, 1, new Packet.Receipt(1, 0, 0, 0, 0), Report.NONE, items));
             group.handleReadys();
         }
         int readys = group.node.readysOut();
