@@ -123,8 +123,7 @@ public final class WalReader {
     }
 
     private List<FramePlace> framesOf(EntryRequest request, long end) {
-        return FramePlace.from(
-                segments, view.frames(), request.next(), end, request.leftBytes(), MAX_FRAMES_PER_SEARCH);
+        return view.places().from(request.next(), end, request.leftBytes(), MAX_FRAMES_PER_SEARCH);
     }
 
     /** Returns the intact entries. Only the read that begins at the damage fails. */
