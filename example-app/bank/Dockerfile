@@ -8,4 +8,4 @@ RUN install -d -o 1000 -m 700 /data
 USER 1000
 VOLUME /data
 EXPOSE 7000 7100
-ENTRYPOINT ["java", "--enable-native-access=ALL-UNNAMED", "-Dsun.misc.unsafe.memory.access=allow", "-cp", "lib/*", "bank.BankServer"]
+ENTRYPOINT ["java", "--enable-native-access=ALL-UNNAMED", "-cp", "lib/*", "bank.BankServer"]
