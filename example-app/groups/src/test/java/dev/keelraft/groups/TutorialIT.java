@@ -32,7 +32,11 @@ class TutorialIT {
             install(shell);
             shell.run("ln -s \"$CHECKOUT/example-app\" .");
 
-            shell.follow(blocks.subList(1, blocks.size()));
+            String output = shell.follow(blocks.subList(1, blocks.size()));
+
+            assertThat(output + shell.run("cat ../shards/*.log"))
+                    .as("the output and the logs, in which the JVM must not warn")
+                    .doesNotContain("sun.misc.Unsafe", "restricted method");
 
             // The page does not use these sources, and no module compiles them.
             shell.run("javac -d trial -cp '../shards/target/*' example-app/multiraft/tutorial/src/test/java/trial/*");
