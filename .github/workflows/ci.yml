@@ -33,14 +33,14 @@ jobs:
           distribution: temurin
           java-version: 25
           cache: maven
-      - uses: stCarolas/setup-maven@v5
+      - uses: stCarolas/setup-maven@v5.1
         with:
           maven-version: 3.10.3
       - uses: actions/setup-go@v6
         with:
           go-version-file: kernel/src/conformance/go/go.mod
           cache-dependency-path: "**/go.sum"
-      - run: sudo apt-get update -qq && sudo apt-get install -y -qq etcd-client strace
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq etcd-client prometheus strace
       - run: .ci/run ${{ matrix.stage }}
       - if: failure()
         uses: actions/upload-artifact@v7
@@ -69,7 +69,7 @@ jobs:
           distribution: temurin
           java-version: 25
           cache: maven
-      - uses: stCarolas/setup-maven@v5
+      - uses: stCarolas/setup-maven@v5.1
         with:
           maven-version: 3.10.3
       - run: .ci/run system
