@@ -55,7 +55,6 @@
         <version>3.16.0</version>
       </plugin>
       <plugin>
-        <!-- The version that Maven 3.8 would choose runs no property, and reports success. -->
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.7.0</version>
       </plugin>

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 
 /** Compares the server's part of the API with etcd's API, down to each field. */
 class SchemaTest {
-    /** The parts that etcd 3.6.16 has, but jetcd 0.8.7 does not have yet. */
+    /** The parts that etcd 3.6.16 has, but jetcd 0.8.8 does not have yet. */
     private static final Set<String> NEWER_THAN_JETCD = Set.of(
             "field etcdserverpb.Compare.lease",
             "constant etcdserverpb.Compare.CompareTarget LEASE",
