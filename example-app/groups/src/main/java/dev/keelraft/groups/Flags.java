@@ -38,7 +38,8 @@ final class Flags {
 
     @Option(
             names = "--plaintext",
-            description = "allows ports beyond the loopback. Each caller can then read, change and remove all groups")
+            description =
+                    "allows ports beyond the loopback, and processes of other users. Each caller can then read, change and remove all groups")
     boolean allowsPlaintext;
 
     MultiRaft.Builder builder() {

@@ -50,7 +50,7 @@ public final class ClientPort implements AutoCloseable {
 
     ClientPort(RaftHost host, Address address, TcpOptions options, ProcessLimits limits) throws IOException {
         Network network = new Network(options.threads, Buffers.forClients());
-        this.context = new Context(host.cluster(), host.member(), options, network);
+        this.context = new Context(host.cluster(), host.member(), options, network, false);
         this.service = new Service(host.member(), limits.clientBytes(options));
         this.requestTimeout = HostAccess.partsOf(host).requestTimeout();
         this.identity = HostAccess.partsOf(host).greetings().identity();

@@ -40,8 +40,9 @@ final class Context {
      * Creates a context.
      *
      * @param self the id of this member; 0 for a client
+     * @param isBetweenMembers false for a client, and for a port for clients
      */
-    Context(long cluster, long self, TcpOptions options, Network network) {
+    Context(long cluster, long self, TcpOptions options, Network network, boolean isBetweenMembers) {
         this.network = network;
         this.options = options;
         traffic = new Traffic(self);
@@ -49,7 +50,7 @@ final class Context {
         identity = new Identity(
                 cluster, self, new SecureRandom().nextLong(), (int) options.silenceTimeout.toMillis(), (int)
                         options.snapshotTimeout.toMillis());
-        sockets = new Sockets(options, network.buffers);
+        sockets = new Sockets(options, network.buffers, isBetweenMembers);
         timer = network.timer;
     }
 

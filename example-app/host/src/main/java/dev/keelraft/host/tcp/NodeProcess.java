@@ -96,7 +96,11 @@ final class NodeProcess<M extends StateMachine> implements Node.Surroundings {
 
     private Context newContext() {
         return new Context(
-                settings.line.cluster(), 0, settings.tcp, new Network(settings.tcp.threads, Buffers.forClients()));
+                settings.line.cluster(),
+                0,
+                settings.tcp,
+                new Network(settings.tcp.threads, Buffers.forClients()),
+                true);
     }
 
     /** Answers the queries of other processes, until the host opens. */

@@ -55,7 +55,7 @@ public final class RaftClient implements AutoCloseable {
     private final HostThreads threads = new HostThreads(Optional.empty());
 
     private RaftClient(long cluster, List<Address> addresses, TcpOptions options) {
-        context = new Context(cluster, 0, options, ClientNetworks.acquire(options.threads));
+        context = new Context(cluster, 0, options, ClientNetworks.acquire(options.threads), false);
         calls = new Calls(new Links(), Clock.SYSTEM, options.queueBytes);
         chosen = new ChosenCluster(addresses.size());
         links = IntStream.range(0, addresses.size())

@@ -4,14 +4,18 @@ import static java.util.Objects.requireNonNull;
 
 import dev.keelraft.host.internal.net.Address;
 import dev.keelraft.host.internal.net.Names;
+import dev.keelraft.wal.files.SocketOwners;
+import dev.keelraft.wal.files.SocketOwners.End;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NoRouteToHostException;
+import java.net.SocketAddress;
 import java.net.SocketException;
 import java.nio.channels.SocketChannel;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -23,12 +27,14 @@ final class Sockets {
 
     private final TcpOptions options;
     private final @Nullable Tls tls;
+    private final boolean checksUser;
     private final Set<Wire> open = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
 
-    Sockets(TcpOptions options, Buffers buffers) {
+    Sockets(TcpOptions options, Buffers buffers, boolean isBetweenMembers) {
         this.buffers = buffers;
         this.options = options;
+        checksUser = isBetweenMembers && options.trustsOnlyOwnMachine();
         // Not the threads of the network, whose end must not wait for a name server.
         Threads lookups = new Threads(options.threads);
         names = new Names(InetAddress::getAllByName, task -> lookups.start("lookup", task), System::nanoTime);
@@ -45,6 +51,7 @@ final class Sockets {
             try {
                 setOptions(wire);
                 connect(wire, target);
+                checkUser(wire, false);
                 return new Connection(this, wire, tls == null ? null : tls.client(wire, address));
             } catch (IOException e) {
                 close(wire);
@@ -66,7 +73,7 @@ final class Sockets {
     /**
      * Prepares a connection that another process has opened, and reads the first bytes.
      *
-     * @throws RefusedException if the other process does not speak this protocol. It has been told
+     * @throws RefusedException if the other process does not speak this protocol, or belongs to another user. It has been told
      */
     Connection accept(Wire wire) throws IOException {
         setOptions(wire);
@@ -84,7 +91,28 @@ final class Sockets {
         if (tls != null) {
             throw refused(plain, new RefusedException("this process expects TLS, the other one does not use it"));
         }
+        try {
+            checkUser(wire, true);
+        } catch (RefusedException e) {
+            throw refused(plain, e);
+        }
         return plain;
+    }
+
+    /** Without TLS, only the owner of its socket tells a member from another user of this machine. */
+    private void checkUser(Wire wire, boolean isAccepted) throws IOException {
+        if (checksUser) {
+            Optional<String> refusal = SocketOwners.SYSTEM.refusal(
+                    end(wire.channel.getLocalAddress()), end(wire.channel.getRemoteAddress()), isAccepted);
+            if (refusal.isPresent()) {
+                throw new RefusedException(refusal.get());
+            }
+        }
+    }
+
+    private static End end(SocketAddress address) {
+        InetSocketAddress end = (InetSocketAddress) address;
+        return End.of(end.getAddress().getAddress(), end.getPort());
     }
 
     private static void expectStart(Connection connection) throws IOException {

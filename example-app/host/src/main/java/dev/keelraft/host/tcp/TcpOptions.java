@@ -70,9 +70,14 @@ public final class TcpOptions {
         return Duration.ofMillis(Math.min(snapshotTimeout.toMillis() / 2, Math.max(silenceTimeout.toMillis(), 3_000)));
     }
 
+    /** Returns whether ports must be on the loopback, and all members must belong to this process's user. */
+    boolean trustsOnlyOwnMachine() {
+        return tls == null && !allowsPlaintext;
+    }
+
     /** Throws if strangers could use a port, and these options do not allow that. */
     void checkPort(InetSocketAddress address) {
-        if (tls == null && !allowsPlaintext && !address.getAddress().isLoopbackAddress()) {
+        if (trustsOnlyOwnMachine() && !address.getAddress().isLoopbackAddress()) {
             throw new IllegalArgumentException("without TLS, any process that reaches "
                     + new Address(address.getAddress().getHostAddress(), address.getPort())
                     + " could read and change all data. Listen on 127.0.0.1, or pass TcpOptions with tls,"
@@ -215,7 +220,8 @@ public final class TcpOptions {
 
         /**
          * Lets a port listen beyond the loopback without {@link #tls}. <b>Any process that reaches it can then read and
-         * change all data.</b> Default: such an address is refused.
+         * change all data.</b> Default: such an address is refused. On Linux, a {@link TcpTransport} then also refuses each
+         * connection on the loopback whose other end belongs to another user. A {@link ClientPort} admits each user.
          */
         public Builder plaintext() {
             allowsPlaintext = true;

@@ -111,7 +111,7 @@ class ClientPortTest {
 
     /** Returns a connection that has said hello, and whose frames the test writes and reads. */
     private Connection raw(ClientPort port) throws IOException {
-        Connection connection = keep(new Sockets(TcpOptions.defaults(), Buffers.forClients())
+        Connection connection = keep(new Sockets(TcpOptions.defaults(), Buffers.forClients(), false)
                 .connect(new Address("127.0.0.1", port.port())));
         connection.timeout(Await.PATIENCE.toMillis());
         connection.greet(new Hello(1, 1, Hello.CLIENT, 5000, CLUSTER, 0, 0, 1, 16 << 20, new byte[0]));

@@ -136,7 +136,7 @@ class RaftNodeTest {
     }
 
     private static Standing ask(String address, TcpOptions options, String claimed) throws IOException {
-        Context context = new Context(CLUSTER, 0, options, new Network(options.threads, Buffers.forClients()));
+        Context context = new Context(CLUSTER, 0, options, new Network(options.threads, Buffers.forClients()), true);
         return Queries.ask(
                 context,
                 Address.ofMember(address).get(0),

@@ -154,7 +154,7 @@ class SnapshotsTest {
 
     /** Offers a snapshot as member 1, over a connection whose frames the test writes and reads. */
     private Connection offer(long transfer) throws IOException {
-        Connection connection = new Sockets(TcpTransportTest.options().build(), Buffers.forMembers())
+        Connection connection = new Sockets(TcpTransportTest.options().build(), Buffers.forMembers(), true)
                 .connect(new Address("127.0.0.1", to.port()));
         connection.greet(new Identity(1, 1, 1, 100, 100).hello(2, Hello.SNAPSHOT, Hello.RECEIPTS, new byte[0]));
         connection.expectStart();

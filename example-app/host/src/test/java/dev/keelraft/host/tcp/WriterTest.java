@@ -31,7 +31,7 @@ class WriterTest {
     private static final long NO_SIGNS_MILLIS = 600_000;
 
     private final TcpOptions options = TcpTransportTest.options().build();
-    private final Sockets sockets = new Sockets(options, Buffers.forMembers());
+    private final Sockets sockets = new Sockets(options, Buffers.forMembers(), true);
     private final MemberQueue queue = new MemberQueue(options, new QueueBudget(options.queueBytes), new Traffic(1));
     private final AtomicInteger wakeUps = new AtomicInteger();
     private Connection sender;

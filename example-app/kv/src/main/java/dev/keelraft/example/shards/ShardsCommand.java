@@ -92,7 +92,7 @@ public final class ShardsCommand implements Runnable {
             @Option(
                             names = "--plaintext",
                             description =
-                                    "allows an address beyond the loopback, where any caller can read and change all keys")
+                                    "allows an address beyond the loopback, and nodes of other users. Any caller can then read and change all keys")
                     boolean allowsPlaintext,
             @Mixin Cluster cluster) {
         Map<Long, Node> all = nodes(cluster);

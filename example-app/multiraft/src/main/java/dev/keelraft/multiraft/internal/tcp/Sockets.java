@@ -1,5 +1,7 @@
 package dev.keelraft.multiraft.internal.tcp;
 
+import dev.keelraft.wal.files.SocketOwners;
+import dev.keelraft.wal.files.SocketOwners.End;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -8,6 +10,7 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -32,8 +35,10 @@ final class Sockets {
     private final List<Runnable> checks = new CopyOnWriteArrayList<>();
     private final ExecutorService threads;
     private final OwnThreads owner;
+    private final boolean checksUser;
 
-    Sockets(int checkMillis, Consumer<Throwable> failed) {
+    Sockets(int checkMillis, boolean checksUser, Consumer<Throwable> failed) {
+        this.checksUser = checksUser;
         owner = new OwnThreads(failed);
         threads = owner.pool("transport", Executors::newCachedThreadPool);
         spawn("timeouts", () -> {
@@ -102,12 +107,23 @@ final class Sockets {
         try {
             checkOpen();
             socket.connect(address, CONNECT_MILLIS);
+            checkUser(socket, false);
             return adopt(socket, timeoutMillis);
         } catch (IOException e) {
             socket.close();
             throw e;
         } finally {
             connecting.remove(socket);
+        }
+    }
+
+    /** Without TLS, only the owner of its socket tells a process of the cluster from another user of this machine. */
+    void checkUser(Socket socket, boolean isAccepted) throws IOException {
+        if (checksUser) {
+            End own = End.of(socket.getLocalAddress().getAddress(), socket.getLocalPort());
+            End other = End.of(socket.getInetAddress().getAddress(), socket.getPort());
+            Optional<String> refusal = SocketOwners.SYSTEM.refusal(own, other, isAccepted);
+            Greeting.require(refusal.isEmpty(), refusal.orElse(""));
         }
     }
 

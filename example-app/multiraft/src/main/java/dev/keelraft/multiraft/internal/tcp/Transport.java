@@ -86,9 +86,10 @@ public final class Transport<P> implements AutoCloseable {
             Addresses addresses,
             ServerSocket port,
             Optional<SSLContext> tls,
+            boolean allowsPlaintext,
             Codec<P> codec,
             Receiver<P> receiver) {
-        this(cluster, addresses, port, tls, codec, receiver, SocketLimits.DEFAULT);
+        this(cluster, addresses, port, tls, allowsPlaintext, codec, receiver, SocketLimits.DEFAULT);
     }
 
     Transport(
@@ -96,6 +97,7 @@ public final class Transport<P> implements AutoCloseable {
             Addresses addresses,
             ServerSocket port,
             Optional<SSLContext> tls,
+            boolean allowsPlaintext,
             Codec<P> codec,
             Receiver<P> receiver,
             SocketLimits limits) {
@@ -105,7 +107,7 @@ public final class Transport<P> implements AutoCloseable {
         this.receiver = receiver;
         this.limits = limits;
         warnings = new Warnings(receiver::warn, receiver::inform);
-        sockets = new Sockets(limits.silenceMillis() / 10, receiver::failed);
+        sockets = new Sockets(limits.silenceMillis() / 10, tls.isEmpty() && !allowsPlaintext, receiver::failed);
         this.tls = tls.map(Tls::new);
         handshake = new Handshake(cluster, addresses, sockets, this.tls, warnings, receiver);
         listener = new Acceptor(limits, sockets, warnings);
@@ -137,7 +139,8 @@ public final class Transport<P> implements AutoCloseable {
             return false;
         }
         String own = Objects.requireNonNull(addresses.book().get(addresses.self));
-        Sockets sockets = new Sockets(SocketLimits.DEFAULT.silenceMillis(), cause -> {});
+        // A process of another user runs too, and the greeting has no data of a group.
+        Sockets sockets = new Sockets(SocketLimits.DEFAULT.silenceMillis(), false, cause -> {});
         try {
             return new Presence(sockets, Addresses.resolve(address), SocketLimits.DEFAULT.silenceMillis())
                     .answers(

@@ -99,7 +99,7 @@ class AddressesTest {
 
     @Test
     void each_address_of_a_name_is_tried() throws IOException {
-        Sockets sockets = new Sockets(1000, cause -> {});
+        Sockets sockets = new Sockets(1000, true, cause -> {});
         InetSocketAddress closed = Addresses.resolve(Ports.reserveAddress());
         try (ServerSocket port = Transport.listen("127.0.0.1:0")) {
             var open = (InetSocketAddress) port.getLocalSocketAddress();
@@ -117,7 +117,7 @@ class AddressesTest {
 
     @Test
     void a_refusal_where_the_process_has_listened_counts_although_another_address_has_no_route() throws IOException {
-        Sockets sockets = new Sockets(1000, cause -> {});
+        Sockets sockets = new Sockets(1000, true, cause -> {});
         InetSocketAddress useless = InetSocketAddress.createUnresolved("name", 1);
         InetSocketAddress own;
         try (ServerSocket port = Transport.listen("127.0.0.1:0")) {

@@ -37,7 +37,7 @@ final class Member implements Transport.Receiver<String>, Transport.Codec<String
         this.addresses = addresses;
         id = addresses.self;
         address = "127.0.0.1:" + port.getLocalPort();
-        transport = new Transport<>(cluster, addresses, port, tls, this, this, limits);
+        transport = new Transport<>(cluster, addresses, port, tls, false, this, this, limits);
         transport.start();
     }
 
