@@ -4,25 +4,25 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigInteger;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.cert.CRL;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509CRL;
 import java.security.cert.X509CRLEntry;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /** Reads certificates, and lists of revoked ones. A file may also have a key and comments, or be in the DER format. */
 final class PemFiles {
+    private interface Decoder {
+        Collection<?> decode(CertificateFactory factory, InputStream der) throws GeneralSecurityException;
+    }
+
     private PemFiles() {}
 
     /**
@@ -31,37 +31,19 @@ final class PemFiles {
      * @throws IOException if the file cannot be used; the message names it
      */
     static List<X509Certificate> certificates(Path file) throws IOException {
-        try {
-            List<X509Certificate> found =
-                    CertificateFactory.getInstance("X.509").generateCertificates(blocks(file, "CERTIFICATE")).stream()
-                            .map(X509Certificate.class::cast)
-                            .toList();
-            if (!found.isEmpty()) {
-                return found;
-            }
-        } catch (GeneralSecurityException e) {
-            throw new IOException(file + " has a damaged certificate: " + e.getMessage(), e);
-        }
-        throw new IOException(file + " has no certificate in the PEM format (-----BEGIN CERTIFICATE-----)");
+        return read(file, "CERTIFICATE", "certificate", CertificateFactory::generateCertificates).stream()
+                .map(X509Certificate.class::cast)
+                .toList();
     }
 
     /**
      * Returns the serial numbers in the lists of a file.
      *
-     * @throws IOException if the file has no list; the message names it
+     * @throws IOException if the file cannot be used, or has no list; the message names it
      */
     static Set<BigInteger> revoked(Path file) throws IOException {
-        Collection<? extends CRL> lists;
-        try {
-            lists = CertificateFactory.getInstance("X.509").generateCRLs(blocks(file, "X509 CRL"));
-        } catch (GeneralSecurityException e) {
-            throw new IOException(file + " has a damaged certificate revocation list: " + e.getMessage(), e);
-        }
-        if (lists.isEmpty()) {
-            throw new IOException(file + " has no certificate revocation list (-----BEGIN X509 CRL-----)");
-        }
         Set<BigInteger> numbers = new HashSet<>();
-        for (CRL list : lists) {
+        for (Object list : read(file, "X509 CRL", "certificate revocation list", CertificateFactory::generateCRLs)) {
             Set<? extends X509CRLEntry> entries = ((X509CRL) list).getRevokedCertificates();
             if (entries != null) {
                 entries.forEach(entry -> numbers.add(entry.getSerialNumber()));
@@ -70,16 +52,48 @@ final class PemFiles {
         return numbers;
     }
 
-    /** Returns only the blocks of one kind, or the whole file if it is not in the PEM format. */
-    private static InputStream blocks(Path file, String kind) throws IOException {
-        String text = Files.readString(file, StandardCharsets.ISO_8859_1);
-        if (text.contains("-----BEGIN ")) {
-            text = Pattern.compile("-----BEGIN " + kind + "-----[^-]*-----END " + kind + "-----")
-                    .matcher(text)
-                    .results()
-                    .map(MatchResult::group)
-                    .collect(Collectors.joining("\n"));
+    /** Decodes the blocks of one kind, or the whole file if it is not in the PEM format. Returns at least one object. */
+    private static List<Object> read(Path file, String kind, String noun, Decoder decoder) throws IOException {
+        byte[] bytes = Files.readAllBytes(file);
+        List<PemBlock> blocks = PemBlock.parse(file, bytes);
+        List<Object> found = new ArrayList<>();
+        if (blocks.isEmpty() && isSequence(bytes)) {
+            found.addAll(decode(bytes, decoder, file + " is not in the PEM format, and is no " + noun + " in DER"));
+        } else if (isSequence(bytes)) {
+            throw new IOException(file + " has both DER and PEM: convert its first part to PEM");
         }
-        return new ByteArrayInputStream(text.getBytes(StandardCharsets.ISO_8859_1));
+        for (PemBlock block : blocks) {
+            if (block.kind().equals(kind)) {
+                String damage = file + " has a damaged " + noun + " at line " + block.line();
+                found.addAll(decode(block.content(), decoder, damage));
+            } else if (block.kind().endsWith(kind) || block.kind().matches("PKCS.*7.*|CMS")) {
+                throw new IOException(
+                        block + " cannot be used: convert it to -----BEGIN " + kind + "----- with openssl");
+            } else {
+                block.reportUnused("a " + noun);
+            }
+        }
+        if (found.isEmpty()) {
+            throw new IOException(file + " has no " + noun + " in the PEM format (-----BEGIN " + kind + "-----)");
+        }
+        return found;
+    }
+
+    /** Returns whether bytes begin as a sequence of DER with more than 127 bytes. No text does. */
+    private static boolean isSequence(byte[] bytes) {
+        return bytes.length > 1 && bytes[0] == 0x30 && (bytes[1] & 0xf8) == 0x80;
+    }
+
+    private static Collection<?> decode(byte[] der, Decoder decoder, String problem) throws IOException {
+        try {
+            Collection<?> found =
+                    decoder.decode(CertificateFactory.getInstance("X.509"), new ByteArrayInputStream(der));
+            if (found.isEmpty()) {
+                throw new IOException(problem);
+            }
+            return found;
+        } catch (GeneralSecurityException e) {
+            throw new IOException(problem + ": " + e.getMessage(), e);
+        }
     }
 }

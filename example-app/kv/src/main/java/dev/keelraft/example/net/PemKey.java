@@ -4,7 +4,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -17,19 +16,14 @@ import java.security.Signature;
 import java.security.SignatureException;
 import java.security.spec.InvalidKeySpecException;
 import java.security.spec.PKCS8EncodedKeySpec;
-import java.util.Base64;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Reads private keys as the usual tools write them. Java reads only one of the three forms, PKCS 8, in which the algorithm is named. The
  * other two, {@code RSA PRIVATE KEY} and {@code EC PRIVATE KEY}, are the inner part of it.
  */
 final class PemKey {
-    private static final Pattern BLOCK =
-            Pattern.compile("-----BEGIN ((?:[A-Z]+ )?PRIVATE KEY)-----([^-]*)-----END \\1-----");
-
     private static final byte[] VERSION = {0x02, 0x01, 0x00};
     private static final byte[] RSA = {
         0x06, 0x09, 0x2a, (byte) 0x86, 0x48, (byte) 0x86, (byte) 0xf7, 0x0d, 1, 1, 1, 5, 0
@@ -44,29 +38,45 @@ final class PemKey {
     private PemKey() {}
 
     /**
-     * Reads the first private key of a file.
+     * Reads the only private key of a file.
      *
      * @throws IOException if the file cannot be read, or has no key that can be used. The message says why, and never has a part of the key
      */
     static PrivateKey read(Path file) throws IOException {
-        Matcher block = BLOCK.matcher(Files.readString(file, StandardCharsets.ISO_8859_1));
-        if (!block.find()) {
-            throw new IOException(file + " has no private key in the PEM format (-----BEGIN PRIVATE KEY-----)");
+        PemBlock block = onlyKey(file);
+        if (block.kind().startsWith("ENCRYPTED") || block.body().contains("Proc-Type: 4,ENCRYPTED")) {
+            throw new IOException(file + " is encrypted: decrypt it, for example with openssl pkey");
         }
+        byte[] key = block.content();
         try {
-            byte[] key = Base64.getMimeDecoder().decode(block.group(2));
-            return switch (block.group(1)) {
+            return switch (block.kind()) {
                 case "PRIVATE KEY" -> of(key);
                 case "RSA PRIVATE KEY" -> of(sequence(VERSION, sequence(RSA), value(OCTETS, key)));
                 case "EC PRIVATE KEY" ->
                     of(sequence(VERSION, sequence(ELLIPTIC_CURVE, curveOf(key)), value(OCTETS, key)));
-                case "ENCRYPTED PRIVATE KEY" ->
-                    throw new IOException(file + " is encrypted: decrypt it, for example with openssl pkey");
-                default -> throw new IOException(file + " has a key of an unknown kind: " + block.group(1));
+                default -> throw new IOException(file + " has a key of an unknown kind: " + block.kind());
             };
         } catch (IllegalArgumentException | BufferUnderflowException | NoSuchAlgorithmException e) {
             throw new IOException(file + " has a damaged private key", e);
         }
+    }
+
+    private static PemBlock onlyKey(Path file) throws IOException {
+        List<PemBlock> keys = new ArrayList<>();
+        for (PemBlock block : PemBlock.parse(file, Files.readAllBytes(file))) {
+            if (block.kind().endsWith("PRIVATE KEY")) {
+                keys.add(block);
+            } else {
+                block.reportUnused("a private key");
+            }
+        }
+        if (keys.isEmpty()) {
+            throw new IOException(file + " has no private key in the PEM format (-----BEGIN PRIVATE KEY-----)");
+        } else if (keys.size() > 1) {
+            throw new IOException(file + " has " + keys.size() + " private keys, at the lines "
+                    + keys.stream().map(PemBlock::line).toList() + ": keep only the key of the certificate");
+        }
+        return keys.getFirst();
     }
 
     private static PrivateKey of(byte[] pkcs8) throws NoSuchAlgorithmException {

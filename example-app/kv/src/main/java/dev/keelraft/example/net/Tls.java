@@ -141,6 +141,9 @@ public final class Tls {
         files.limits().revoked().ifPresent(all::add);
         List<FileTime> times = new ArrayList<>();
         for (Path file : all) {
+            if (!Files.isReadable(file) || Files.isDirectory(file)) {
+                throw new IOException(file + " is missing, is a directory, or may not be read by this user");
+            }
             times.add(Files.getLastModifiedTime(file));
         }
         return times;
