@@ -10,6 +10,7 @@ import java.net.InetAddress;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.KeyStoreException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -221,10 +222,10 @@ final class Remote {
         Path file = keystore;
         try {
             KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-            keys.init(KeyStore.getInstance(file.toFile(), password), password);
+            keys.init(withKey(KeyStore.getInstance(file.toFile(), password)), password);
             file = Objects.requireNonNullElse(truststore, keystore);
             TrustManagerFactory trusted = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            trusted.init(KeyStore.getInstance(file.toFile(), password));
+            trusted.init(withCertificate(KeyStore.getInstance(file.toFile(), password)));
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(keys.getKeyManagers(), trusted.getTrustManagers(), null);
             return context;
@@ -234,5 +235,23 @@ final class Remote {
                     "cannot use " + file + " as a PKCS12 file with the password in " + PASSWORD + ": "
                             + e.getMessage());
         }
+    }
+
+    private static KeyStore withKey(KeyStore store) throws KeyStoreException {
+        for (String alias : Collections.list(store.aliases())) {
+            if (store.entryInstanceOf(alias, KeyStore.PrivateKeyEntry.class)) {
+                return store;
+            }
+        }
+        throw new KeyStoreException("it has no private key, which --keystore needs");
+    }
+
+    /* The JDK skips a certificate without a key unless keytool's attribute marks it as trusted. */
+    private static KeyStore withCertificate(KeyStore store) throws KeyStoreException {
+        if (store.size() == 0) {
+            throw new KeyStoreException(
+                    "it has no certificate that Java trusts. Add the authority with keytool -importcert");
+        }
+        return store;
     }
 }

@@ -247,6 +247,13 @@ class KeelToolTest {
                 .failed(3, "the tool refuses the member's certificate");
         Call.of("status", at, "--keystore", directory.resolve("operator")).failed(3, "may have no TLS");
 
+        KeyStore other = KeyStore.getInstance("PKCS12");
+        other.load(null, null);
+        Call.of("status", secured, "--keystore", directory.resolve("operator"), "--truststore", save(other))
+                .failed(2, "has no certificate that Java trusts");
+        other.setCertificateEntry("authority", key.getCertificate("operator"));
+        Call.of("status", secured, "--keystore", save(other)).failed(2, "has no private key");
+
         SSLContext misnamed = Certificates.context(Certificates.make(directory, "other", "other.example"), key);
         Call.of(
                         "status",
@@ -258,5 +265,13 @@ class KeelToolTest {
                         "--truststore",
                         directory.resolve("other"))
                 .failed(3, "the certificate is for [other.example]");
+    }
+
+    private Path save(KeyStore store) throws Exception {
+        Path file = directory.resolve("saved.p12");
+        try (var out = Files.newOutputStream(file)) {
+            store.store(out, "changeit".toCharArray());
+        }
+        return file;
     }
 }
