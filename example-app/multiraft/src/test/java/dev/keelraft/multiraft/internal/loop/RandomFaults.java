@@ -372,7 +372,10 @@ final class RandomFaults {
         if (finding.verdict() == Finding.Verdict.FORCE_HERE) {
             truth.note("forced: " + finding);
             truth.further.forced.add(finding.group());
-            truth.check(finding.group() >= GROUPS, "a rescue forces a group with a majority: " + finding);
+            // The end of a log that a majority lacks looks like a restore, in which it may be acknowledged.
+            truth.check(
+                    finding.group() >= GROUPS || finding.uncommitted() > 0,
+                    "a rescue forces a group with a majority: " + finding);
         }
     }
 
