@@ -321,7 +321,7 @@ class WalStorageTest {
         assertThatThrownBy(() -> storage.entries(1, 2, 100))
                 .isInstanceOfSatisfying(
                         WalCorrupt.class, e -> assertThat(e.offset()).isEqualTo(first))
-                .hasMessageContaining("its frame no longer has entry 1");
+                .hasMessageContaining("another frame is in the place of its frame");
         assertThat(storage.entries(2, 3, 100)).isEqualTo(host.now().entries().subList(1, 2));
     }
 

@@ -16,9 +16,10 @@ public final class LogLock {
     /** Takes the lock. Returns null if the log is open, in this process or in another one. */
     public static @Nullable HeldLock take(FileLayer files, Layout layout) throws IOException {
         // LOCK alone proves nothing: DiskLock can leak a descriptor of it.
-        boolean isOpen = Owner.read(files, layout.owner())
-                .filter(owner -> owner.isOtherProcessWith(List.of(layout.lock(), layout.mark())))
-                .isPresent();
+        boolean isOpen = files.exists(layout.owner())
+                && Owner.read(files, layout.owner())
+                        .filter(owner -> owner.isOtherProcessWith(List.of(layout.lock(), layout.mark())))
+                        .isPresent();
         return isOpen ? null : files.lock(layout.lock());
     }
 
