@@ -151,7 +151,9 @@ public record DirectoryRescue(Settings settings, List<Long> lost, Optional<Path>
                 (forces ? "forced" : "to force") + "; writes after index " + finding.lastIndex()
                         + " are lost, even if acknowledged; " + finding.uncommitted()
                         + " uncommitted entries take effect";
-            case FORCE_ELSEWHERE -> "process " + finding.process() + " has the best log: force it there";
+            case FORCE_ELSEWHERE ->
+                "process " + finding.process() + " has the best log, up to index " + finding.lastIndex()
+                        + ", and its rescue forces it";
             case NO_DATA ->
                 "not rescued: no remaining directory has a copy. Call removeEverywhere, and restore it under a new id";
         };

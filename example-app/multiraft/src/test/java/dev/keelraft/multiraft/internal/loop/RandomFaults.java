@@ -23,6 +23,7 @@ import java.util.TreeSet;
 import java.util.function.BiPredicate;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /** The faults of {@link RandomMoves}. They may stop any group, but destroy no majority of a lasting one. */
 final class RandomFaults {
@@ -351,30 +352,34 @@ final class RandomFaults {
             truth.note("all processes restart");
             List<Integer> ids =
                     cluster.running().map(process -> (int) process.id).toList();
+            List<Long> incomplete = LongStream.range(0, rescues ? GROUPS : 0)
+                    .filter(this::lacksVoter)
+                    .boxed()
+                    .toList();
             ids.forEach(cluster::losePower);
             if (rescues) {
-                rescue(ids);
+                rescue(ids, incomplete);
             }
             ids.forEach(cluster::start);
         }
     }
 
     /** Only the further groups of {@link RandomPrograms} can have lost their majority. */
-    private void rescue(List<Integer> remaining) {
+    private void rescue(List<Integer> remaining, List<Long> incomplete) {
         truth.note("a rescue");
-        cluster.rescue(remaining).forEach(this::checkFinding);
+        cluster.rescue(remaining).forEach(finding -> checkFinding(finding, incomplete.contains(finding.group())));
         truth.further.forget(group -> remaining.stream()
                 .map(each -> cluster.member(each).groups)
                 .noneMatch(each -> each.has(group) || each.isRemovedEverywhere(group)));
     }
 
-    private void checkFinding(Finding finding) {
+    private void checkFinding(Finding finding, boolean lacksVoter) {
         if (finding.verdict() == Finding.Verdict.FORCE_HERE) {
             truth.note("forced: " + finding);
             truth.further.forced.add(finding.group());
-            // The end of a log that a majority lacks looks like a restore, in which it may be acknowledged.
+            // A deleted voter looks like a restore, and so does the end of a log that a majority lacks.
             truth.check(
-                    finding.group() >= GROUPS || finding.uncommitted() > 0,
+                    finding.group() >= GROUPS || lacksVoter || finding.uncommitted() > 0,
                     "a rescue forces a group with a majority: " + finding);
         }
     }

@@ -80,6 +80,24 @@ class RestoreTest {
     }
 
     @Test
+    void a_voter_returns_whose_copy_is_from_after_a_forgotten_move() throws IOException {
+        operator.fill(6, 1, 2, 3);
+        operator.settle();
+        copy(1, 2, 4);
+        assertThat(cluster.setVoters(6, List.of(1L, 2L, 4L))).is(ok());
+        operator.settle();
+        assertThat(cluster.member(3).groups.has(6)).isFalse();
+
+        restoreAndRescue();
+
+        operator.start(1, 2, 3, 4);
+        assertThat(operator.read(3, 6)).is(ok("all below 1"));
+        operator.settle();
+        assertThat(cluster.member(3).groups.has(6)).isTrue();
+        assertThat(cluster.voters(6)).containsExactly(1, 2, 3);
+    }
+
+    @Test
     void a_first_store_that_has_forgotten_its_group_does_not_begin_it_again() throws IOException {
         cluster.add();
         assertThat(cluster.until(
