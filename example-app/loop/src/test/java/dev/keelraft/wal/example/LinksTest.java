@@ -11,6 +11,7 @@ import com.sun.net.httpserver.HttpServer;
 import dev.keelraft.testsupport.Await;
 import dev.keelraft.wal.example.Member.Answer;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -31,8 +32,10 @@ import org.junit.jupiter.api.io.TempDir;
 class LinksTest {
     private static final String KEY = "0123456789-the-key";
 
-    private final HttpServer member = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
-    private final HttpServer stranger = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    private final HttpServer member =
+            HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
+    private final HttpServer stranger =
+            HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
     private final List<Headers> seenByStranger = new CopyOnWriteArrayList<>();
     private final Path keyFile;
     private final Flags flags;

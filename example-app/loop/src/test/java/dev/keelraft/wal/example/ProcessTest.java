@@ -17,6 +17,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -55,7 +56,7 @@ class ProcessTest extends Processes {
         List<Socket> pool = new ArrayList<>();
         try {
             while (pool.size() < 300) {
-                pool.add(new Socket("127.0.0.1", ports.getFirst()));
+                pool.add(new Socket(InetAddress.ofLiteral("127.0.0.1"), ports.getFirst()));
                 assertAnswers(pool.getLast());
             }
             for (Socket kept : pool) {
