@@ -39,7 +39,7 @@ final class Plan {
             Survey.Log best = group.best();
             int process = Ids.process(best.member());
             Verdict verdict;
-            if (group.haveMajority() && !(isRestore && (group.canLoseEnd() || group.hasDeletedVoter()))) {
+            if (group.haveMajority() && !(isRestore && group.canLoseEnd())) {
                 verdict = Verdict.HAS_MAJORITY;
             } else if (best.lastIndex() == 0) {
                 verdict = Verdict.NO_DATA;

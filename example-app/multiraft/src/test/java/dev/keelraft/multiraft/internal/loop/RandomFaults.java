@@ -23,7 +23,6 @@ import java.util.TreeSet;
 import java.util.function.BiPredicate;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 
 /** The faults of {@link RandomMoves}. They may stop any group, but destroy no majority of a lasting one. */
 final class RandomFaults {
@@ -31,6 +30,9 @@ final class RandomFaults {
     final Set<Long> wiped = new TreeSet<>();
 
     final Set<Long> dead = new TreeSet<>();
+
+    /** The groups whose next change of members is that of a rescue. */
+    final Set<Long> justForced = new HashSet<>();
 
     /** The groups that were ever to have fewer than three voters. */
     final Set<Long> fragile = new HashSet<>();
@@ -352,34 +354,31 @@ final class RandomFaults {
             truth.note("all processes restart");
             List<Integer> ids =
                     cluster.running().map(process -> (int) process.id).toList();
-            List<Long> incomplete = LongStream.range(0, rescues ? GROUPS : 0)
-                    .filter(this::lacksVoter)
-                    .boxed()
-                    .toList();
             ids.forEach(cluster::losePower);
             if (rescues) {
-                rescue(ids, incomplete);
+                rescue(ids);
             }
             ids.forEach(cluster::start);
         }
     }
 
     /** Only the further groups of {@link RandomPrograms} can have lost their majority. */
-    private void rescue(List<Integer> remaining, List<Long> incomplete) {
+    private void rescue(List<Integer> remaining) {
         truth.note("a rescue");
-        cluster.rescue(remaining).forEach(finding -> checkFinding(finding, incomplete.contains(finding.group())));
+        cluster.rescue(remaining).forEach(this::checkFinding);
         truth.further.forget(group -> remaining.stream()
                 .map(each -> cluster.member(each).groups)
                 .noneMatch(each -> each.has(group) || each.isRemovedEverywhere(group)));
     }
 
-    private void checkFinding(Finding finding, boolean lacksVoter) {
+    private void checkFinding(Finding finding) {
         if (finding.verdict() == Finding.Verdict.FORCE_HERE) {
             truth.note("forced: " + finding);
             truth.further.forced.add(finding.group());
-            // A deleted voter looks like a restore, and so does the end of a log that a majority lacks.
+            justForced.add(finding.group());
+            // The end of a log that a majority lacks looks like a restore, in which it may be acknowledged.
             truth.check(
-                    finding.group() >= GROUPS || lacksVoter || finding.uncommitted() > 0,
+                    finding.group() >= GROUPS || finding.uncommitted() > 0,
                     "a rescue forces a group with a majority: " + finding);
         }
     }

@@ -278,8 +278,9 @@ final class RandomOperators {
             truth.check(
                     !emptied.contains((long) Ids.process(voter)), "an emptied process gets a voter, in group " + group);
         }
+        boolean isRescue = faults.justForced.remove(group);
         for (long voter : before.voters()) {
-            if (!after.voters().contains(voter)) {
+            if (!isRescue && !after.voters().contains(voter)) {
                 Optional<Permit> used = permits.stream()
                         .filter(permit -> permit.group() == group && permit.process() == Ids.process(voter))
                         .findFirst();

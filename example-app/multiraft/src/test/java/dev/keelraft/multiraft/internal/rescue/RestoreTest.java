@@ -91,8 +91,10 @@ class RestoreTest {
         restoreAndRescue();
 
         operator.start(1, 2, 3, 4);
+        for (int id : ALL) {
+            assertThat(operator.repair(1, id)).is(ok());
+        }
         assertThat(operator.read(3, 6)).is(ok("all below 1"));
-        operator.settle();
         assertThat(cluster.member(3).groups.has(6)).isTrue();
         assertThat(cluster.voters(6)).containsExactly(1, 2, 3);
     }
