@@ -42,6 +42,9 @@ final class LeaderChecker {
         /** The tick of the last packet that the host was allowed to drop, or -1. */
         private long oldPacketAt = -1;
 
+        /** A host may make an overdue tick before it steps an answer. So an answer in the last tick may end a silence too late. */
+        private long silenceEndedAt = -1;
+
         private long configuredAt;
         private long lookedAt;
         private long transferAskedAt;
@@ -89,7 +92,9 @@ final class LeaderChecker {
                 if (silence > member.electionTicks()) {
                     cluster.snapshotChecker().answersAfterSilence(member, message.from());
                 }
-                answers.put(message.from(), member.ticks());
+                if (answers.put(message.from(), member.ticks()) == null || silence >= member.electionTicks() - 1) {
+                    of.silenceEndedAt = member.ticks();
+                }
                 of.outdated = isOutdatedRejection(member, message);
                 if (message.body() instanceof Body.AppendResponse answer && !answer.rejected()) {
                     cluster.snapshotChecker().acknowledged(member, message.from());
@@ -217,7 +222,7 @@ final class LeaderChecker {
         long term = status.hardState().term();
         if (status.softState().role() != RaftRole.LEADER) {
             // After a recent configuration change the node may have stepped down under the previous configuration.
-            if (of.ledTerm == term && config.checkQuorum() && of.configuredAt < before) {
+            if (of.ledTerm == term && config.checkQuorum() && of.configuredAt < before && of.silenceEndedAt < before) {
                 checkHadReason(member, config, status, of);
             }
             of.ledTerm = 0;
