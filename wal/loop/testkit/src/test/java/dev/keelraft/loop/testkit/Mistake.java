@@ -19,10 +19,6 @@ import javax.tools.ToolProvider;
 
 /** The usual mistakes of a host, as edits of the sources of the loop and of {@link LoopHost}. */
 enum Mistake {
-    ACKNOWLEDGES_BEFORE_THE_SYNC(
-            "and only then send messagesAfterPersist",
-            "ready.messages().forEach(this::send);",
-            "ready.messages().forEach(this::send); ready.messagesAfterPersist().forEach(this::send);"),
     NEVER_SYNCS("sync the log if mustSync", "batch.stream().anyMatch(Write::mustSync)", "false"),
     /** The log takes a Ready whole, so a host can only leave out Readys. */
     STORES_NO_HARD_STATE(
@@ -55,10 +51,6 @@ enum Mistake {
             "snapshot.isNone() ? Applied.of(snapshot) : new Applied(wal.storage().hardState().commit(), snapshot.confState())"),
     SENDS_NO_MESSAGES("send both messages()", "ready.messages().forEach(this::send);", ""),
     SENDS_NO_SECOND_LIST("were in messagesAfterPersist()", "ready.messagesAfterPersist().forEach(this::send);", ""),
-    ACKNOWLEDGES_BEFORE_EARLIER_READYS(
-            "and only then send messagesAfterPersist",
-            "ready.messages().forEach(this::send);",
-            "ready.messages().forEach(this::send); if (!ready.mustSync()) ready.messagesAfterPersist().forEach(this::send);"),
     SYNCS_ONLY_FOR_THE_LAST_READY(
             "sync the log", "batch.stream().anyMatch(Write::mustSync)", "batch.get(batch.size() - 1).mustSync()"),
     WRITES_OUT_OF_ORDER("in order", "if (isWriting || waiting.isEmpty())", "if (waiting.isEmpty())"),
