@@ -201,9 +201,10 @@ final class Group {
     Group start(Long... ids) {
         founders = List.of(ids);
         founders.forEach(this::add);
-        tick(LISTEN_TICKS);
+        int listenTicks = ids.length == 1 ? LISTEN_TICKS : 5;
+        tick(listenTicks);
         call(1, RawNode::campaign);
-        tick(1);
+        tick(LISTEN_TICKS + 1 - listenTicks);
         assertThat(call(1, RawNode::leader)).isOne();
         return this;
     }
