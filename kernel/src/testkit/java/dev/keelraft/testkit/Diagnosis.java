@@ -4,6 +4,7 @@ import dev.keelraft.testkit.Violation.Rule;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Adds the likely cause to a violation that shows only a symptom of a user's mistake. */
 final class Diagnosis {
@@ -61,15 +62,15 @@ final class Diagnosis {
                         + Duty.RUN_UNTIL_REMOVED.text() + ". " + Duty.DRIVE_NODE.text());
             }
         }
-        Optional<String> stuck = lanes.describeStuck(cluster);
-        if (stuck.isPresent()) {
-            return found.explained(stuck.get());
-        }
-        for (SimulatedMember member : cluster.memberList()) {
-            Optional<String> omitted = member.omissions().flatMap(Omissions::describe);
-            if (omitted.isPresent()) {
-                return found.explained("The host of node " + member.id() + " " + omitted.get());
-            }
+        // A member that is stuck can also silence a lane, so a run with both names both.
+        Optional<String> omitted = cluster.memberList().stream()
+                .flatMap(member -> member.omissions().flatMap(Omissions::describe).stream()
+                        .map(text -> "The host of node " + member.id() + " " + text))
+                .findFirst();
+        Optional<String> causes = Stream.concat(lanes.describeStuck(cluster).stream(), omitted.stream())
+                .reduce((first, second) -> first + ". " + second);
+        if (causes.isPresent()) {
+            return found.explained(causes.get());
         }
         return found.explained(
                 (cluster.clients().areForgotten() ? Duty.ANSWER_READS.text() + ". " : "") + Duty.DRIVE_NODE.text());
