@@ -13,6 +13,9 @@ public final class Refusal extends RuntimeException {
     /** The address of the leader, if the request should go there. */
     final transient Optional<String> leader;
 
+    /** Whether it is about one call of the member. Otherwise the service has judged the whole request. */
+    boolean isOfMember;
+
     Refusal(int status, String message) {
         this(status, message, Optional.empty());
     }
@@ -21,6 +24,11 @@ public final class Refusal extends RuntimeException {
         super(message, null, false, false); // an answer needs no stack trace
         this.status = status;
         this.leader = leader;
+    }
+
+    Refusal ofMember() {
+        isOfMember = true;
+        return this;
     }
 
     /** Checks input. The exception becomes status 400 for a request, and exit code 2 for a flag. */

@@ -347,14 +347,27 @@ class MemberTest {
     void no_error_after_a_write_says_that_nothing_has_changed() {
         Api.Routes routes = (member, _, path, body) -> {
             Refusal.require(body.length > 0, "before the write");
-            member.write(Store.command(body, body));
-            Refusal.require(!path.equals("/invalid"), "after the write");
+            Runnable write = () -> member.write(Store.command(body, body));
+            if (path.endsWith("/aside")) {
+                CompletableFuture.runAsync(write, Thread::startVirtualThread).join();
+            } else {
+                write.run();
+            }
+            Refusal.require(!path.startsWith("/invalid"), "after the write");
+            if (path.startsWith("/later")) {
+                member.remove(1);
+            }
+            Keys.checkStored(path.startsWith("/full") ? body : new byte[0]);
             throw path.equals("/busy") ? Refusal.tryAgain("busy") : Refusal.notLeader(Optional.of(address(1)));
         };
         members.add(new Member(flags(1, founders(1), "--first-start"), server(1), new Store(), routes, log::add));
 
         assertThat(ask(1, "PUT /invalid", "")).startsWith("400 before the write");
         assertThat(ask(1, "PUT /invalid", "k")).startsWith("500").contains("after the write");
+        assertThat(ask(1, "PUT /invalid/aside", "k")).startsWith("500").contains("after the write");
+        assertThat(ask(1, "PUT /invalid/aside", "")).startsWith("400 before the write");
+        assertThat(ask(1, "PUT /later", "k")).startsWith("500").contains("after a write");
+        assertThat(ask(1, "PUT /full/aside", "k")).startsWith("507");
         assertThat(send(1, "PUT /busy", "k").join()).startsWith("500").contains("busy");
         assertThat(send(1, "PUT /elsewhere", "k").join()).startsWith("500");
     }

@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -162,6 +163,10 @@ class MemberTest {
         assertThat(post("/write/check").statusCode()).isEqualTo(500);
         assertThat(post("/write/empty").statusCode()).isEqualTo(500);
         assertThat(ticket(1, "eve")).isEqualTo("2");
+        assertThat(post("/write-aside/check").statusCode()).isEqualTo(500);
+        assertThat(post("/write/empty-aside").statusCode()).isEqualTo(500);
+        assertThat(post("/empty-aside/check").statusCode()).isEqualTo(400);
+        assertThat(post("/write/refuse").statusCode()).isEqualTo(400);
     }
 
     @Test
@@ -291,10 +296,19 @@ class MemberTest {
                 case "check" -> throw new IllegalArgumentException("planned refusal");
                 case "write" -> answer = member.write(request.getRequestBody().readAllBytes());
                 case "empty" -> answer = member.write(new byte[0]);
+                case "write-aside" ->
+                    answer = writeAside(member, request.getRequestBody().readAllBytes());
+                case "empty-aside" -> answer = writeAside(member, new byte[0]);
+                case "refuse" -> answer = new Answer(400, "the handler's verdict");
                 default -> {}
             }
         }
         return answer;
+    }
+
+    private static Answer writeAside(Member member, byte[] command) {
+        return CompletableFuture.supplyAsync(() -> member.write(command), Thread::startVirtualThread)
+                .join();
     }
 
     private void stop(int id) {
