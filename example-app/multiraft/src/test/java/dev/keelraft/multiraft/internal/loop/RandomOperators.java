@@ -278,7 +278,9 @@ final class RandomOperators {
             truth.check(
                     !emptied.contains((long) Ids.process(voter)), "an emptied process gets a voter, in group " + group);
         }
-        boolean isRescue = faults.justForced.remove(group);
+        // A rescue removes the other voters one by one.
+        boolean isRescue =
+                after.voters().size() == 1 ? faults.justForced.remove(group) : faults.justForced.contains(group);
         for (long voter : before.voters()) {
             if (!isRescue && !after.voters().contains(voter)) {
                 Optional<Permit> used = permits.stream()
