@@ -3,7 +3,7 @@ package dev.keelraft.wal;
 import java.nio.file.Path;
 
 /**
- * Consecutive entries that a running log could not read: see {@link Wal#unreadableEntries}.
+ * Consecutive entries that a log cannot read: see {@link Wal#unreadableEntries} and {@link WalVerdict}.
  *
  * @param file the damaged segment
  * @param group the group of the entries

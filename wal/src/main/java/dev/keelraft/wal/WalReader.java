@@ -94,9 +94,12 @@ public final class WalReader {
             try {
                 cursor.read(found.frames(), found.lastIndex(), request);
             } catch (FrameCursor.Unreadable failed) {
-                // The writer may have moved or released the entry meanwhile, and deleted or reused its segment.
+                // The writer may have moved or released the entry meanwhile, and deleted or reused its segment. Or the
+                // entry's own frame is intact.
                 FramePlace place = failed.place();
-                if (search(request).frames().stream().anyMatch(now -> now.lsn() == place.lsn())) {
+                if (search(request).frames().stream()
+                        .limit(1)
+                        .anyMatch(now -> now.lsn() == place.lsn() && now.bytes() == place.bytes())) {
                     return beforeDamage(request, place, failed.reason());
                 }
             }

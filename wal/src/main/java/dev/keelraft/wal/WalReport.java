@@ -145,7 +145,7 @@ public record WalReport(
 
     /** The kinds of files that do not belong to the log. */
     public enum Meaning {
-        /** A segment that was released. The next open deletes it. */
+        /** A segment that was released, or a summary that no segment needs. The next open deletes it. */
         RELEASED_SEGMENT,
         /** A file in preparation, or what a crash has left of one. The next open deletes or replaces it. */
         IN_PREPARATION,

@@ -26,6 +26,7 @@ import java.util.List;
  * @param laterEntries how many entries these frames hold
  * @param cutPosition the position where {@link WalRepair} can cut the log; -1 if it cannot cut the log
  * @param cutProblem why {@link WalRepair} cannot cut a damaged log; otherwise empty
+ * @param unreadable the entries that the groups of a {@link Kind#DAMAGED} log need, and cannot read; otherwise empty
  */
 public record WalVerdict(
         Kind kind,
@@ -40,7 +41,8 @@ public record WalVerdict(
         long laterFrames,
         long laterEntries,
         long cutPosition,
-        String cutProblem) {
+        String cutProblem,
+        List<UnreadableEntries> unreadable) {
 
     /** The possible results of an open. */
     public enum Kind {
@@ -55,7 +57,9 @@ public record WalVerdict(
         /** An open would fail with {@link WalFailed}. */
         IO_ERROR,
         /** An open would refuse the log with {@link WalUnsupportedVersion}. */
-        UNSUPPORTED
+        UNSUPPORTED,
+        /** An open would succeed, although an old segment is damaged. That costs only the {@code unreadable} entries. */
+        DAMAGED
     }
 
     /**
@@ -106,14 +110,16 @@ public record WalVerdict(
      * @param laterEntries see above
      * @param cutPosition see above
      * @param cutProblem see above
+     * @param unreadable see above
      */
     public WalVerdict {
         lastGood = List.copyOf(lastGood);
         later = List.copyOf(later);
+        unreadable = List.copyOf(unreadable);
     }
 
     /** Returns whether {@link Wal#open} can open the log as it is. */
     public boolean opens() {
-        return kind == Kind.CLEAN || kind == Kind.TORN;
+        return kind == Kind.CLEAN || kind == Kind.TORN || kind == Kind.DAMAGED;
     }
 }

@@ -38,7 +38,8 @@ final class BoundsWalk {
         WalOptions options =
                 Driver.smallOptions(seed).withSegmentBytes(SEGMENT_BYTES).withCacheBytes(cacheBytes);
         host = new Driver(files, random.nextBoolean() ? options : options.onItsOwnThread(), random.nextBoolean())
-                .withPublicCalls();
+                .withPublicCalls()
+                .withOnlyCommands();
         files.runJobsAtAnyMoment(random);
         events.add(host::compact);
         Stream.<Runnable>of(

@@ -32,19 +32,19 @@ class FailingCallTest {
     void a_write_that_fails_at_any_place_poisons_the_log() throws Exception {
         Outcomes outcomes = failEverywhere("pwrite64", "error=EIO");
         assertThat(outcomes.refused()).isZero();
-        assertThat(outcomes.failed()).isEqualTo(outcomes.lives());
+        assertThat(outcomes.failed()).isEqualTo(outcomes.needed());
     }
 
     @Test
     void an_fdatasync_that_fails_at_any_place_poisons_the_log_and_is_not_tried_again() throws Exception {
         Outcomes outcomes = failEverywhere("fdatasync", "error=EIO");
-        assertThat(outcomes.failed()).isEqualTo(outcomes.lives());
+        assertThat(outcomes.failed()).isEqualTo(outcomes.needed());
     }
 
     @Test
     void an_fsync_that_fails_at_any_place_poisons_the_log() throws Exception {
         Outcomes outcomes = failEverywhere("fsync", "error=EIO");
-        assertThat(outcomes.failed()).isEqualTo(outcomes.lives());
+        assertThat(outcomes.failed()).isEqualTo(outcomes.needed());
     }
 
     @Test
@@ -70,7 +70,7 @@ class FailingCallTest {
     @Test
     void a_rename_that_fails_at_any_place_poisons_the_log() throws Exception {
         Outcomes outcomes = failEverywhere("rename", "error=EIO");
-        assertThat(outcomes.failed()).isEqualTo(outcomes.lives());
+        assertThat(outcomes.failed()).isEqualTo(outcomes.needed());
     }
 
     @Test
@@ -108,9 +108,9 @@ class FailingCallTest {
     @Test
     void a_write_that_takes_no_byte_poisons_the_log_rather_than_spin() throws Exception {
         Outcomes outcomes = failEverywhere("pwrite64", "retval=0");
-        assertThat(outcomes.failed()).isEqualTo(outcomes.lives());
+        assertThat(outcomes.failed()).isEqualTo(outcomes.needed());
         outcomes = failEverywhere("pwrite64", "error=EAGAIN");
-        assertThat(outcomes.failed()).isEqualTo(outcomes.lives());
+        assertThat(outcomes.failed()).isEqualTo(outcomes.needed());
     }
 
     @Test
@@ -136,8 +136,12 @@ class FailingCallTest {
 
     // ----------------------------------------------------------------
 
-    /** The results of the runs in which a call failed. */
-    private record Outcomes(int lives, int failed, int refused) {}
+    /**
+     * The results of the runs in which a call failed.
+     *
+     * @param needed how many of these calls were not for a summary, without which the log goes on
+     */
+    private record Outcomes(int needed, int failed, int refused) {}
 
     private Outcomes failEverywhere(String call, String fault) throws Exception {
         int count = Strace.counted(unharmed(call, "")).getOrDefault(call, 0);
@@ -154,6 +158,7 @@ class FailingCallTest {
                     host.pid(),
                     output,
                     "trace=write," + call,
+                    "decode-fds=path",
                     "inject=" + call + ":" + fault + ":when=" + period + "+" + period)) {
                 host.go();
                 for (String line = host.read(); line != null && !line.equals("end"); line = host.read()) {
@@ -177,8 +182,16 @@ class FailingCallTest {
         }
         System.out.println(call + " with " + fault + " at each of " + lives + " places: " + failed
                 + " logs failed for good, " + refused + " appends or opens were refused and then done; nothing lost");
+        int needed = lives
+                - (int) Strace.calls(output).stream()
+                        .filter(made -> made.contains("(INJECTED)") && isForSummary(made))
+                        .count();
         Trees.delete(home);
-        return new Outcomes(lives, failed, refused);
+        return new Outcomes(needed, failed, refused);
+    }
+
+    private static boolean isForSummary(String call) {
+        return call.contains(".sum>");
     }
 
     /*
@@ -191,15 +204,15 @@ class FailingCallTest {
         int failures = 0;
         int forced = 0;
         for (String made : Strace.calls(output)) {
-            if (made.startsWith("write(1, \"run ")) {
+            if (made.startsWith("write(1<") && made.contains(">, \"run ")) {
                 alive = true;
                 failed = false;
-            } else if (made.startsWith("write(1, \"ran ")) {
-                failures += failed ? 1 : 0;
+            } else if (made.startsWith("write(1<") && made.contains(">, \"ran ")) {
                 alive = false;
             } else if (alive && made.startsWith(call)) {
                 forced += failed ? 1 : 0;
-                failed |= made.contains("(INJECTED)");
+                failures += made.contains("(INJECTED)") ? 1 : 0;
+                failed |= made.contains("(INJECTED)") && !isForSummary(made);
             }
         }
         assertThat(failures).as("failures seen in the trace").isEqualTo(lives);

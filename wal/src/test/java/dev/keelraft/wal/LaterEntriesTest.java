@@ -133,7 +133,7 @@ class LaterEntriesTest {
     private static Map<Long, LogState> cut(MemoryFiles disk) {
         WalVerdict verdict = Driver.inspect(disk).readLocked().verdict();
         WalRepair repair = new WalRepair(disk, LAYOUT, WalProgress.NONE, Driver.smallOptions(2));
-        if (verdict.kind() == WalVerdict.Kind.CORRUPT) {
+        if (verdict.cutPosition() >= 0) {
             repair.cut(verdict.cutPosition());
         }
         try (Wal wal = repair.openForRescue(Driver.IDENTITY)) {

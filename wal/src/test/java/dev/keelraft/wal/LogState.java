@@ -5,6 +5,8 @@ import dev.keelraft.model.HardState;
 import dev.keelraft.model.Snapshot;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /** The complete data of a log, as a value: an open must find the same data again. */
 public record LogState(
@@ -25,12 +27,25 @@ public record LogState(
 
     /** Returns the data of one of several groups. */
     public static LogState of(Wal wal, long group) {
+        return of(wal, group, null);
+    }
+
+    /** Does the same, and asks for a substitute of each entry that is damaged. */
+    static LogState of(Wal wal, long group, @Nullable LongFunction<Entry> substitute) {
         WalStorage storage = wal.storage(group);
         long first = storage.firstIndex();
         long last = storage.lastIndex();
         List<Entry> entries = new ArrayList<>();
         for (long index = first; index <= last; ) {
-            List<Entry> some = storage.entries(index, last + 1, 5000);
+            List<Entry> some;
+            try {
+                some = storage.entries(index, last + 1, 5000);
+            } catch (WalCorrupt e) {
+                if (substitute == null) {
+                    throw e;
+                }
+                some = List.of(substitute.apply(index));
+            }
             entries.addAll(some);
             index += some.size();
         }

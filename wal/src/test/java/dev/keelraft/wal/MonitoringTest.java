@@ -84,13 +84,14 @@ class MonitoringTest {
                         .sum());
 
         assertThat(log.wal.reader(1).read(2, 3, 0)).hasSize(1);
+        // The summary has joined three frames.
         WalStats consumed = log.wal.stats();
-        assertThat(consumed.readBytes() - written.readBytes()).isBetween(2000L, 2200L);
+        assertThat(consumed.readBytes() - written.readBytes()).isBetween(6000L, 6600L);
         assertThat(consumed.cacheMisses()).isEqualTo(written.cacheMisses());
 
         assertThat(member.storage().entries(2, 3, 0)).hasSize(1);
         log.wal.close();
-        assertThat(log.wal.stats().readBytes() - consumed.readBytes()).isBetween(2000L, 2200L);
+        assertThat(log.wal.stats().readBytes() - consumed.readBytes()).isBetween(6000L, 6600L);
         assertThat(log.wal.stats().cacheMisses()).isEqualTo(written.cacheMisses() + 1);
     }
 

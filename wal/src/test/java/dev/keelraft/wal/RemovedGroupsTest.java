@@ -93,7 +93,8 @@ class RemovedGroupsTest {
         turnOver(log);
         assertThat(log.names("wal")).doesNotContain(oldest);
         assertThat((Footprint.of(log.wal).otherBytes() - empty) / IDS).isLessThan(64);
-        assertThat((long) log.names("wal").size() * SEGMENT_BYTES).isLessThan(200L * IDS + 7 * SEGMENT_BYTES);
+        assertThat((long) new Forger(log.files).segments().size() * SEGMENT_BYTES)
+                .isLessThan(200L * IDS + 7 * SEGMENT_BYTES);
 
         log.restart();
         assertThat((Footprint.of(log.wal).otherBytes() - empty) / IDS).isLessThan(64);
@@ -112,7 +113,8 @@ class RemovedGroupsTest {
             }
         }
 
-        assertThat((long) log.names("wal").size() * SEGMENT_BYTES).isLessThan(200L * IDS + 7 * SEGMENT_BYTES);
+        assertThat((long) new Forger(log.files).segments().size() * SEGMENT_BYTES)
+                .isLessThan(200L * IDS + 7 * SEGMENT_BYTES);
     }
 
     @Test

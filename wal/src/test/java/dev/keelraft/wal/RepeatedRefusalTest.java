@@ -70,6 +70,6 @@ class RepeatedRefusalTest {
         for (int i = 0; i < 25; i++) {
             log.members.get(0).append(1, 100_000);
         }
-        assertThat(log.names("wal")).hasSize(3);
+        assertThat(new Forger(log.files).segments()).hasSize(3);
     }
 }

@@ -19,7 +19,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Attaches strace (5.0 or later), a tracer of system calls, to a running process: strace counts the calls of each
+ * Attaches strace (5.6 or later), a tracer of system calls, to a running process: strace counts the calls of each
  * thread from then on, and changes the n-th.
  */
 final class Strace implements AutoCloseable {

@@ -254,7 +254,9 @@ class WalStorageTest {
                 WalStorage storage = copy.wal().storage();
                 try {
                     assertThat(storage.entries(1, 3, Long.MAX_VALUE))
-                            .isEqualTo(host.now().entries());
+                            .startsWith(host.now().entries().getFirst());
+                    assertThat(storage.entries(2, 3, 0))
+                            .containsExactly(host.now().entries().getLast());
                 } catch (WalCorrupt e) {
                     assertThat(e.file()).isEqualTo(segment.toString());
                 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.keelraft.testsupport.Sampled;
 import dev.keelraft.wal.SteadyLog.Member;
+import dev.keelraft.wal.internal.format.Summary;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -73,7 +74,7 @@ class WorkTest {
         log.wal.storage().readInBackground(Runnable::run, () -> {});
         FileCounts counts = log.files.count(
                 () -> assertThat(log.wal.storage().entries(1, 8000, 5500)).hasSize(5));
-        assertThat(counts.readBytes).isLessThan(3 * 5500);
+        assertThat(counts.readBytes).as("its row, and one ahead").isLessThanOrEqualTo(2 * Summary.MAX_ROW_BYTES);
     }
 
     @Example

@@ -6,7 +6,19 @@ import java.nio.file.Path;
 
 /** Makes the exceptions for damage, with their advice. */
 public final class Corruption {
+    public static final String ENTRY_REMEDY =
+            "The other entries and the votes are safe. If the host does not restore this"
+                    + " entry from another member, keep the directory, remove the member from its group, and let it join again with"
+                    + " an empty directory and a new id. If no other member has the entry, follow \"The last copy\" in"
+                    + " wal/docs/tools.md. Check the disk.";
+
     private Corruption() {}
+
+    /** Returns the exception for a read in an open log. */
+    public static WalCorrupt ofEntry(Path file, long offset, long lsn, String what) {
+        String text = what + " (" + file + ", offset " + offset + "). " + ENTRY_REMEDY;
+        return new WalCorrupt(text, file.toString(), offset, lsn, what, false);
+    }
 
     public static WalCorrupt at(Path file, long offset, long certifiedLsn, String what) {
         return at(

@@ -2,7 +2,6 @@ package dev.keelraft.wal.internal.read;
 
 import dev.keelraft.wal.internal.format.MalformedRecordException;
 import dev.keelraft.wal.internal.format.RecordReader;
-import dev.keelraft.wal.internal.format.RecordType;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -50,7 +49,7 @@ public final class FrameCursor {
     public void read(List<FramePlace> frames, long lastIndex, EntryRequest request) throws Unreadable {
         FramePlace place = frames.getFirst();
         try {
-            if (place.lsn() == lsn) {
+            if (place.lsn() == lsn && place.bytes() == payload.limit()) {
                 addEntries(place, lastIndex, request);
                 return;
             }
@@ -80,7 +79,7 @@ public final class FrameCursor {
     }
 
     private void rewind() {
-        records = new RecordReader(payload);
+        records = FramePlace.recordsOf(payload);
         index = 0;
     }
 
@@ -94,7 +93,7 @@ public final class FrameCursor {
                 if (!records.next()) {
                     throw new MalformedRecordException("its frame no longer has entry " + request.next());
                 }
-                index = records.type() == RecordType.ENTRY ? records.index() : index;
+                index = place.isOwnEntry(records) ? records.index() : index;
             }
             if (request.admits(records.dataBytes())) {
                 request.offer(records.entry());

@@ -38,6 +38,13 @@ public record FramePlaces(Segments segments, long group, FrameIndex frames, Term
         long lsn = frames.lsn(row);
         long end = frames.endIndex(row);
         return new FramePlace(
-                segments.holding(lsn), lsn, frames.bytes(row), frames.firstIndex(row), end, group, terms.term(end - 1));
+                segments.holding(lsn),
+                lsn,
+                frames.bytes(row),
+                frames.firstIndex(row),
+                end,
+                group,
+                terms.term(end - 1),
+                frames);
     }
 }

@@ -60,12 +60,24 @@ public final class FrameScanner {
 
     /** Returns entries of the next frame, as {@link FramePlace#decode} describes. */
     Block next(long from, long index, long atMostBytes) throws IOException, MalformedRecordException {
-        return frames.get(next).decode(nextBytes(), checksum, from, index, atMostBytes);
+        FramePlace frame = frames.get(next);
+        try {
+            return frame.decode(nextBytes(), checksum, from, index, atMostBytes);
+        } catch (IOException | MalformedRecordException e) {
+            frame.isolateDamage();
+            throw e;
+        }
     }
 
-    /** Returns the checked records of the next frame. They are valid until the next call. */
+    /** Returns the checked bytes of the next frame. They are valid until the next call. */
     ByteBuffer nextPayload() throws IOException, MalformedRecordException {
-        return frames.get(next).payload(nextBytes(), checksum);
+        FramePlace frame = frames.get(next);
+        try {
+            return frame.checked(nextBytes(), checksum);
+        } catch (IOException | MalformedRecordException e) {
+            frame.isolateDamage();
+            throw e;
+        }
     }
 
     private ByteBuffer nextBytes() throws IOException {

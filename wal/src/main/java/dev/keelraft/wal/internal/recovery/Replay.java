@@ -6,6 +6,7 @@ import dev.keelraft.wal.internal.format.RecordReader;
 import dev.keelraft.wal.internal.format.RecordType;
 import dev.keelraft.wal.internal.format.SegmentHeader;
 import dev.keelraft.wal.internal.format.SegmentReader;
+import dev.keelraft.wal.internal.format.SummaryReader;
 import dev.keelraft.wal.internal.format.Version;
 import dev.keelraft.wal.internal.index.Group;
 import dev.keelraft.wal.internal.index.Groups;
@@ -72,12 +73,16 @@ final class Replay {
      */
     void checkpoint(SegmentReader reader) throws MalformedRecordException {
         RecordReader records = reader.records();
+        takeStates(records);
+        checkCount(records, reader);
+    }
+
+    private void takeStates(RecordReader records) throws MalformedRecordException {
         if (isSparse) {
             takeFirstGroup(records);
         } else {
             takeAllGroups(records);
         }
-        checkCount(records, reader);
     }
 
     private void takeFirstGroup(RecordReader records) throws MalformedRecordException {
@@ -183,11 +188,36 @@ final class Replay {
 
     /** Does the same as {@link #frame}, without the fast path. */
     void decode(SegmentReader reader, long lsn) throws MalformedRecordException {
+        RecordReader records = reader.records();
+        Group group = collect(records);
+        checkCount(records, reader);
+        apply(group, reader.frameFlags(), lsn, reader.frameBytes());
+    }
+
+    /** Takes a row of a summary, with the same checks as its frames. */
+    void row(SummaryReader row, long lsn, boolean isFirst) throws MalformedRecordException {
+        if (isFirst && !row.hasRecords()) {
+            throw new MalformedRecordException("its first row has no states");
+        } else if (isFirst) {
+            takeStates(row.records());
+        } else if (row.hasRecords()) {
+            apply(collect(row.records()), row.frameFlags(), lsn, row.frameBytes());
+        } else if (!UsualFrames.take(row, lsn, groups.toWrite(row.group()), segment)) {
+            batch.clear();
+            batch.hardState(row.hardState());
+            if (row.commandCount() > 0) {
+                batch.entries(row.firstIndex(), row.commandCount(), row.term());
+            }
+            apply(writer(row.group()), 0, lsn, row.frameBytes());
+        }
+    }
+
+    /* Takes the states and the removals of a frame, and puts the rest into the batch. Returns the group of that batch. */
+    private Group collect(RecordReader records) throws MalformedRecordException {
         batch.clear();
         introduced = null;
         Group group = groups.toWrite(Groups.FIRST);
         boolean begun = false;
-        RecordReader records = reader.records();
         while (records.next()) {
             if (records.type() == RecordType.STATE) {
                 stated(records);
@@ -199,32 +229,40 @@ final class Replay {
             }
             if (!begun || group.isRemoved()) {
                 begun = true;
-                group = groups.toWrite(records.group());
-                if (isSparse && group.home() != segment) {
-                    throw new MalformedRecordException("group " + Long.toUnsignedString(group.id())
-                            + " writes in the segment, which does not have its state");
-                }
-                isHere(group);
+                group = writer(records.group());
             } else if (records.group() != group.id()) {
                 throw new MalformedRecordException("it has records of two groups");
             }
             take(records);
         }
-        checkCount(records, reader);
-        boolean hasCopies = (reader.frameFlags() & Frame.COPIES) != 0;
+        return group;
+    }
+
+    private Group writer(long id) throws MalformedRecordException {
+        Group group = groups.toWrite(id);
+        if (isSparse && group.home() != segment) {
+            throw new MalformedRecordException(
+                    "group " + Long.toUnsignedString(id) + " writes in the segment, which does not have its state");
+        }
+        isHere(group);
+        return group;
+    }
+
+    private void apply(Group group, int flags, long lsn, int bytes) throws MalformedRecordException {
+        boolean hasCopies = (flags & Frame.COPIES) != 0;
         String violation =
                 hasCopies ? group.state().copyViolation(batch) : group.state().violation(batch);
         if (violation != null) {
             throw new MalformedRecordException(violation);
         }
-        if (reader.frameFlags() != 0) {
+        if (flags != 0) {
             minorVersion = Version.FLAGS_MINOR;
         }
         if (hasCopies) {
             group.state().learn(batch);
-            group.frames().move(batch.firstIndex(), batch.entryCount(), lsn, reader.frameBytes());
+            group.frames().move(batch.firstIndex(), batch.entryCount(), lsn, bytes);
         } else {
-            apply(group, reader, lsn);
+            change(group, lsn, bytes);
         }
         if (lastRemoved != null) {
             groups.pack(lastRemoved);
@@ -232,13 +270,13 @@ final class Replay {
         }
     }
 
-    private void apply(Group group, SegmentReader reader, long lsn) {
+    private void change(Group group, long lsn, int bytes) {
         group.state().apply(batch);
         if (batch.isInstalled()) {
             group.frames().reset(batch.snapshot().index() + 1);
         }
         if (batch.entryCount() > 0) {
-            group.frames().add(batch.firstIndex(), batch.entryCount(), lsn, reader.frameBytes());
+            group.frames().add(batch.firstIndex(), batch.entryCount(), batch.lastTerm(), lsn, bytes);
         }
         if (batch.compactIndex() != 0) {
             group.frames().removeThrough(batch.compactIndex());

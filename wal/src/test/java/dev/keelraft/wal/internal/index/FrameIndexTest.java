@@ -21,7 +21,7 @@ class FrameIndexTest {
                 if (random.nextInt(5) > 0) {
                     int first = random.nextInt(4) == 0 ? from + random.nextInt(end - from + 1) : end;
                     int count = 1 + random.nextInt(5);
-                    frames.add(first, count, i, i + 7);
+                    frames.add(first, count, 1, i, i + 7);
                     for (int index = first; index < first + count; index++) {
                         lsn[index] = i;
                     }
@@ -59,7 +59,7 @@ class FrameIndexTest {
                 int first = kind < 4 ? end : from + random.nextInt(end - from);
                 int count = 1 + random.nextInt(9);
                 if (kind < 5) {
-                    frames.add(first, count, lsn, lsn);
+                    frames.add(first, count, 1, lsn, lsn);
                     end = first + count;
                     Arrays.fill(expected, first, end, lsn);
                 } else if (kind == 5) {
@@ -84,7 +84,7 @@ class FrameIndexTest {
         FrameIndex frames = new FrameIndex(1);
         frames.resetToMissing(1, rows + 1);
         for (int index = rows + 1; index <= 2 * rows; index++) {
-            frames.add(index, 1, index, 1);
+            frames.add(index, 1, 1, index, 1);
         }
         long shifted = 0;
         for (int index = 1; index <= rows; index++) {
@@ -100,7 +100,7 @@ class FrameIndexTest {
     @Example
     void the_row_of_an_index_that_no_frame_holds_is_not_asked_for() {
         FrameIndex frames = new FrameIndex(5);
-        frames.add(5, 3, 100, 10);
+        frames.add(5, 3, 1, 100, 10);
         assertThatThrownBy(() -> frames.rowOf(4)).isInstanceOf(AssertionError.class);
         assertThatThrownBy(() -> frames.rowOf(8)).isInstanceOf(AssertionError.class);
     }
@@ -110,7 +110,7 @@ class FrameIndexTest {
         long large = (5L << 32) - 7;
         FrameIndex frames = new FrameIndex(large);
         for (int row = 0; row < 20; row++) {
-            frames.add(large + 2L * row, 2, large + 8L * row, 8);
+            frames.add(large + 2L * row, 2, 1, large + 8L * row, 8);
         }
         frames.removeThrough(large + 2);
         for (int row = 0; row <= 20; row++) {

@@ -37,7 +37,7 @@ class EntryCacheTest {
     private void add(long term, long first, long last) {
         for (long index = first; index <= last; index++) {
             budget.add(cache.add(List.of(entry(term, index))));
-            frames.add(index, 1, index, 1);
+            frames.add(index, 1, 1, index, 1);
             budget.settle(cache);
         }
     }

@@ -61,8 +61,9 @@ class PreparedSegmentTest {
         fillTailButOne();
         int before = files.operations();
         nextEntry();
-        // Four writes, each with its force or sync: the old segment's frames, the header, the name, and MARK.
-        assertThat(files.operations() - before).isEqualTo(8);
+        // Four writes, each with its force or sync: the old segment's frames, the header, the name, and MARK. The
+        // summary is created, written and forced.
+        assertThat(files.operations() - before).isEqualTo(11);
         Driver plain = new Driver(new MemoryFiles(), Driver.smallOptions(1));
         plain.create();
         plain.entries(1, 1, 1, 3000);
@@ -71,7 +72,7 @@ class PreparedSegmentTest {
         plain.entries(1, 3, 1, 3000);
         assertThat(plain.files().operations() - beforePlain)
                 .as("creates the file, claims its first pages, and sets its length")
-                .isEqualTo(11);
+                .isEqualTo(14);
     }
 
     /* Client connections may use all file descriptors. */

@@ -66,7 +66,7 @@ class TailSpaceTest {
 
     @Test
     void large_syncs_write_each_byte_about_once() {
-        host = new Driver(files, Driver.smallOptions(1).withSegmentBytes(4 << 20), false);
+        host = new Driver(files, Driver.smallOptions(1).withSegmentBytes(4 << 20), false).withOnlyCommands();
         host.create();
         long sectors = 0;
         for (int index = 1; index <= 10; index++) {
@@ -272,7 +272,8 @@ class TailSpaceTest {
 
     private Driver newHost(boolean hasExecutor) {
         return new Driver(files, Driver.smallOptions(1).withSegmentBytes(SEGMENT_BYTES), hasExecutor)
-                .asWithLargeSegments();
+                .asWithLargeSegments()
+                .withOnlyCommands();
     }
 
     private void beginSparseSegmentWithLateExecutor() {

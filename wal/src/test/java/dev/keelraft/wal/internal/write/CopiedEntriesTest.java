@@ -123,9 +123,9 @@ class CopiedEntriesTest {
         Segment segment = new Forger(files).openTail();
         FrameIndex frames = new FrameIndex(1);
         frames.countIn(new Segments(List.of(segment)));
-        frames.add(1, 10, 5000, 1000);
+        frames.add(1, 10, 1, 5000, 1000);
         frames.removeThrough(9);
-        frames.add(11, 1, 6000, 200);
+        frames.add(11, 1, 1, 6000, 200);
         assertThat(segment.groups().liveBytes()).isEqualTo(300);
         frames.removeThrough(11);
         assertThat(segment.groups().liveBytes()).isZero();
@@ -269,6 +269,22 @@ class CopiedEntriesTest {
     }
 
     @Example
+    void a_long_log_does_not_visit_all_its_segments_in_each_sync() {
+        createWithTail(1, 500);
+        fill(700);
+        host.sync();
+        host.sync();
+
+        host.compact();
+        assertThat(host.segments())
+                .as("it has not asked again whether a copy pays")
+                .contains(1L);
+
+        host.sync();
+        assertThat(host.segments()).doesNotContain(1L);
+    }
+
+    @Example
     void damage_is_reported_with_a_way_out_that_also_works_on_an_idle_log() {
         createWithTail(1, 500);
         host.hardState(1, 0, 1);
@@ -280,7 +296,7 @@ class CopiedEntriesTest {
         assertThat(host.wal().damage()).isEmpty();
         fillAndRelease(6);
         assertThat(host.wal().damage().orElseThrow())
-                .contains("entry 1 of group 7", damaged.toString(), "Do not restart", "release its entries up to 1 ");
+                .contains("entry 1 of group 7", damaged.toString(), "Restore the entries up to 1 ");
         int reads = files.reads();
         host.sync();
         assertThat(files.reads()).as("the read is not repeated at each sync").isEqualTo(reads);
@@ -323,12 +339,12 @@ class CopiedEntriesTest {
     }
 
     @Example
-    void a_damaged_last_segment_is_deleted_when_only_the_unreadable_entry_is_released() {
+    void a_damaged_last_segment_may_stay_when_the_unreadable_entry_is_released() {
         healAfterFailedRead(0);
     }
 
     @Example
-    void a_damaged_segment_is_deleted_although_its_copies_do_not_pay() {
+    void a_damaged_segment_stays_while_its_copies_do_not_pay() {
         healAfterFailedRead(3);
     }
 
@@ -349,7 +365,8 @@ class CopiedEntriesTest {
         host.group(IDLE);
         host.compact();
         assertThat(host.wal().unreadableEntries()).isEmpty();
-        assertThat(host.segments()).doesNotContain(1L);
+        assertThat(host.wal().damage()).isEmpty();
+        assertThat(host.segments()).contains(1L);
         restart();
         assertThat(host.wal().storage(IDLE + 1).entries(1, 2, 0)).hasSize(1);
     }

@@ -89,7 +89,7 @@ class WalToolTest {
     @Test
     void damage_exits_with_2_and_says_what_is_good_and_what_is_left() throws IOException {
         create().close();
-        flip(segment(1), 4096 + 5000);
+        corrupt();
         assertThat(wal("verify")).isEqualTo(2);
         assertThat(out.toString())
                 .contains("verdict     CORRUPT: ")
@@ -111,6 +111,30 @@ class WalToolTest {
     }
 
     @Test
+    void a_log_that_opens_with_unreadable_entries_exits_with_6_until_they_are_restored() throws IOException {
+        create().close();
+        flip(segment(1), 4096 + 5000);
+        assertThat(wal("verify")).isEqualTo(6);
+        assertThat(out.toString())
+                .contains("verdict     DAMAGED: ", "unreadable  group 0: entries 3 to 3, in 0000000000000001.wal");
+        JsonObject lost = json("verify").getAsJsonArray("unreadable").get(0).getAsJsonObject();
+        assertThat(lost.get("first_index").getAsLong()).isEqualTo(3);
+        String cut = json("verify").get("cut_position").getAsString();
+
+        try (Wal wal = open()) {
+            wal.scrub(1 << 20);
+            wal.restore(0, List.of(Entry.normal(1, 3, payload(3))));
+            wal.sync();
+        }
+        assertThat(wal("repair", "--cut-at", cut, "--accept-loss"))
+                .as("a cut that is too late")
+                .isZero();
+        assertThat(wal("verify")).isZero();
+        assertThat(out.toString()).doesNotContain("unreadable  ", "--cut-at");
+        assertThat(wal("dump")).isEqualTo(6);
+    }
+
+    @Test
     void the_advice_for_damage_without_a_loss_fits_each_program_with_these_commands() throws IOException {
         create().close();
         flip(segment(1), 400);
@@ -127,7 +151,7 @@ class WalToolTest {
         Needs.shell();
         data = data.resolve(name);
         create().close();
-        flip(segment(1), 4096 + 5000);
+        corrupt();
         wal("verify");
         String argument = out.toString().replaceFirst("(?s).*keel-wal-tool repair (.*) --cut-at .*", "$1");
 
@@ -268,7 +292,7 @@ class WalToolTest {
     @Test
     void dump_of_a_damaged_log_shows_what_is_good_and_says_so() throws IOException {
         create().close();
-        flip(segment(1), 4096 + 5000);
+        corrupt();
         assertThat(wal("dump", "--json")).isEqualTo(2);
         assertThat(lines()).isNotEmpty();
         assertThat(err.toString()).startsWith("keel-wal-tool dump: CORRUPT: ");
@@ -293,7 +317,7 @@ class WalToolTest {
     @Test
     void a_cut_needs_its_position_and_consent_and_then_the_member_must_rejoin() throws IOException {
         create().close();
-        flip(segment(1), 4096 + 5000);
+        corrupt();
         String cut = json("verify").get("cut_position").getAsString();
         Map<String, String> before = content();
         assertThat(wal("repair")).isEqualTo(2);
@@ -336,7 +360,7 @@ class WalToolTest {
         assertThat(wal("upgrade")).isZero();
         assertThat(out.toString()).startsWith("the log has format version 1.0");
         assertThat(content()).isEqualTo(before);
-        flip(segment(1), 4096 + 5000);
+        corrupt();
         assertThat(wal("upgrade")).isEqualTo(2);
     }
 
@@ -542,6 +566,12 @@ class WalToolTest {
                 .get(report.getAsJsonArray("segments").size() - 1)
                 .getAsJsonObject();
         return report.get("end_position").getAsLong() - last.get("position").getAsLong();
+    }
+
+    /* Damages the first segment, which an open must read without its summary. */
+    private void corrupt() throws IOException {
+        flip(segment(1), 4096 + 5000);
+        Files.delete(data.resolve("raft/wal/0000000000000001.sum"));
     }
 
     private static void flip(Path file, long at) throws IOException {

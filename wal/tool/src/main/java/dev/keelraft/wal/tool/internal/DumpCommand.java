@@ -3,6 +3,7 @@ package dev.keelraft.wal.tool.internal;
 import dev.keelraft.wal.WalInspection;
 import dev.keelraft.wal.WalRecord;
 import dev.keelraft.wal.WalReport;
+import dev.keelraft.wal.WalVerdict;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -48,7 +49,7 @@ final class DumpCommand implements Callable<Integer> {
                 }
             });
             out.flush();
-            if (!report.verdict().opens()) {
+            if (!report.verdict().opens() || report.verdict().kind() == WalVerdict.Kind.DAMAGED) {
                 log.say(report.verdict().kind() + ": " + report.verdict().text());
             }
             return LogArgument.exitCode(report.verdict().kind());

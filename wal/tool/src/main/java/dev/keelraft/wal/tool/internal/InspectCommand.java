@@ -31,7 +31,7 @@ final class InspectCommand implements Callable<Integer> {
             } else {
                 Texts.report(out, report, log);
             }
-            return LogArgument.exitCode(report.verdict().kind());
+            return LogArgument.exitCode(report.verdict());
         });
     }
 }

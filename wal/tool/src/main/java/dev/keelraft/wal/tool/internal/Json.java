@@ -4,6 +4,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import dev.keelraft.model.HardState;
 import dev.keelraft.wal.SnapshotFile;
+import dev.keelraft.wal.UnreadableEntries;
 import dev.keelraft.wal.WalRecord;
 import dev.keelraft.wal.WalReport;
 import dev.keelraft.wal.WalVerdict;
@@ -94,7 +95,7 @@ final class Json {
         WalVerdict verdict = report.verdict();
         json.addProperty("log", report.directory().toString());
         json.addProperty("verdict", verdict.kind().toString());
-        json.addProperty("exit_code", LogArgument.exitCode(verdict.kind()));
+        json.addProperty("exit_code", LogArgument.exitCode(verdict));
         json.addProperty("text", verdict.text());
         if (!verdict.file().isEmpty()) {
             json.addProperty("file", verdict.file());
@@ -107,12 +108,24 @@ final class Json {
         if (!verdict.cutProblem().isEmpty()) {
             json.addProperty("cut_problem", verdict.cutProblem());
         }
+        if (verdict.kind() == WalVerdict.Kind.DAMAGED) {
+            json.add("unreadable", array(verdict.unreadable(), Json::unreadable));
+        }
         json.addProperty("in_use", report.inUse());
         json.add("last_good", array(verdict.lastGood(), Json::lastEntry));
         json.add("readable_later", array(verdict.later(), Json::fragment));
         json.addProperty("readable_later_frames", verdict.laterFrames());
         json.addProperty("readable_later_entries", verdict.laterEntries());
         report.identity().ifPresent(identity -> json.add("identity", identity(identity, log)));
+        return json;
+    }
+
+    private static JsonObject unreadable(UnreadableEntries entries) {
+        JsonObject json = new JsonObject();
+        json.addProperty("file", entries.file().toString());
+        addId(json, "group", entries.group());
+        json.addProperty("first_index", entries.firstIndex());
+        json.addProperty("last_index", entries.lastIndex());
         return json;
     }
 

@@ -135,6 +135,12 @@ final class LogArgument {
     }
 
     /** Returns the exit code for a verdict. */
+    static int exitCode(WalVerdict verdict) {
+        return verdict.kind() == WalVerdict.Kind.DAMAGED && verdict.unreadable().isEmpty()
+                ? 0
+                : exitCode(verdict.kind());
+    }
+
     static int exitCode(WalVerdict.Kind kind) {
         return switch (kind) {
             case CLEAN -> 0;
@@ -143,6 +149,7 @@ final class LogArgument {
             case IDENTITY -> 3;
             case IO_ERROR -> FAILED;
             case UNSUPPORTED -> 5;
+            case DAMAGED -> 6;
         };
     }
 }

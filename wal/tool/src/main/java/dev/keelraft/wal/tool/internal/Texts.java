@@ -2,6 +2,7 @@ package dev.keelraft.wal.tool.internal;
 
 import dev.keelraft.model.HardState;
 import dev.keelraft.wal.SnapshotFile;
+import dev.keelraft.wal.UnreadableEntries;
 import dev.keelraft.wal.WalRecord;
 import dev.keelraft.wal.WalReport;
 import dev.keelraft.wal.WalVerdict;
@@ -120,7 +121,19 @@ final class Texts {
             field(out, "where", verdict.file() + ", offset " + verdict.offset());
         }
         if (verdict.kind() == WalVerdict.Kind.CORRUPT) {
-            damage(out, report, log);
+            damage(out, verdict);
+        }
+        String label = "unreadable";
+        for (UnreadableEntries entries : verdict.unreadable()) {
+            field(
+                    out,
+                    label,
+                    group(entries.group()) + "entries " + entries.firstIndex() + " to " + entries.lastIndex() + ", in "
+                            + entries.file().getFileName());
+            label = "";
+        }
+        if (costsData(verdict)) {
+            cut(out, verdict, log);
         }
         report.identity()
                 .filter(identity -> identity.damagedCopy() > 0)
@@ -152,8 +165,13 @@ final class Texts {
         return content != WalReport.Content.WHOLE && content != WalReport.Content.NOT_READ;
     }
 
-    private static void damage(Output out, WalReport report, LogArgument log) {
-        WalVerdict verdict = report.verdict();
+    /** Returns whether a last copy would need a cut. */
+    static boolean costsData(WalVerdict verdict) {
+        return verdict.kind() == WalVerdict.Kind.CORRUPT
+                || !verdict.unreadable().isEmpty();
+    }
+
+    private static void damage(Output out, WalVerdict verdict) {
         field(out, "good up to", "position " + verdict.endPosition());
         field(
                 out,
@@ -197,6 +215,9 @@ final class Texts {
                     "in total " + verdict.laterFrames() + " frames with " + verdict.laterEntries()
                             + " entries after the damage");
         }
+    }
+
+    private static void cut(Output out, WalVerdict verdict, LogArgument log) {
         if (verdict.cutPosition() >= 0) {
             wrapped(
                     out,

@@ -41,7 +41,8 @@ final class VerifyCommand implements Callable<Integer> {
         return log.run((out, progress) -> {
             WalInspection reading = inspection.withProgress(progress);
             WalReport report = (snapshots ? reading.withAllSnapshots() : reading).read();
-            List<String> losses = inspection.cutLosses(report.verdict());
+            List<String> losses =
+                    Texts.costsData(report.verdict()) ? inspection.cutLosses(report.verdict()) : List.of();
             if (log.json()) {
                 out.line(Json.verdict(report, losses, log));
             } else {
@@ -51,7 +52,7 @@ final class VerifyCommand implements Callable<Integer> {
             boolean bad = report.snapshots().stream().anyMatch(saved -> Texts.isBad(saved.content()));
             return snapshots && bad && report.verdict().opens()
                     ? LogArgument.exitCode(WalVerdict.Kind.CORRUPT)
-                    : LogArgument.exitCode(report.verdict().kind());
+                    : LogArgument.exitCode(report.verdict());
         });
     }
 

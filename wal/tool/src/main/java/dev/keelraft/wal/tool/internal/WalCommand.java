@@ -27,12 +27,13 @@ import picocli.CommandLine.Spec;
         },
         exitCodeListHeading = "Exit codes of all these commands:%n",
         exitCodeList = {
-            "0:the log is whole (after repair: is whole now)",
+            "0:the log has all that its groups need (after repair: has it now)",
             "1:the log has a torn end, as after a crash; the next start of the member repairs it",
             "2:the log is corrupt; or the arguments are wrong, and the message points to --help",
             "3:the log belongs to another member, or its member must leave the group",
             "4:the log does not exist, cannot be read or written, or is in use and cannot be repaired now",
-            "5:a newer version wrote the log"
+            "5:a newer version wrote the log",
+            "6:the log opens, but cannot read some old entries; or dump has stopped at old damage"
         })
 public final class WalCommand implements Runnable {
     /** Marks the root command of a program that prints the id of a cluster with a sign. The log's commands then do too. */
