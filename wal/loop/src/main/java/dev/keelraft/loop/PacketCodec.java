@@ -3,6 +3,8 @@ package dev.keelraft.loop;
 import com.google.protobuf.CodedOutputStream;
 import dev.keelraft.loop.Packet.Form;
 import dev.keelraft.loop.Packet.Item;
+import dev.keelraft.model.Entry;
+import dev.keelraft.model.EntryType;
 import dev.keelraft.model.Message;
 import dev.keelraft.proto.DecodeLimits;
 import dev.keelraft.proto.MalformedMessageException;
@@ -31,12 +33,17 @@ import java.util.zip.CRC32C;
  * 5 Piece         long stream, long number, long confirmed, byte isFirst, byte isLast, the piece
  * 6 PieceReceipt  long stream, long count, long laterBits
  * 7 Ping, 8 Exclusion
+ * 9 EntriesRequest  long firstIndex
+ * 10 Entries      long firstIndex, and for each: long term, byte type, int length, the payload
  * </pre>
  */
 @SuppressWarnings("ByteBufferBackingArray") // encode allocates the buffer.
 final class PacketCodec {
     /** The checksum and the cluster come first, so the length of the packet is limit enough. */
     static final DecodeLimits LIMITS = new DecodeLimits(Integer.MAX_VALUE, Integer.MAX_VALUE, Integer.MAX_VALUE);
+
+    private static final List<EntryType> ENTRY_TYPES =
+            List.of(EntryType.NORMAL, EntryType.CONF_CHANGE, EntryType.CONF_CHANGE_V2);
 
     private static final byte VERSION = 1;
     private static final byte SECOND_FORM = 4;
@@ -57,6 +64,9 @@ final class PacketCodec {
                         case Packet.Piece piece -> 26 + piece.bytes().length;
                         case Packet.PieceReceipt _ -> 24;
                         case Packet.Ping _, Packet.Exclusion _ -> 0;
+                        case Packet.EntriesRequest _ -> 8;
+                        case Packet.Entries(List<Entry> entries) ->
+                            8 + 13 * entries.size() + (int) Entry.payloadBytes(entries);
                     };
         }
         return bytes + (isSecond ? 12 + Mark.BYTES * packet.marks().size() : 0);
@@ -111,6 +121,18 @@ final class PacketCodec {
             }
             case Packet.Ping _ -> 7;
             case Packet.Exclusion _ -> 8;
+            case Packet.EntriesRequest(long firstIndex) -> {
+                out.putLong(firstIndex);
+                yield 9;
+            }
+            case Packet.Entries(List<Entry> entries) -> {
+                out.putLong(entries.getFirst().index());
+                for (Entry entry : entries) {
+                    out.putLong(entry.term()).put((byte) ENTRY_TYPES.indexOf(entry.type()));
+                    out.putInt(entry.payloadBytes()).put(entry.data());
+                }
+                yield 10;
+            }
         };
     }
 
@@ -161,6 +183,7 @@ final class PacketCodec {
         } catch (BufferUnderflowException
                 | IllegalArgumentException
                 | NegativeArraySizeException
+                | IndexOutOfBoundsException
                 | MalformedMessageException e) {
             throw new IOException("it is malformed: " + e, e);
         }
@@ -188,8 +211,18 @@ final class PacketCodec {
             case 6 -> items.add(new Packet.PieceReceipt(in.getLong(), in.getLong(), in.getLong()));
             case 7 -> items.add(new Packet.Ping());
             case 8 -> items.add(new Packet.Exclusion());
+            case 9 -> items.add(new Packet.EntriesRequest(in.getLong()));
+            case 10 -> items.add(new Packet.Entries(readEntries(in)));
             default -> {}
         }
+    }
+
+    private static List<Entry> readEntries(ByteBuffer in) {
+        List<Entry> entries = new ArrayList<>();
+        for (long index = in.getLong(); in.hasRemaining(); index++) {
+            entries.add(new Entry(in.getLong(), index, ENTRY_TYPES.get(in.get()), readBytes(in, in.getInt())));
+        }
+        return entries;
     }
 
     static byte[] readBytes(ByteBuffer in, int length) {

@@ -1,11 +1,9 @@
 package dev.keelraft.loop;
 
 import dev.keelraft.RawNode;
-import dev.keelraft.model.Entry;
 import dev.keelraft.wal.WalStorage;
 import java.util.ArrayDeque;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.function.Predicate;
@@ -20,6 +18,9 @@ final class Releases {
 
     /** It keeps this many more for a member that has got a snapshot. Otherwise a slow one could need one after the other. */
     static final long CATCH_UP_BYTES = 1 << 30;
+
+    /** The entries that a start finds before the oldest snapshot are released in so many steps. */
+    private static final int STEPS_AT_START = 16;
 
     /** An index, and how many bytes of entries were applied up to there. */
     record Position(long index, long bytes) {}
@@ -45,11 +46,11 @@ final class Releases {
         long end = retained.oldest().map(Retained.Kept::index).orElse(0L);
         long bytes = 0;
         index = log.firstIndex() - 1;
-        for (long counted = index; counted < end; ) {
-            List<Entry> entries = log.entries(counted + 1, end + 1, KEPT_BYTES / 16);
-            counted += entries.size();
-            bytes += Snapshots.bytesOf(entries);
-            kept.add(new Position(counted, bytes));
+        long step = Math.ceilDiv(end - index, STEPS_AT_START);
+        for (long counted = index; counted < end; counted += step) {
+            long last = Math.min(end, counted + step);
+            bytes += log.storedBytes(counted + 1, last + 1);
+            kept.add(new Position(last, bytes));
         }
         retained.countFrom(bytes);
         for (Retained.Kept each : retained.all()) {
@@ -69,6 +70,11 @@ final class Releases {
 
     void installed(long snapshotIndex) {
         index = snapshotIndex;
+    }
+
+    /** Keeps the entries up to an index for no member, because they cannot be read. */
+    void giveUp(long lastIndex) {
+        byDefault = Math.max(byDefault, lastIndex);
     }
 
     void keepFor(long member, long snapshotIndex) {
@@ -95,7 +101,8 @@ final class Releases {
             byDefault = Math.max(byDefault, kept.remove().index());
         }
         try {
-            long chosen = compaction.releaseUpTo(sent.index(), node.safeCompactIndex(), Math.max(index, byDefault));
+            long chosen = compaction.releaseUpTo(
+                    sent.index(), node.safeCompactIndex(), Math.max(index, Math.min(byDefault, sent.index())));
             index = Math.max(index, Math.min(chosen, sent.index()));
         } catch (Throwable e) {
             jobs.warn("cannot release entries, so its log grows", e);
