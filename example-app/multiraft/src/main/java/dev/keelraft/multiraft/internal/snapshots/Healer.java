@@ -20,15 +20,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 
 /**
- * Replaces damaged files while the process runs, because a start would refuse them. The states are intact, so a new
- * snapshot replaces both a snapshot file and applied entries. The log then deletes a damaged segment by itself.
+ * Searches the old entries for damage, and replaces damaged files while the process runs. The states are intact, so a new
+ * snapshot replaces both a snapshot file and applied entries.
  */
 public final class Healer {
+    /** A scrub reads so much in each election timeout. */
+    private static final int SCRUBBED_BYTES = 1 << 20;
+
     /** In how many ticks a member has failed to read an entry after this applied index. */
     private record Stall(long appliedIndex, int ticks) {}
 
@@ -38,6 +43,8 @@ public final class Healer {
     private final Compactor compactor;
     private final LongPredicate isDown;
     private final Events events;
+    private final Executor reader;
+    private final AtomicBoolean isScrubbing = new AtomicBoolean();
     private final Map<Group, SnapshotFile> damagedSnapshots = new LinkedHashMap<>();
     private final Set<Group> failedReaders = new LinkedHashSet<>();
     private final Map<Group, Stall> stalls = new HashMap<>();
@@ -45,26 +52,35 @@ public final class Healer {
     /** The files that the operator was told of, since the process last had no damage. */
     private final Set<Path> reported = new LinkedHashSet<>();
 
-    public Healer(Clock clock, Wal wal, SnapshotFiles files, Compactor compactor, LongPredicate isDown, Events events) {
+    public Healer(
+            Clock clock,
+            Wal wal,
+            SnapshotFiles files,
+            Compactor compactor,
+            LongPredicate isDown,
+            Events events,
+            Executor reader) {
         this.clock = clock;
         this.wal = wal;
         this.files = files;
         this.compactor = compactor;
         this.isDown = isDown;
         this.events = events;
+        this.reader = reader;
     }
 
-    /** Returns the name of a file that is known to be damaged, as long as a start would need that file. */
+    /** Returns the name of a file that is known to be damaged, as long as a member or a start needs that file. */
     public Optional<String> damage() {
         return wal.unreadableEntries().stream()
                 .findFirst()
                 .map(entries -> String.valueOf(entries.file().getFileName()))
-                .or(() -> damagedSnapshots.values().stream().findFirst().map(SnapshotFile::name));
+                .or(() -> damagedSnapshots.values().stream().findFirst().map(SnapshotFile::name))
+                .or(() -> wal.damage().map(_ -> "a segment without a summary"));
     }
 
     /** Lets a member that has started survive its failed reads. */
     public void watch(Group group) {
-        group.guarded.whenFailed(() -> failedReaders.add(group));
+        group.guarded.whenFailed(_ -> failedReaders.add(group));
     }
 
     public void remove(Group group) {
@@ -83,7 +99,10 @@ public final class Healer {
                     && !saved.isEmpty()
                     && saved.get(saved.size() - 1).equals(use.file())) {
                 damagedSnapshots.put(group, use.file());
-                report(use.uncheckedPath(), "the snapshot of " + Ids.nameOf(group.id) + " " + problem.get());
+                report(
+                        use.uncheckedPath(),
+                        "the snapshot of " + Ids.nameOf(group.id) + " " + problem.get()
+                                + ". A start needs that file, so do not stop this process until it is replaced");
             }
             then.run();
         });
@@ -98,22 +117,32 @@ public final class Healer {
                 .entrySet()
                 .removeIf(each -> !wal.referencedSnapshots(each.getKey().key).contains(each.getValue()));
         if (clock.isEvery(clock.timeout)) { // On a full disk, each attempt encodes a state in vain.
+            scrub();
             damagedSnapshots.keySet().forEach(this::renew);
             if (!unreadable.isEmpty()) {
                 release(unreadable, groups);
             }
         }
         if (!reported.isEmpty() && damage().isEmpty()) {
-            events.warn("the damage is healed: a start no longer needs " + reported);
+            events.warn("the damage is healed: no member and no start needs what is damaged in " + reported);
             reported.clear();
             stalls.clear();
         }
     }
 
+    private void scrub() {
+        if (!isScrubbing.getAndSet(true)) {
+            reader.execute(() -> {
+                wal.scrub(SCRUBBED_BYTES);
+                isScrubbing.set(false);
+            });
+        }
+    }
+
     private void report(Path file, String problem) {
         if (reported.add(file)) {
-            events.warn("the file " + file + " is damaged: " + problem + ". New snapshots will replace it."
-                    + " Do not stop this process until the damage is healed, and check its disk");
+            events.warn(
+                    "the file " + file + " is damaged: " + problem + ". New snapshots will replace it. Check the disk");
         }
     }
 
@@ -150,7 +179,7 @@ public final class Healer {
 
     /**
      * Gives up a member that repeatedly cannot read an entry that its state lacks. No leader sends an acknowledged entry
-     * again. The member would serve nothing as a leader, and its entry would prevent the start of all other groups.
+     * again. The member would serve nothing as a leader, and its entry would keep the segments of all other groups.
      */
     private void stalled(Group group, Consumer<Group> delete) {
         Stall before = stalls.get(group);

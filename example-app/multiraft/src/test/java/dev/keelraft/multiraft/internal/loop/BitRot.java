@@ -3,6 +3,7 @@ package dev.keelraft.multiraft.internal.loop;
 import dev.keelraft.multiraft.internal.disk.Founders;
 import dev.keelraft.multiraft.internal.group.Group;
 import dev.keelraft.multiraft.internal.loop.VirtualCluster.Member;
+import dev.keelraft.testsupport.Rot;
 import dev.keelraft.wal.SnapshotFile;
 import dev.keelraft.wal.WalInspection;
 import dev.keelraft.wal.WalRecord;
@@ -10,10 +11,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -22,7 +21,7 @@ import java.util.stream.Stream;
 
 /**
  * Flips a bit in a file of a running process, whose disk must not be full. Each method returns the file, or nothing if
- * there is no such data. A process finds damage only when it reads it, and cannot start with damage that it has not found.
+ * there is no such data. A process cannot start with damage in its last segment that it has not found.
  */
 public final class BitRot {
     /** Where the header of a segment has the segment's position: see {@code wal/docs/format.md}. */
@@ -58,7 +57,7 @@ public final class BitRot {
                         .order(ByteOrder.LITTLE_ENDIAN)
                         .getLong(START_POSITION_OFFSET);
                 if (start <= position) {
-                    return flip(file, position - start);
+                    return Rot.flip(file, position - start);
                 }
             }
             throw new IllegalStateException("no segment has position " + position);
@@ -73,18 +72,6 @@ public final class BitRot {
                 .reduce((older, newer) -> newer)
                 .filter(file -> file.bytes() > 0)
                 .map(SnapshotFile::name)
-                .map(name -> flip(process.wal.snapshotDirectory().resolve(name), 0));
-    }
-
-    private static Path flip(Path file, long offset) {
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-            ByteBuffer one = ByteBuffer.allocate(1);
-            channel.read(one, offset);
-            channel.write(one.put(0, (byte) (one.get(0) ^ 1)).rewind(), offset);
-            channel.force(false);
-            return file;
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+                .map(name -> Rot.flip(process.wal.snapshotDirectory().resolve(name), 0));
     }
 }

@@ -191,6 +191,55 @@ class HealerTest {
         assertThat(cluster.until(TIMEOUT, () -> cluster.hasAll(id))).isTrue();
     }
 
+    @Test
+    void damage_that_nobody_reads_is_found_and_healed() {
+        VirtualCluster cluster = written(new VirtualCluster(2), 3000);
+        Member process = cluster.member(2);
+        Path file = BitRot.inEntry(process, cluster.group(2, 1), 7).orElseThrow();
+
+        awaitDamage(cluster, process, file);
+
+        restartWhenHealed(cluster, process);
+        assertThat(cluster.until(5 * TIMEOUT, () -> cluster.hasAll(2))).isTrue();
+    }
+
+    @Test
+    void a_command_that_a_start_must_apply_costs_only_its_member() {
+        VirtualCluster cluster = written(new VirtualCluster(2), 3000);
+        assertThat(BitRot.inEntry(cluster.member(2), cluster.group(2, 1), 10)).isPresent();
+        cluster.kill(2);
+
+        cluster.start(2);
+
+        cluster.pass(5 * TIMEOUT);
+        assertThat(cluster.read(2, 0)).is(ok());
+        assertThat(cluster.member(2).warnings).anyMatch(warning -> warning.contains("set the same voters"));
+        assertRepaired(cluster, 2);
+    }
+
+    @Test
+    void a_member_whose_node_cannot_start_stays_stopped_and_alone() {
+        VirtualCluster cluster = written(new VirtualCluster(2), 3000);
+        assertThat(BitRot.inEntry(cluster.member(2), cluster.group(2, 1), 2)).isPresent(); // It adds a founder.
+        cluster.kill(2);
+
+        cluster.start(2);
+
+        cluster.pass(5 * TIMEOUT);
+        assertThat(cluster.write(1)).is(ok());
+        assertThat(cluster.read(2, 0)).is(ok());
+        assertThat(cluster.member(2).groups.stopped(1)).isPresent();
+        assertThat(cluster.member(2).warnings).anyMatch(warning -> warning.contains("its log cannot be read"));
+        assertRepaired(cluster, 2);
+    }
+
+    private static void assertRepaired(VirtualCluster cluster, int id) {
+        assertThat(cluster.insist(reply -> cluster.gateway(1).repair(id, reply)))
+                .is(ok());
+        assertThat(cluster.until(5 * TIMEOUT, () -> cluster.hasAll(id))).isTrue();
+        assertThat(cluster.member(id).healer.damage()).isEmpty();
+    }
+
     private static Path damageNextEntry(VirtualCluster cluster, int id) {
         return BitRot.inEntry(cluster.member(id), cluster.group(id, 0), storeNextEntry(cluster, id))
                 .orElseThrow();
@@ -229,7 +278,7 @@ class HealerTest {
     private static void replaceDisk(VirtualCluster cluster, Member leader, Path damaged) {
         int lost = next(leader);
         beginReplacement(cluster, leader);
-        awaitDamage(cluster, leader, damaged);
+        cluster.until(5 * TIMEOUT, () -> leader.warnings.stream().anyMatch(warning -> warning.contains(" is damaged")));
         assertThat(cluster.writeAll(0)).as("the groups serve meanwhile").isLessThan(TIMEOUT);
         assertThat(cluster.until(10 * TIMEOUT, () -> cluster.hasAll(lost))).isTrue();
         assertThat(cluster.insist(reply -> leader.gateway().repair(lost, reply)))
